@@ -28,6 +28,7 @@ use crate::finds::Finds;
 use crate::output::{self, Trouble, cannot, counted, number};
 use crate::stop::{on_ctrl_c, quietly, stopped_code};
 
+/// Reads a number of runs; a range of seeds, as other commands take it, gets its own message.
 fn runs(text: &str) -> Result<u64, String> {
     let why = if text.contains("..") {
         "this is a number of runs; --seed sets the first seed"

@@ -163,7 +163,8 @@ export class Ring {
     sheet.circle(x, y, radius, { fill: paint, stroke: isDown ? color('alarm') : color('ink'), width: radius > 8 ? 2 : 0.7, dash });
     sheet.place({ node }, x, y, radius);
     // What a fault does to a node that goes on working.
-    if (run.troubles(node, view.time).length > 0) sheet.circle(x, y, radius * 1.12 + 2, { stroke: color('wall'), width: Math.max(1.5, radius * 0.08), dash: [3, 4] });
+    const troubles = run.troubles(node, view.time);
+    if (troubles.length > 0) sheet.circle(x, y, radius * 1.12 + 2, { stroke: color('wall'), width: Math.max(1.5, radius * 0.08), dash: [3, 4] });
     const isMarked = view.actors.includes(node + 1) || view.selected?.node === node;
     if (run.nodes > RING_MAX) {
       // Among many, those are named that something happens to.
@@ -188,7 +189,6 @@ export class Ring {
     const half = sheet.width(words, letter) / 2 + 4;
     const middle = Math.max(half, Math.min(sheet.canvas.clientWidth - half, x));
     // Outside the ring, where no other node is.
-    const troubles = run.troubles(node, view.time);
     const around = this.walls.nodes.has(node + 1) ? 19 : isMarked ? 7 : troubles.length > 0 ? 5 : 0;
     const off = radius + letter * 0.95 + around;
     const outward = y < layout.middle - radius * 0.3 ? -1 : 1;

@@ -16,7 +16,7 @@ use crate::input::{Distributions, Run};
 use crate::lanes::end_ns;
 use crate::number::{duration, instant, metric, unit_of, whole as grouped};
 use crate::play::{self, Played, Source};
-use crate::story::{Moment, Story, story};
+use crate::story::{Moment, story};
 use crate::text::{count, escape, words};
 
 /// A picture: its file name and its SVG.
@@ -30,7 +30,7 @@ const ROWS_MAX: usize = 200;
 /// The page of a run, with these pictures inside.
 #[must_use]
 pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
-    let mut body = told(&story(run, None)) + &report(run, pictures);
+    let mut body = told(run) + &report(run, pictures);
     if run.record.node_count > NODES_MAX {
         let most = grouped(u64::from(NODES_MAX));
         let text = format!(
@@ -42,8 +42,9 @@ pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
 }
 
 /// What a player would tell.
-fn told(story: &Story) -> String {
-    let moment = |moment: &Moment| vec![format!("{}", moment.at), moment.text.clone()];
+fn told(run: &Run<'_>) -> String {
+    let story = story(run, None);
+    let moment = |moment: &Moment| vec![instant(moment.at.0, run.record.ended.0), moment.text.clone()];
     let moments: Vec<Vec<String>> = story.moments.iter().map(moment).collect();
     format!("<p>{}</p>\n{}", escape(&story.sentence), table("Moments", &["at", "what"], &moments, &[]))
 }

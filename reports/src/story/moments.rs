@@ -8,7 +8,7 @@ use checks::metrics::waiting::Waiting;
 use checks::outage;
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::peer::Peer;
-use sim_core::record::{Injection, Record, StatusChange};
+use sim_core::record::{Injection, Life, LifeChange, Record, StatusChange};
 use sim_core::recording::Recording;
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
@@ -227,6 +227,10 @@ fn rumor(record: &Record, all: &mut Candidates) {
 /// Who notices the first crash: the first node, and the last. Without a crash, the first suspicion is a mistake.
 fn detection(record: &Record, all: &mut Candidates) {
     let Some(crash) = record.effective_faults().find(|fault| fault.fault == "Crash") else {
+        let is_down = |change: &LifeChange| matches!(change.life, Life::Crashed | Life::Halted);
+        if record.lives.iter().any(is_down) {
+            return;
+        }
         let first = suspicions(record).into_iter().min_by_key(|own| own.from);
         if let Some((own, of)) = first.and_then(|own| Some((own, u32::try_from(own.of).ok()?))) {
             let [by, of] = [own.by, of].map(|node| record.name_of(Peer::node(node)));

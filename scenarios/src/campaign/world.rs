@@ -1,9 +1,9 @@
 //! A world: what `compare`, `sweep` and `metastable` keep of a run; and the table of them by seed and candidate.
 
-use sim_core::gather::gather;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sim_core::gather::gather;
 
 use super::Kept;
 use crate::limits::CHECK;

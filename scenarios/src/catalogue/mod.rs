@@ -4,12 +4,16 @@
 //! comments of the library's files, the metrics' own table. Deliberately absent: a second description of anything.
 
 pub(crate) mod source;
+mod spoken;
+#[cfg(test)]
+mod tests;
 
 use checks::foreign::CATALOGUE;
 use checks::{anomalies, metrics};
 use models::model::Words;
 
 use self::source::{Member, TypeDoc, inner, plain, types_of};
+use self::spoken::said_by_nodes;
 use crate::library;
 use crate::opening::Opening;
 use crate::presets::{self, PRESETS};
@@ -282,25 +286,6 @@ fn listed(name: &str) -> Vec<String> {
     said
 }
 
-/// What nodes say of themselves and to each other: roles, marks and kinds of messages.
-fn said_by_nodes(name: &str) -> Vec<String> {
-    let about = |kind: &str, words: fn(&Words) -> &[&str], uses: &str| {
-        let says = |model: &&Entry| model.words.is_some_and(|all| words(&all).contains(&name));
-        let models: Vec<&str> = models().iter().filter(says).map(|model| model.name).collect();
-        let uses = uses.replace("NAME", &format!("\"{name}\""));
-        (!models.is_empty()).then(|| format!("{kind} \"{name}\" of {}: {uses}.", models.join(", ")))
-    };
-    let role = "`target: Role(NAME)` strikes nodes with this role, `Becomes(NAME)` waits for one";
-    let mark = "runs count it; `Reaches(NAME)` demands it, `Mark(NAME)` waits for it";
-    let message = "`Drop(kind: NAME, …)` loses one, `Sends(NAME)` waits for one";
-    let all = [
-        about("role", |own| own.roles, role),
-        about("mark", |own| own.marks, mark),
-        about("message", |own| own.messages, message),
-    ];
-    all.into_iter().flatten().collect()
-}
-
 /// A line for each item.
 fn lines(items: &[Item]) -> String {
     items.iter().map(|item| format!("\n  {}: {}", item.name, item.about)).collect()
@@ -412,90 +397,4 @@ fn near(name: &str) -> Vec<String> {
         found.push(best);
     }
     found
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Kind, explain, list};
-
-    #[test]
-    fn every_thing_has_a_sentence_and_can_be_explained() {
-        for kind in Kind::ALL {
-            let items = list(kind);
-            assert!(!items.is_empty(), "{kind:?}");
-            for item in items {
-                assert!(item.about.len() > 5, "{kind:?} {}: no sentence", item.name);
-                assert!(explain(&item.name).is_ok(), "{kind:?} {}", item.name);
-            }
-        }
-    }
-
-    #[test]
-    fn a_check_is_known_by_the_name_that_its_verdict_has() {
-        for (told, name) in [("recovers", "Recovers"), ("read your writes", "ReadYourWrites")] {
-            assert_eq!(explain(told), explain(name), "{told}");
-            assert!(explain(name).is_ok());
-        }
-    }
-
-    #[test]
-    fn what_verdicts_name_is_explained() {
-        for (name, says) in [
-            ("stale read", "had been replaced"),
-            ("G-single-item-realtime", "real time"),
-            ("TokenBucket", "burst: u32"),
-        ] {
-            let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));
-            assert!(text.contains(says), "{name}: {text}");
-        }
-    }
-
-    #[test]
-    fn settings_of_a_model_are_its_own() {
-        for (name, says) in [
-            ("AntiEntropy", "writers"),
-            ("Rumor.hunts", "turned away"),
-            ("model.Detectors.detector", "NfdE"),
-            ("Phi", "threshold"),
-            ("NfdS", "shift"),
-        ] {
-            let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));
-            assert!(text.contains(says), "{name}: {text}");
-        }
-        assert!(explain("Rumor.hunt").is_err());
-    }
-
-    #[test]
-    fn faults_are_those_of_the_engine() {
-        let ours: Vec<String> = list(Kind::Faults).into_iter().map(|item| item.name).collect();
-        let theirs: Vec<&str> = sim_core::fault::Fault::CATALOGUE.iter().map(|(name, _)| *name).collect();
-        assert!(ours.starts_with(&theirs.iter().map(ToString::to_string).collect::<Vec<_>>()), "{ours:?}");
-    }
-
-    #[test]
-    fn a_product_leads_to_what_imitates_it() {
-        for (product, name) in [
-            ("Envoy", "service/envoy-panic"),
-            ("netflix", "service/netflix-limits"),
-            ("resilience4j", "service/resilience4j-breaker"),
-            ("AWS", "service/aws-retry-quota"),
-        ] {
-            let text = explain(product).unwrap_or_else(|near| panic!("{product}: {near:?}"));
-            assert!(text.contains(name), "{product}: {text}");
-        }
-        assert_eq!(explain("Zzyzx"), Err(Vec::new()));
-    }
-
-    #[test]
-    fn what_is_not_there_has_near_names() {
-        assert!(explain("Partitoin").is_err_and(|near| near[0] == "Partition"));
-        assert!(explain("cluster.nods").is_err_and(|near| near.contains(&"cluster.nodes".to_string())));
-    }
-
-    #[test]
-    fn a_field_is_found_without_its_path() {
-        assert!(explain("pre-candidate").is_ok_and(|text| text.starts_with("role")));
-        assert!(explain("check_quorum").is_ok_and(|text| text.starts_with("field check_quorum of Raft")));
-        assert!(explain("autoscale").is_ok_and(|text| text.contains("field autoscale of ServiceSpec")));
-    }
 }

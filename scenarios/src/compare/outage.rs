@@ -122,6 +122,7 @@ mod tests {
             assert!((cost - 0.1 * instances - 0.9).abs() < 0.05, "{instances} instances cost {cost}");
         }
     }
+
     /// Who answers a third of the requests is no choice, though all fail the check that asks for more.
     #[test]
     fn among_candidates_that_all_fail_their_checks_an_outage_is_not_recommended() {
@@ -130,5 +131,6 @@ mod tests {
         let said = found.conclusions.join("\n");
         assert!(!found.is_sound(0) && found.is_sound(1), "{said}");
         assert!(said.contains("choose 3") && !said.contains("or 1"), "{said}");
+        assert!(said.ends_with("every candidate had an unexpected result in most runs"), "{said}");
     }
 }

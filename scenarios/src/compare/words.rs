@@ -57,6 +57,11 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
     said.extend(found.metrics.iter().map(|(name, metric)| conclude(found, name, metric)));
     said.extend(found.bounds.iter().map(|bound| kept(found, bound)));
     said.extend(if found.bounds.is_empty() { overall(found) } else { bounded(plan, found) });
+    // Even the best may not be good enough. Who reads only what to choose must know.
+    let is_seldom_right = |unexpected: &u64| unexpected * 2 > found.seeds.len() as u64;
+    if let Some(last) = said.last_mut().filter(|_| found.unexpected.iter().all(is_seldom_right)) {
+        last.push_str("; but every candidate had an unexpected result in most runs");
+    }
     said
 }
 
@@ -236,17 +241,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         () if found.is_sound(found.baseline) || metric.gain(best) >= 0.0 => "",
         () => "; better candidates fail their checks",
     };
-    let doubt = doubt(found, &[best]);
-    format!("{name}: choose {} ({words} against {base}, {worlds} seeds){but}{though}{doubt}", labels[best])
-}
-
-/// That even what is recommended seldom goes as its scenario expects.
-fn doubt(found: &Comparison, chosen: &[usize]) -> String {
-    let (worst, runs) = (chosen.iter().map(|c| found.unexpected[*c]).max().unwrap_or(0), found.seeds.len());
-    if worst * 2 <= runs as u64 {
-        return String::new();
-    }
-    format!("; but {worst} of its {runs} runs had an unexpected result, so it is not good enough either")
+    format!("{name}: choose {} ({words} against {base}, {worlds} seeds){but}{though}", labels[best])
 }
 
 /// How each candidate that is different differs from the baseline.
@@ -356,14 +351,10 @@ fn overall(found: &Comparison) -> Option<String> {
                 by.collect::<Vec<_>>().join(", ")
             )
         }
-        several => {
-            let chosen = found.smallest(several);
-            format!(
-                "Overall: choose {}; in every metric it is the best, or not significantly worse{}",
-                names(found, &chosen),
-                doubt(found, &chosen)
-            )
-        }
+        several => format!(
+            "Overall: choose {}; in every metric it is the best, or not significantly worse",
+            names(found, &found.smallest(several))
+        ),
     })
 }
 
@@ -424,10 +415,9 @@ fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
         format!(", {} against {}", difference(found, metric, best), found.labels[found.baseline])
     };
     Some(format!(
-        "Overall: choose {}, which meets the bounds: {name} {} ± {}{against}{but}{}",
+        "Overall: choose {}, which meets the bounds: {name} {} ± {}{against}{but}",
         found.labels[best],
         number(own.mean),
-        half(own.ci95, own.runs),
-        doubt(found, &[best])
+        half(own.ci95, own.runs)
     ))
 }

@@ -1,9 +1,10 @@
 //! The partitions of each member of a group, as Kafka's `RangeAssignor` and `CooperativeStickyAssignor` choose them.
 
-use sim_core::gather::gather;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
+
+use sim_core::gather::gather;
 
 /// Consecutive partitions for each member. The first members get one more if the number is uneven.
 pub(super) fn range(members: usize, partitions: Range<u32>) -> Vec<Vec<u32>> {

@@ -1,0 +1,25 @@
+//! The words of models, for `explain`: roles, marks and kinds of messages.
+
+use models::model::Words;
+
+use super::models;
+use crate::schema::registry::Entry;
+
+/// What nodes say of themselves and to each other: roles, marks and kinds of messages.
+pub(super) fn said_by_nodes(name: &str) -> Vec<String> {
+    let about = |kind: &str, words: fn(&Words) -> &[&str], uses: &str| {
+        let says = |model: &&Entry| model.words.is_some_and(|all| words(&all).contains(&name));
+        let models: Vec<&str> = models().iter().filter(says).map(|model| model.name).collect();
+        let uses = uses.replace("NAME", &format!("\"{name}\""));
+        (!models.is_empty()).then(|| format!("{kind} \"{name}\" of {}: {uses}.", models.join(", ")))
+    };
+    let role = "`target: Role(NAME)` strikes nodes with this role, `Becomes(NAME)` waits for one";
+    let mark = "runs count it; `Reaches(NAME)` demands it, `Mark(NAME)` waits for it";
+    let message = "`Drop(kind: NAME, …)` loses one, `Sends(NAME)` waits for one";
+    let all = [
+        about("role", |own| own.roles, role),
+        about("mark", |own| own.marks, mark),
+        about("message", |own| own.messages, message),
+    ];
+    all.into_iter().flatten().collect()
+}
