@@ -5,7 +5,6 @@
 //! standard output, times and troubles to standard error. Deliberately absent: all judgement, which is
 //! `checks::foreign`'s.
 
-use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -20,6 +19,7 @@ use scenarios::checks::format::{
     read_history, read_value, unread_fields,
 };
 use scenarios::checks::verdict::Verdict;
+use scenarios::sim_core::sorted::SortedSet;
 use serde_json::{Value, json};
 
 use crate::campaign;
@@ -160,7 +160,7 @@ impl Understood {
                 "no operation names a key (a field `key`); all are judged as one object{others}"
             ));
         }
-        let clients: BTreeSet<u32> = foreign.history.entries.iter().map(|entry| entry.process).collect();
+        let clients: SortedSet<u32> = foreign.history.entries.iter().map(|entry| entry.process).collect();
         let start = question.start(foreign).map(|(start, assumed)| (start, assumed && !args.strict));
         Understood { clients: clients.len(), start, notes }
     }
@@ -224,7 +224,7 @@ pub fn run(args: &CheckArgs) -> Result<ExitCode, Trouble> {
     let (mut violated, mut open, mut unreadable) = (false, false, false);
     let mut total = Spent::default();
     let mut documents = Vec::new();
-    let mut stems = BTreeSet::new();
+    let mut stems = SortedSet::new();
     for file in &args.files {
         let file = &of_folder(file);
         let mut spent = Spent::default();
@@ -318,7 +318,7 @@ fn draw(
     file: &Path,
     outcome: &Outcome,
     out: Option<&Path>,
-    stems: &mut BTreeSet<String>,
+    stems: &mut SortedSet<String>,
 ) -> Result<Vec<PathBuf>, Trouble> {
     let (Some(out), Verdict::Fail(witness)) = (out, &outcome.answer.verdict) else { return Ok(Vec::new()) };
     let name = file.file_name().map_or_else(|| "history".into(), |name| name.to_string_lossy());

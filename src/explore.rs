@@ -1,6 +1,5 @@
 //! `squall explore`: many seeds, what failed, and how the metrics are distributed.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
@@ -13,6 +12,7 @@ use scenarios::checks::metrics::of_one_client;
 use scenarios::explore::{Exploration, SeedRun};
 use scenarios::limits::CHECK;
 use scenarios::shard::{MANIFEST, Manifest};
+use scenarios::sim_core::sorted::{Order as _, SortedMap, SortedSet};
 
 use crate::cli::ExploreArgs;
 use crate::output::{self, Trouble};
@@ -73,7 +73,7 @@ const FAILURES_SHOWN: usize = 10;
 /// The failures that are listed, by seed: the first of each check before others of the same, so that what is common does not
 /// hide what is rare.
 fn shown(found: &Exploration) -> Vec<&SeedRun> {
-    let mut known: BTreeSet<&str> = BTreeSet::new();
+    let mut known: SortedSet<&str> = SortedSet::new();
     let (mut first, mut others) = (Vec::new(), Vec::new());
     for run in found.runs.iter().filter(|run| run.is_failure()) {
         let is_first = match &run.result {
@@ -86,13 +86,13 @@ fn shown(found: &Exploration) -> Vec<&SeedRun> {
         if is_first { first.push(run) } else { others.push(run) }
     }
     let mut shown: Vec<&SeedRun> = first.into_iter().chain(others).take(FAILURES_SHOWN).collect();
-    shown.sort_by_key(|run| run.seed);
+    shown.order_by_key(|run| run.seed);
     shown
 }
 
 /// Checks that could not tell, each with how often and why.
 fn undecided(found: &Exploration) -> String {
-    let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
+    let mut checks: SortedMap<&str, (u64, &str)> = SortedMap::new();
     for summary in found.runs.iter().filter_map(|run| run.result.as_ref().ok()) {
         // That a mark was not made in one run is told where none made it.
         let open = summary.failed.iter().filter(|check| !check.is_fail());

@@ -8,6 +8,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use reports::{PAGE, is_picture};
+use scenarios::sim_core::sorted::Order as _;
 
 use crate::pictures::{HISTORY_EDN, HISTORY_JSON, RECORD};
 
@@ -17,7 +18,7 @@ const HEAD: u64 = 1 << 16;
 /// A file in this folder that squall did not write and would replace or remove.
 pub fn foreign(dir: &Path) -> Option<PathBuf> {
     let mut paths: Vec<PathBuf> = std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path()).collect();
-    paths.sort_unstable();
+    paths.order();
     paths.into_iter().find(|path| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         mark(name).is_some_and(|mark| path.is_file() && !begins_with(path, mark))

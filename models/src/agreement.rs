@@ -1,21 +1,21 @@
 //! What every protocol for agreement promises: nodes that learn the value of a place in an order learn the same one.
 
-use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::ops::ControlFlow;
 
 use sim_core::fingerprint::content;
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 /// What nodes have learned so far.
 #[derive(Clone, Debug, Default)]
 pub struct Agreement {
     /// For each place, the digest of its value, and the first node that learned it.
-    known: BTreeMap<u64, (u64, Peer)>,
+    known: SortedMap<u64, (u64, Peer)>,
     /// For each node, the last place that has been compared.
-    compared: BTreeMap<Peer, u64>,
+    compared: SortedMap<Peer, u64>,
 }
 
 impl Agreement {

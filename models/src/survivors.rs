@@ -1,7 +1,6 @@
 //! Which writes of clients a system still has, where the log that it goes on with tells.
 
-use std::collections::BTreeSet;
-
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
 
@@ -27,7 +26,7 @@ pub struct Acknowledged {
 #[derive(Clone, Debug, Default)]
 pub struct Survivors {
     /// Those in its log.
-    pub writes: BTreeSet<WriteId>,
+    pub writes: SortedSet<WriteId>,
     /// What was acknowledged; `None` if the clients' history tells.
     pub acknowledged: Option<Vec<Acknowledged>>,
 }

@@ -5,6 +5,7 @@
 use checks::metrics::direction::Better;
 use checks::metrics::of_one_client;
 use checks::statistics::summary::percentile;
+use sim_core::sorted::Order as _;
 
 use crate::number::{percent, short, unit_after, unit_of, whole};
 use crate::plots::phases::PhaseTable;
@@ -82,7 +83,7 @@ impl Comparison {
         let base = metric.policies[self.baseline].mean;
         let row = |(place, policy): (usize, &ComparedPolicy)| {
             let mut sorted = policy.values.clone();
-            sorted.sort_by(f64::total_cmp);
+            sorted.order_by(f64::total_cmp);
             let at = |share| {
                 let value = percentile(&sorted, share);
                 value.map_or("–".to_string(), |value| format!("{}{unit}", short(value / size)))

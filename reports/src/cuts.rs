@@ -1,9 +1,8 @@
 //! When faults ended, and which nodes a partition cut off.
 
-use std::collections::BTreeSet;
-
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Parted, Record};
+use sim_core::sorted::SortedSet;
 
 /// When a fault ended, in nanoseconds; the end of the run where it never did.
 #[must_use]
@@ -19,7 +18,7 @@ pub struct CutOff {
     /// From when to when, in nanoseconds.
     pub span: (u64, u64),
     /// The nodes, by index.
-    pub nodes: BTreeSet<usize>,
+    pub nodes: SortedSet<usize>,
 }
 
 /// Who is cut off by which partition of a run. Of sides that are as large the last counts as the largest.
@@ -27,10 +26,10 @@ pub struct CutOff {
 pub fn cut_off(record: &Record, end_ns: u64) -> Vec<CutOff> {
     let of = |parted: &Parted| {
         let fault = record.faults.get(parted.fault).filter(|fault| fault.no_effect().is_none())?;
-        let nodes = |group: &Vec<Peer>| -> BTreeSet<usize> {
+        let nodes = |group: &Vec<Peer>| -> SortedSet<usize> {
             group.iter().filter(|peer| !peer.is_client()).map(|peer| peer.index()).collect()
         };
-        let mut sides: Vec<BTreeSet<usize>> = parted.groups.iter().map(nodes).collect();
+        let mut sides: Vec<SortedSet<usize>> = parted.groups.iter().map(nodes).collect();
         let largest = (0..sides.len()).max_by_key(|side| sides[*side].len())?;
         sides.remove(largest);
         let span = (fault.at.0.min(end_ns), until(fault, end_ns));

@@ -3,9 +3,8 @@
 //! Many faults share rows without overlapping where they can; what does not fit is counted in the row's name.
 //! Deliberately absent: the tint under lanes, which each picture lays for itself from [`Strip::spans`].
 
-use std::collections::BTreeMap;
-
 use sim_core::record::{Injection, Record};
+use sim_core::sorted::{Order as _, SortedMap};
 
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -51,7 +50,7 @@ impl<'a> Strip<'a> {
     /// Lays out the faults of a record over a width in pixels.
     #[must_use]
     pub fn of(record: &'a Record, end_ns: u64, width: f64) -> Strip<'a> {
-        let mut by_name: BTreeMap<&str, Vec<&Injection>> = BTreeMap::new();
+        let mut by_name: SortedMap<&str, Vec<&Injection>> = SortedMap::new();
         for fault in &record.faults {
             by_name.entry(&fault.fault).or_default().push(fault);
         }
@@ -59,14 +58,15 @@ impl<'a> Strip<'a> {
             by_name.into_iter().map(|(name, faults)| (words(name), faults)).collect();
         if kinds.len() > KINDS_MAX {
             let weight = |name: &str| u8::from(!PROMINENT.contains(&name));
-            kinds.sort_by_key(|(name, faults)| (weight(name), std::cmp::Reverse(faults.len()), name.clone()));
+            kinds
+                .order_by_key(|(name, faults)| (weight(name), std::cmp::Reverse(faults.len()), name.clone()));
             let rest = kinds.split_off(KINDS_MAX - 1);
             let many = rest.len();
             let mut faults: Vec<&Injection> = rest.into_iter().flat_map(|(_, faults)| faults).collect();
-            faults.sort_by_cached_key(|fault| fault.at);
+            faults.order_by_key(|fault| fault.at);
             kinds.push((format!("{many} other kinds"), faults));
         }
-        kinds.sort_by_key(|(name, faults)| (faults.first().map(|fault| fault.at), name.clone()));
+        kinds.order_by_key(|(name, faults)| (faults.first().map(|fault| fault.at), name.clone()));
         let ns_per_pixel = end_ns as f64 / width.max(1.0);
         let lay = |(name, faults): (String, Vec<&'a Injection>)| {
             let count = faults.len();
@@ -89,7 +89,7 @@ impl<'a> Strip<'a> {
         let faults = faults.filter(|fault| fault.no_effect().is_none());
         let mut spans: Vec<(u64, u64)> =
             faults.map(|fault| (fault.at.0.min(self.end_ns), until(fault, self.end_ns))).collect();
-        spans.sort_unstable();
+        spans.order();
         let mut merged: Vec<(u64, u64)> = Vec::new();
         for (from, to) in spans {
             match merged.last_mut() {

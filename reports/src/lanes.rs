@@ -4,6 +4,7 @@
 
 use sim_core::history::{Entry, History, Outcome, Reason};
 use sim_core::record::{Life, Record};
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use crate::news::statuses;
@@ -147,7 +148,7 @@ impl Lanes {
                 before = Some(segment);
             }
         }
-        won.sort_by_key(|(i, segment)| (segment.from, *i));
+        won.order_by_key(|(i, segment)| (segment.from, *i));
         won
     }
 }

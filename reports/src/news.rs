@@ -5,12 +5,12 @@
 //! Deliberately absent: statuses that nodes told themselves; those come first.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use checks::metrics::detection::suspicions;
 use checks::metrics::gossip::{HEARD, first_hearings};
 use sim_core::peer::Peer;
 use sim_core::record::{Record, StatusChange};
+use sim_core::sorted::{Order as _, SortedMap};
 use sim_core::time::Time;
 
 /// The statuses of a record, or what stands for them where it has none; in order of time.
@@ -32,8 +32,8 @@ pub fn statuses(record: &Record) -> Cow<'_, [StatusChange]> {
         for suspicion in suspicions(record) {
             changes.extend([(suspicion.from, suspicion.of, 1), (suspicion.until, suspicion.of, -1)]);
         }
-        changes.sort_unstable();
-        let mut by: BTreeMap<i64, i64> = BTreeMap::new();
+        changes.order();
+        let mut by: SortedMap<i64, i64> = SortedMap::new();
         for (at, of, change) in changes {
             let count = by.entry(of).or_default();
             let before = *count;
@@ -44,7 +44,7 @@ pub fn statuses(record: &Record) -> Cow<'_, [StatusChange]> {
             }
         }
     }
-    found.sort_by_cached_key(|change| change.at);
+    found.order_by_key(|change| change.at);
     Cow::Owned(found)
 }
 

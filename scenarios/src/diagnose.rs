@@ -4,10 +4,10 @@
 //! All luck belongs to entities, so a run can be taken to an instant and go on with other luck, for everyone or for one link. The share
 //! of such futures that fail too says how far the failure was decided by then.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
 
 use sim_core::change::{Change, Entity};
+use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 
@@ -131,7 +131,7 @@ pub fn diagnose(
             (entity, still)
         });
         let mut by: Vec<(Entity, f64)> = by.filter(|(_, still)| *still < 1.0).collect();
-        by.sort_by(|a, b| a.1.total_cmp(&b.1));
+        by.order_by(|a, b| a.1.total_cmp(&b.1));
         Decision { open: open.0, closed: closed.0, shares: (open.1, closed.1), by }
     });
     let passing = decided.as_ref().and_then(|decided| {
@@ -184,7 +184,7 @@ fn missing(story: &[Line], other: &[Line]) -> Option<Line> {
     fn event(line: &Line) -> (&str, &str, &str, &str) {
         (&line.who, line.what, &line.peer, &line.text)
     }
-    let mut there: BTreeMap<_, usize> = BTreeMap::new();
+    let mut there: SortedMap<_, usize> = SortedMap::new();
     for line in other {
         *there.entry(event(line)).or_default() += 1;
     }
@@ -213,9 +213,9 @@ fn with(scenario: &Scenario, change: Change) -> Scenario {
 
 /// The entities that did something between two instants.
 fn acting(loaded: &Loaded, seed: u64, from: Time, until: Time) -> Vec<Entity> {
-    let mut links = BTreeSet::new();
-    let mut nodes = BTreeSet::new();
-    let mut clients = BTreeSet::new();
+    let mut links = SortedSet::new();
+    let mut nodes = SortedSet::new();
+    let mut clients = SortedSet::new();
     for line in lines(loaded, seed, until).into_iter().filter(|line| line.at >= from) {
         match line.what {
             "send" | "reply" | "attempt" if line.who != line.peer => {
@@ -235,7 +235,7 @@ fn acting(loaded: &Loaded, seed: u64, from: Time, until: Time) -> Vec<Entity> {
     }
     let faults = crate::run::run(loaded, seed, &crate::run::RunOptions { unchecked: true }).record.faults;
     let ids = loaded.scenario.fault_ids();
-    let struck: BTreeSet<u32> = faults
+    let struck: SortedSet<u32> = faults
         .iter()
         .filter(|fault| fault.at >= from)
         .filter_map(|fault| ids.get(fault.line).copied())

@@ -1,7 +1,8 @@
 //! What the runs of a folder found: each cause of failure once, with its fastest run.
 
-use std::collections::BTreeMap;
 use std::path::Path;
+
+use sim_core::sorted::SortedMap;
 
 use crate::campaign::folder::Folder;
 use crate::campaign::lines::{Builds, Lines};
@@ -21,7 +22,7 @@ pub struct Found {
     /// How many of them failed.
     pub failed: u64,
     /// Why, by cause.
-    pub causes: BTreeMap<String, Cause>,
+    pub causes: SortedMap<String, Cause>,
 }
 
 /// A cause of failures.

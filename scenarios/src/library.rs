@@ -1,6 +1,8 @@
 //! The scenarios and comparisons that come with the program, embedded in it. A file `library/<group>/<name>.ron` is here
 //! as the scenario `<group>/<name>`, `comparisons/<group>/<name>.ron` as a comparison; nothing else is needed to add one.
 
+use sim_core::sorted::Order as _;
+
 use crate::text::Document;
 
 /// Names and texts, sorted by name.
@@ -56,7 +58,7 @@ pub fn tags(name: &str) -> Vec<String> {
 #[must_use]
 pub fn all_tags() -> Vec<String> {
     let mut all: Vec<String> = names().into_iter().flat_map(tags).collect();
-    all.sort();
+    all.order();
     all.dedup();
     all
 }

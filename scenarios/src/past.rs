@@ -1,10 +1,9 @@
 //! What led to an event, or to what a failed check reports: its causes in a run's trace.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use checks::metrics::leads;
 use sim_core::peer::Peer;
 use sim_core::record::{Record, StatusChange};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
@@ -23,9 +22,9 @@ const FAULTS_MAX: usize = 6;
 /// There is no such line, or no check failed.
 pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, String> {
     let mut causes: Vec<Option<u64>> = Vec::new();
-    let mut ends: BTreeMap<u64, u64> = BTreeMap::new();
+    let mut ends: SortedMap<u64, u64> = SortedMap::new();
     let mut faults: Vec<u64> = Vec::new();
-    let mut statuses: BTreeMap<(Time, String), u64> = BTreeMap::new();
+    let mut statuses: SortedMap<(Time, String), u64> = SortedMap::new();
     let whole = (Time::ZERO, Time::NEVER);
     let record = each(loaded, seed, whole, |line| {
         causes.push(line.cause);
@@ -61,7 +60,7 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
         return Err(format!("there is no line {line}: they are 1 to {}", causes.len()));
     }
     let before = |line: &u64| causes[*line as usize - 1];
-    let wanted: BTreeSet<u64> =
+    let wanted: SortedSet<u64> =
         roots.iter().flat_map(|line| std::iter::successors(Some(*line), before)).collect();
     // What an event made of its node is no cause, but says what the event meant.
     let is_effect = |line: &Line| {
@@ -77,14 +76,14 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
 }
 
 /// Where several nodes lead at once before a line, the lines in which they began to: whoever reads the story must know of all.
-fn leading(record: &Record, statuses: &BTreeMap<(Time, String), u64>) -> impl Fn(u64) -> Vec<u64> + use<> {
+fn leading(record: &Record, statuses: &SortedMap<(Time, String), u64>) -> impl Fn(u64) -> Vec<u64> + use<> {
     let line = |change: &StatusChange| {
         let name = record.nodes.get(change.node.index())?.name.clone();
         Some((change.node, leads(&change.role), *statuses.get(&(change.at, name))?))
     };
     let changes: Vec<(Peer, bool, u64)> = record.statuses.iter().filter_map(line).collect();
     move |end| {
-        let mut last: BTreeMap<Peer, Option<u64>> = BTreeMap::new();
+        let mut last: SortedMap<Peer, Option<u64>> = SortedMap::new();
         for (node, leads, line) in changes.iter().filter(|(_, _, line)| *line <= end) {
             last.insert(*node, leads.then_some(*line));
         }

@@ -3,13 +3,12 @@
 //! A run is a function of its scenario and seed, so it is recorded by running it again, when its outcome is known. A run that
 //! nobody wants to step through pays nothing.
 
-use std::collections::BTreeMap;
-
 use checks::outage;
 use checks::verdict::Verdict;
 use sim_core::any::AnyNode;
 use sim_core::observer::Watcher;
 use sim_core::recording::{Glance, NODES_MAX, Part, Recorder};
+use sim_core::sorted::{Order as _, SortedMap};
 use sim_core::time::{Span, Time};
 use sim_core::value::Key;
 
@@ -93,11 +92,11 @@ fn keys(outcome: &Outcome) -> Vec<Option<Key>> {
         }
     };
     accused(outcome).filter_map(|place| entries.get(place)).for_each(|entry| add(entry.operation.key));
-    let mut asked: BTreeMap<Option<Key>, usize> = BTreeMap::new();
+    let mut asked: SortedMap<Option<Key>, usize> = SortedMap::new();
     entries.iter().for_each(|entry| *asked.entry(entry.operation.key).or_default() += 1);
     let mut asked: Vec<(usize, Option<Key>)> = asked.into_iter().map(|(key, count)| (count, key)).collect();
-    asked.sort_by_key(|(count, key)| (std::cmp::Reverse(*count), *key));
+    asked.order_by_key(|(count, key)| (std::cmp::Reverse(*count), *key));
     asked.into_iter().for_each(|(_, key)| add(key));
-    keys.sort_unstable();
+    keys.order();
     keys
 }

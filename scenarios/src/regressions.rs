@@ -3,12 +3,12 @@
 //! A kept run has the cluster, the clients, the faults and the seed with which it failed. The model's settings are those that
 //! the scenario has now, for a setting may be the cure.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use checks::verdict::Verdict;
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::campaign::disk::{System, replace};
 use crate::capsule::Capsule;
@@ -151,7 +151,7 @@ impl Regressions {
     #[must_use]
     pub fn changed_settings(&self, loaded: &Loaded) -> String {
         let now = settings(&loaded.scenario);
-        let mut changed = BTreeSet::new();
+        let mut changed = SortedSet::new();
         for kept in self.runs.iter().filter_map(|kept| Capsule::parse(&kept.text, &loaded.name).ok()) {
             let then = settings(&kept.loaded.scenario);
             let differs = |(name, value): &(&String, &String)| then.get(*name) != Some(*value);
@@ -206,7 +206,7 @@ impl Regressions {
 }
 
 /// The settings of a scenario's model, each by its name.
-fn settings(scenario: &Scenario) -> BTreeMap<String, String> {
+fn settings(scenario: &Scenario) -> SortedMap<String, String> {
     let model = serde_json::to_value(&scenario.model).unwrap_or_default();
     let fields = model.as_object().and_then(|model| model.values().next()?.as_object().cloned());
     fields.into_iter().flatten().map(|(name, value)| (name, value.to_string())).collect()

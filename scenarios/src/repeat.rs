@@ -4,6 +4,7 @@
 use std::path::PathBuf;
 
 use serde_json::{Value, json};
+use sim_core::sorted::Order as _;
 
 use crate::campaign::folder::Folder;
 use crate::campaign::lines::{Builds, Lines};
@@ -47,7 +48,7 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
     }
     if matching.windows(2).all(|pair| pair[0].1.is_as_typed(pair[1].1)) {
         // A file that was edited between two explorations gives two scenarios: the one that ran later is meant.
-        matching.sort_by_key(|(hash, _)| logs.iter().filter_map(|log| log.begins(hash, seed)).max());
+        matching.order_by_key(|(hash, _)| logs.iter().filter_map(|log| log.begins(hash, seed)).max());
         matching.drain(..matching.len().saturating_sub(1));
     }
     let [(hash, _)] = matching.as_slice() else {

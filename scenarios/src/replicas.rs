@@ -4,15 +4,14 @@
 //! A look changes nothing; it lies between two steps of the world. It costs time, so a run is looked at only at its end
 //! unless one of its checks is about replicas. Deliberately absent: the judgement (`checks::weak::agreement`).
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use models::model::{Model, Replicas};
-use sim_core::gather::gather;
 use sim_core::machine::Machine;
 use sim_core::peer::Peer;
 use sim_core::record::{Agreed, Measure, Record, Violation};
+use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::value::Key;
 use sim_core::world::limits::Pulse;
@@ -39,7 +38,7 @@ pub(crate) struct Looks {
     unsettled: Vec<Measure>,
     /// The last look, if nothing escaped it.
     complete: Option<Time>,
-    open: BTreeMap<Option<Key>, Agreed>,
+    open: SortedMap<Option<Key>, Agreed>,
     over: Vec<Agreed>,
 }
 
@@ -94,7 +93,7 @@ impl Looks {
             Holdings::Held(held) => {
                 self.complete = Some(at);
                 let agreed = |(key, values)| (key, Agreed { key, values, from: at, until: at });
-                self.open = gather(held.into_iter().map(agreed));
+                self.open = held.into_iter().map(agreed).collect();
             }
             Holdings::Replicas(found) => self.compare(at, is_whole, found),
         }
@@ -112,7 +111,7 @@ impl Looks {
         self.complete = (found.unsettled == 0 && is_whole).then_some(at);
         let mut agreed = found.agreed;
         if self.complete.is_some() && agreed.len() < before.len() {
-            let there: BTreeSet<Option<Key>> = agreed.iter().map(|(key, _)| *key).collect();
+            let there: SortedSet<Option<Key>> = agreed.iter().map(|(key, _)| *key).collect();
             agreed.extend(before.keys().filter(|key| !there.contains(key)).map(|key| (*key, Vec::new())));
         }
         for (key, values) in agreed {
@@ -153,7 +152,7 @@ impl Looks {
             }
         }
         self.over.extend(self.open.into_values());
-        self.over.sort_by_key(|agreed| (agreed.from, agreed.key));
+        self.over.order_by_key(|agreed| (agreed.from, agreed.key));
         record.agreed = self.over;
     }
 }

@@ -1,6 +1,7 @@
 //! Nodes with settings of their own: mixed versions, and upgrades that take effect when a node boots again.
 
 use sim_core::any::AnyConfig;
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 use sim_core::world::{ConfigError, NodeGroup};
 
@@ -18,7 +19,7 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
     let mut nodes = singles(base, &names.places);
     // The latest that has begun applies, whatever the order of the lines.
     let mut versions: Vec<_> = versions.iter().collect();
-    versions.sort_by_cached_key(|version| version.from);
+    versions.order_by_key(|version| version.from);
     for version in versions {
         let own = singles(version.model.get().groups(&machines), &names.places);
         for (place, other) in own.into_iter().enumerate() {

@@ -87,7 +87,6 @@ pub mod disk;
 pub mod fault;
 mod fifo;
 pub mod fingerprint;
-pub mod gather;
 pub mod history;
 #[doc(hidden)]
 pub mod kinds;
@@ -112,6 +111,7 @@ mod request;
 #[doc(hidden)]
 pub mod room;
 mod slab;
+pub mod sorted;
 mod sources;
 pub mod time;
 pub mod trace;

@@ -4,7 +4,7 @@
 //! damaged bytes nor a client that asks little cost memory.
 //! Deliberately absent: hashing, and what is at a place.
 
-use std::collections::BTreeMap;
+use crate::sorted::SortedMap;
 
 /// No number from this on is small.
 const SMALL: u64 = 1 << 16;
@@ -20,7 +20,7 @@ pub struct Places {
     /// By small numbers.
     small: Vec<u32>,
     /// By others, none of which the list reaches.
-    large: BTreeMap<u64, u32>,
+    large: SortedMap<u64, u32>,
     /// How many numbers have a place.
     held: u64,
 }

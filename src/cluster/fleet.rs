@@ -1,6 +1,5 @@
 //! `squall cluster report`: static files about finished jobs, for a web server or a browser.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::UNIX_EPOCH;
@@ -12,6 +11,7 @@ use scenarios::campaign::recipe::RECIPE;
 use scenarios::found::{Cause, Found};
 use scenarios::replay::command;
 use scenarios::run::{RunOptions, run};
+use scenarios::sim_core::sorted::{Order as _, SortedMap};
 
 use super::job::{RESULT, State};
 use crate::output::{self, Trouble, cannot};
@@ -44,7 +44,7 @@ pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {
             return Err(cannot(format!("{}: no finished job of `squall cluster` is here", dir.display())));
         }
     }
-    jobs.sort_by_key(|job| std::cmp::Reverse(job.state.ended));
+    jobs.order_by_key(|job| std::cmp::Reverse(job.state.ended));
     let _folder = campaign::folder(Some(&args.out))?;
     let page = args.out.join(PAGE);
     output::write_whole(&page, fleet_page(&fleet(&jobs, &args.out)?).as_bytes())?;
@@ -67,14 +67,14 @@ fn collect(dir: &Path, jobs: &mut Vec<Finished>) -> Result<(), Trouble> {
     }
     let entries = std::fs::read_dir(dir).with_context(|| dir.display().to_string())?;
     let mut below: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    below.sort_unstable();
+    below.order();
     below.iter().filter(|path| path.is_dir()).try_for_each(|path| collect(path, jobs))
 }
 
 fn fleet(jobs: &[Finished], out: &Path) -> Result<Fleet, Trouble> {
     let (mut days, mut commits) =
-        (BTreeMap::<String, (u64, u64)>::new(), Vec::<(String, u64, u64, u64)>::new());
-    let mut causes: BTreeMap<&str, (u64, &Cause, Vec<String>)> = BTreeMap::new();
+        (SortedMap::<String, (u64, u64)>::new(), Vec::<(String, u64, u64, u64)>::new());
+    let mut causes: SortedMap<&str, (u64, &Cause, Vec<String>)> = SortedMap::new();
     for Finished { state, found } in jobs {
         let day = days.entry(files::day(state.ended)).or_default();
         (day.0, day.1) = (day.0 + found.runs, day.1 + found.failed);
@@ -112,7 +112,7 @@ fn fleet(jobs: &[Finished], out: &Path) -> Result<Fleet, Trouble> {
             commits,
         });
     }
-    failures.sort_by_key(|failure| std::cmp::Reverse(failure.runs));
+    failures.order_by_key(|failure| std::cmp::Reverse(failure.runs));
     let days = days.into_iter().map(|(day, (runs, failed))| (day, runs, failed)).collect();
     Ok(Fleet { days, failures, commits })
 }

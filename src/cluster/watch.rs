@@ -1,6 +1,5 @@
 //! A job under way: how far its shards are, by what is in their folders.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{IsTerminal, Read, Seek, SeekFrom, Write};
 use std::path::PathBuf;
@@ -9,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use scenarios::campaign::log::{RUNS, WORLDS};
 use scenarios::explore::causes;
+use scenarios::sim_core::sorted::SortedSet;
 
 use super::job::{Job, State};
 use crate::meter::{clear, duration, now};
@@ -36,7 +36,7 @@ pub fn watch(job: &Job, state: &State, enough: Option<u64>, stop: &AtomicBool) -
     let terminal = std::io::stderr().is_terminal();
     let mut logs: Vec<Log> = job.folders().into_iter().map(Log::new).collect();
     let (started, mut asked, mut told) = (now(), now(), now());
-    let mut failures = BTreeSet::new();
+    let mut failures = SortedSet::new();
     let mut is_idle = false;
     loop {
         logs.iter_mut().for_each(|log| log.look(&mut failures));
@@ -120,7 +120,7 @@ impl Log {
     }
 
     /// Counts the lines that are new, and keeps what failed in them.
-    fn look(&mut self, failures: &mut BTreeSet<String>) {
+    fn look(&mut self, failures: &mut SortedSet<String>) {
         let opened = [RUNS, WORLDS].iter().find_map(|name| File::open(self.dir.join(name)).ok());
         let mut text = Vec::new();
         let found = opened

@@ -4,10 +4,9 @@
 //! An operation belongs to what began last of all that lasted during it. A fault also answers for the operations after its end,
 //! until a second is as good as it was before all of them, or until nine of ten are well. Deliberately absent: the objective itself ([`crate::bounds`]).
 
-use std::collections::BTreeMap;
-
 use sim_core::history::{Entry, Outcome, Reason};
 use sim_core::record::Record;
+use sim_core::sorted::{Order as _, SortedMap};
 use sim_core::time::{Span, Time};
 
 use crate::bounds::{Budget, Goal, budget_over, misses};
@@ -124,8 +123,8 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
         possible.into_iter().find(|place| events[*place].until > entry.invoked)
     };
     let reasons = Reasons::of(record);
-    type Part = (BTreeMap<usize, Time>, BTreeMap<Why, u64>);
-    let mut parts: BTreeMap<Option<usize>, Part> = BTreeMap::new();
+    type Part = (SortedMap<usize, Time>, SortedMap<Why, u64>);
+    let mut parts: SortedMap<Option<usize>, Part> = SortedMap::new();
     for entry in &missed {
         let event = met(entry);
         let (own, why) = parts.entry(event.map(|event| events[event].group)).or_default();
@@ -136,7 +135,7 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
     let cause = |(group, (own, why)): (Option<usize>, Part)| {
         let missed: u64 = why.values().sum();
         let mut why: Vec<(Why, u64)> = why.into_iter().collect();
-        why.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        why.order_by_key(|(_, count)| std::cmp::Reverse(*count));
         Cause {
             name: group.map(|group| names[group].clone()),
             from: own.values().min().copied().unwrap_or_default(),
@@ -147,7 +146,7 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
         }
     };
     let mut causes: Vec<Cause> = parts.into_iter().map(cause).collect();
-    causes.sort_by_key(|cause| std::cmp::Reverse(cause.missed));
+    causes.order_by_key(|cause| std::cmp::Reverse(cause.missed));
     Some(Account { budget, causes })
 }
 
@@ -171,7 +170,7 @@ fn events(record: &Record, goal: &Goal, planned: &[Planned]) -> (Vec<Event>, Vec
     for own in planned.iter().filter(|own| own.from < record.ended) {
         events.push(Event { group: group(Err(&own.name)), from: own.from, until: wells.after(own.until) });
     }
-    events.sort_by_cached_key(|event| event.from);
+    events.order_by_key(|event| event.from);
     let names = keys.iter().map(|key| match key {
         Ok(line) => name(record, *line),
         Err(name) => (*name).to_string(),
@@ -254,9 +253,9 @@ impl Reasons {
         }
         let shed = told(record, "turned away").iter().filter(|own| own.value > 0);
         windows.extend(shed.map(|own| (own.at, Why::Shed(service_of(record, own.node).to_string()))));
-        windows.sort();
+        windows.order();
         let mut ends: Vec<Time> = told(record, "requests").iter().map(|own| own.at).collect();
-        ends.sort_unstable();
+        ends.order();
         let gaps = ends.windows(2).map(|pair| pair[1].since(pair[0]));
         let window = gaps.filter(|gap| *gap > Span::ms(1)).min().unwrap_or_default();
         Reasons { leaderless: leaderless(record), windows, window }

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 use sim_core::record::{Record, TraceSpan};
+use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 
 use crate::metrics::About;
@@ -50,7 +51,7 @@ pub fn path(spans: &[&TraceSpan]) -> Vec<Piece> {
         children.entry(span.parent).or_default().push(span);
     }
     for list in children.values_mut() {
-        list.sort_by_key(|span| std::cmp::Reverse((span.end, span.ok, span.begin)));
+        list.order_by_key(|span| std::cmp::Reverse((span.end, span.ok, span.begin)));
     }
     let mut pieces = Vec::new();
     let Some(root) = spans.iter().find(|span| span.parent == 0) else { return pieces };

@@ -5,6 +5,7 @@
 //! "Simulation Modeling and Analysis", §9.5.
 
 use sim_core::record::Record;
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use crate::statistics::{half_width, mean_variance};
@@ -41,7 +42,7 @@ pub fn course(record: &Record) -> Option<Course> {
     let ok = record.history.entries.iter().filter(|entry| entry.is_ok());
     let mut latencies: Vec<(Time, f64)> =
         ok.map(|entry| (entry.invoked, entry.completed.since(entry.invoked).0 as f64 / 1e6)).collect();
-    latencies.sort_by_cached_key(|(at, _)| *at);
+    latencies.order_by_key(|(at, _)| *at);
     let groups = latencies.chunks_exact(GROUP);
     let values: Vec<f64> =
         groups.map(|group| group.iter().map(|(_, ms)| ms).sum::<f64>() / GROUP as f64).collect();

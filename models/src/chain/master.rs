@@ -4,12 +4,12 @@
 //! when they fail. A server that only seems to have failed answers no queries by the time at which the master removes it,
 //! because a report allows it to for less than `timeout`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::message::{Message, Order, Timer};
@@ -24,7 +24,7 @@ pub struct Master {
     /// Messages that wait until the order is on disk.
     journal: Journal<(Peer, Message)>,
     booted: Time,
-    seen: BTreeMap<Peer, Seen>,
+    seen: SortedMap<Peer, Seen>,
 }
 
 /// The latest report of a server.
@@ -53,7 +53,7 @@ impl Node for Master {
             order: Arc::new(order.clone()),
             journal,
             booted: ctx.now(),
-            seen: BTreeMap::new(),
+            seen: SortedMap::new(),
         };
         // It does not know whether servers restarted meanwhile, so they all begin anew.
         master.set(order.servers, None, ctx);

@@ -2,13 +2,14 @@
 //!
 //! `link` has the messages between neighbours.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::config::Chain;
@@ -53,14 +54,14 @@ pub struct Server {
     /// Its log is the beginning of its predecessor's.
     pub(super) is_connected: bool,
     /// Updates that overtook others on their way, by the index before them.
-    pub(super) early: BTreeMap<u64, Vec<Update>>,
+    pub(super) early: SortedMap<u64, Vec<Update>>,
     pub(super) next: Option<Next>,
     /// As the tail: number of updates that the newcomer needs. This server answers no more.
     pub(super) handed: Option<u64>,
     /// Number of updates that the tail has processed, as far as this server knows. Those behind them are the paper's Sent.
     pub(super) processed: u64,
     /// Requests of updates that the tail has not processed, by index.
-    pub(super) asked: BTreeMap<u64, RequestId>,
+    pub(super) asked: SortedMap<u64, RequestId>,
     /// Queries that wait for the next order.
     held: Vec<Request>,
     work: VecDeque<Task>,
@@ -97,11 +98,11 @@ impl Node for Server {
             order: Arc::default(),
             until: Time::ZERO,
             is_connected: false,
-            early: BTreeMap::new(),
+            early: SortedMap::new(),
             next: None,
             handed: None,
             processed: 0,
-            asked: BTreeMap::new(),
+            asked: SortedMap::new(),
             held: Vec::new(),
             work: VecDeque::new(),
             is_busy: false,

@@ -5,10 +5,11 @@
 //! no longer: comparisons ([`super::gossip`]) bring what is missing. Deliberately absent: passing on along the tree what a
 //! comparison brought.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use sim_core::peer::Peer;
 use sim_core::random::Rng;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::config::{Crdt, Via};
@@ -23,7 +24,7 @@ use crate::gossip::plumtree::port::Port;
 #[derive(Debug)]
 pub(super) struct Broadcast {
     node: PlumtreeNode,
-    kept: BTreeMap<u64, Objects>,
+    kept: SortedMap<u64, Objects>,
     /// The names of what is kept, in the order in which it came.
     order: VecDeque<u64>,
     keep: usize,
@@ -81,7 +82,7 @@ impl CrdtNode {
         let mut port = Through { ctx, out: Vec::new() };
         let node = PlumtreeNode::start(&tree.shared(), &mut port);
         let out = port.out;
-        let (kept, order) = (BTreeMap::new(), VecDeque::new());
+        let (kept, order) = (SortedMap::new(), VecDeque::new());
         self.tree = Some(Broadcast { node, kept, order, keep: crdt.keep as usize });
         self.fill(out, ctx);
     }

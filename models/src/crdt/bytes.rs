@@ -2,10 +2,8 @@
 //!
 //! Deliberately absent: versions of the format; a log lives as long as its run.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Key, Value};
 
 use crate::wal::bytes::{Reader, Writer};
@@ -94,18 +92,17 @@ impl<A: Stored, B: Stored> Stored for (A, B) {
     }
 }
 
-impl<T: Stored + Ord> Stored for BTreeSet<T> {
+impl<T: Stored + Ord> Stored for SortedSet<T> {
     fn put(&self, out: &mut Writer<'_>) {
         out.number(self.len() as u64);
         self.iter().for_each(|it| it.put(out));
     }
-    fn take(from: &mut Reader<'_>) -> Option<BTreeSet<T>> {
-        let all: Option<Vec<T>> = (0..from.count()?).map(|_| T::take(from)).collect();
-        all.map(gather)
+    fn take(from: &mut Reader<'_>) -> Option<SortedSet<T>> {
+        (0..from.count()?).map(|_| T::take(from)).collect()
     }
 }
 
-impl<K: Stored + Ord, V: Stored> Stored for BTreeMap<K, V> {
+impl<K: Stored + Ord, V: Stored> Stored for SortedMap<K, V> {
     fn put(&self, out: &mut Writer<'_>) {
         out.number(self.len() as u64);
         for (key, value) in self {
@@ -113,9 +110,7 @@ impl<K: Stored + Ord, V: Stored> Stored for BTreeMap<K, V> {
             value.put(out);
         }
     }
-    fn take(from: &mut Reader<'_>) -> Option<BTreeMap<K, V>> {
-        let entries = (0..from.count()?).map(|_| Some((K::take(from)?, V::take(from)?)));
-        let all: Option<Vec<(K, V)>> = entries.collect();
-        all.map(gather)
+    fn take(from: &mut Reader<'_>) -> Option<SortedMap<K, V>> {
+        (0..from.count()?).map(|_| Some((K::take(from)?, V::take(from)?))).collect()
     }
 }

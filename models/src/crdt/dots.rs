@@ -3,9 +3,8 @@
 //!
 //! Deliberately absent: what an update did, which is the type's own.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use super::bytes::stored;
 use super::lattice::Lattice;
@@ -24,8 +23,8 @@ stored!(Dot { node, count });
 /// A set of dots: for each replica all up to a number, and those beyond a gap one by one. Equal sets have one form.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Dots {
-    upto: BTreeMap<Peer, u64>,
-    beyond: BTreeSet<Dot>,
+    upto: SortedMap<Peer, u64>,
+    beyond: SortedSet<Dot>,
 }
 
 stored!(Dots { upto, beyond });
@@ -38,7 +37,7 @@ impl Dots {
     }
 
     /// The dots one by one, unless there are ranges among them.
-    pub(super) fn singles(&self) -> Option<&BTreeSet<Dot>> {
+    pub(super) fn singles(&self) -> Option<&SortedSet<Dot>> {
         self.upto.is_empty().then_some(&self.beyond)
     }
 

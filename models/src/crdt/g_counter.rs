@@ -1,8 +1,7 @@
 //! The grow-only counter (Shapiro et al., INRIA RR-7506, 2011, §3.1.1): each replica's own sum; the value is their sum.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -11,7 +10,7 @@ use super::lattice::{Author, Lattice, Replicated};
 /// A counter that only grows. It offers `Add` of numbers that are not negative, and `Read`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GCounter {
-    sums: BTreeMap<Peer, u64>,
+    sums: SortedMap<Peer, u64>,
 }
 
 stored!(GCounter { sums });

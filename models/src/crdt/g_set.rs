@@ -1,8 +1,6 @@
 //! The grow-only set (INRIA RR-7506, §3.3.1): joining is the union.
 
-use std::collections::BTreeSet;
-
-use sim_core::gather::gather;
+use sim_core::sorted::SortedSet;
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -11,7 +9,7 @@ use super::lattice::{Author, Lattice, Replicated};
 /// A set that only grows. It offers `Insert` and `Read`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GSet {
-    elements: BTreeSet<Value>,
+    elements: SortedSet<Value>,
 }
 
 stored!(GSet { elements });
@@ -20,7 +18,7 @@ impl GSet {
     /// The set of one element.
     #[must_use]
     pub fn of(element: &Value) -> GSet {
-        GSet { elements: gather([element.clone()]) }
+        GSet { elements: [element.clone()].into() }
     }
 
     /// Whether the element is there.

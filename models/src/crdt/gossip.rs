@@ -4,11 +4,9 @@
 //!
 //! Deliberately absent: pushing to those that have not acknowledged, which is [`super::spread`].
 
-use std::collections::BTreeMap;
-
 use sim_core::fingerprint::content;
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::config::Via;
 use super::lattice::Lattice;
@@ -23,14 +21,14 @@ use crate::gossip::tree;
 pub struct Rumors {
     next: u64,
     /// Each with how often something counted against telling it on.
-    hot: BTreeMap<u64, (Objects, u16)>,
+    hot: SortedMap<u64, (Objects, u16)>,
 }
 
 impl Rumors {
     /// No rumor yet; numbers begin at `first`.
     #[must_use]
     pub fn new(first: u64) -> Rumors {
-        Rumors { next: first, hot: BTreeMap::new() }
+        Rumors { next: first, hot: SortedMap::new() }
     }
 
     /// A delta becomes a rumor.
@@ -89,7 +87,7 @@ impl CrdtNode {
     fn below(&self, leaves: &[u32]) -> Objects {
         let inside = |place: u64| leaves.iter().any(|leaf| tree::below(place, *leaf));
         let states = self.objects().states.iter().filter(|(key, _)| inside(content(key)));
-        Objects { states: gather(states.map(|(key, state)| (*key, state.clone()))) }
+        Objects { states: states.map(|(key, state)| (*key, state.clone())).collect() }
     }
 
     pub(super) fn begin_comparison(&mut self, other: Peer, ctx: &mut Ctx<'_>) {

@@ -1,9 +1,7 @@
 //! The multi-value register (INRIA RR-7506, §3.2.2; its deltas: Almeida, Shoker & Baquero, JPDC 2018, §7.3): writes that
 //! did not know of each other are all kept, until one that knows of them is made.
 
-use std::collections::BTreeMap;
-
-use sim_core::gather::gather;
+use sim_core::sorted::{Order as _, SortedMap};
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -15,7 +13,7 @@ use super::lattice::{Author, Lattice, Replicated};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct MvRegister {
     /// The writes that no other replaced.
-    values: BTreeMap<Dot, Value>,
+    values: SortedMap<Dot, Value>,
     /// All writes known here.
     seen: Dots,
 }
@@ -41,12 +39,12 @@ impl Replicated for MvRegister {
         let dot = self.seen.next(author.node);
         let mut seen = self.seen.clone();
         seen.add(dot);
-        Some(MvRegister { values: gather([(dot, value.clone())]), seen })
+        Some(MvRegister { values: [(dot, value.clone())].into(), seen })
     }
 
     fn value(&self) -> Value {
         let mut values: Vec<Value> = self.values.values().cloned().collect();
-        values.sort();
+        values.order();
         match values.len() {
             0 => Value::Nil,
             1 => values.remove(0),

@@ -7,15 +7,15 @@
 //! addition that a client tries at two replicas counts twice. A record is a delta, and after it the name of the client's update,
 //! or the replica's new name, or nothing. Deliberately absent: compaction of the log.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 use sim_core::carried::Carried;
 use sim_core::disk::{FileId, SyncId, SyncResult};
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Value};
 
 use super::broadcast::Broadcast;
@@ -59,7 +59,7 @@ pub struct CrdtNode {
     /// Its place in the broadcast tree, if there is one.
     pub(super) tree: Option<Broadcast>,
     /// The latest update of each process of clients that was made here, by its number there.
-    updated: BTreeMap<u32, u32>,
+    updated: SortedMap<u32, u32>,
     /// The latest messages by which copies were compared, and the last number given to one.
     compared: Heard,
     number: u64,
@@ -117,7 +117,7 @@ impl Node for CrdtNode {
         if opened.recovery == Recovery::Refused {
             ctx.halt("the log is damaged");
         }
-        let (mut objects, mut updated, mut author) = (Objects::default(), BTreeMap::new(), ctx.me());
+        let (mut objects, mut updated, mut author) = (Objects::default(), SortedMap::new(), ctx.me());
         let mut wal = opened.wal;
         if opened.records.is_empty() && ctx.life() > 1 {
             author = renamed(author, config.nodes, ctx.life());
@@ -233,7 +233,7 @@ impl Node for CrdtNode {
                 let Some(delta) = own.delta(call, author) else {
                     return ctx.reply(id, Reply::Rejected);
                 };
-                let delta = Objects { states: gather([(operation.key, delta)]) };
+                let delta = Objects { states: [(operation.key, delta)].into() };
                 self.updated.insert(id.process, id.serial);
                 self.change_by(delta, None, Some((id.process, id.serial)), ctx);
                 Value::Nil
@@ -375,8 +375,8 @@ impl CrdtNode {
         let me = ctx.me().index() as u32;
         let others = self.nodes.saturating_sub(1);
         // A shuffle of all others' beginning, of which only the places that were swapped are written down.
-        let mut moved: BTreeMap<u32, u32> = BTreeMap::new();
-        let at = |moved: &BTreeMap<u32, u32>, place: u32| {
+        let mut moved: SortedMap<u32, u32> = SortedMap::new();
+        let at = |moved: &SortedMap<u32, u32>, place: u32| {
             moved.get(&place).copied().unwrap_or(if place < me { place } else { place + 1 })
         };
         let pick = |place: u32| {

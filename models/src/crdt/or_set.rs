@@ -4,9 +4,7 @@
 //! A removal takes away the insertions that its replica had seen and no others: of an insertion and a removal that did
 //! not know of each other, the insertion wins.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use sim_core::gather::gather;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -17,7 +15,7 @@ use super::lattice::{Author, Lattice, Replicated};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OrSet {
     /// Each element with the insertions that are not removed; never none.
-    elements: BTreeMap<Value, BTreeSet<Dot>>,
+    elements: SortedMap<Value, SortedSet<Dot>>,
     /// All insertions known here, removed ones included.
     seen: Dots,
 }
@@ -70,11 +68,11 @@ impl Replicated for OrSet {
         match call {
             Call::Insert(element) => {
                 let dot = self.seen.next(author.node);
-                let elements = gather([(element.clone(), gather([dot]))]);
+                let elements = [(element.clone(), [dot].into())].into();
                 Some(OrSet { elements, seen: self.dots(element).chain([dot]).collect() })
             }
             Call::Remove(element) => {
-                Some(OrSet { elements: BTreeMap::new(), seen: self.dots(element).collect() })
+                Some(OrSet { elements: SortedMap::new(), seen: self.dots(element).collect() })
             }
             _ => None,
         }

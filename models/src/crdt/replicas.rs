@@ -2,10 +2,8 @@
 //!
 //! Deliberately absent: what clients read, which of two unlike states may be the same.
 
-use std::collections::BTreeSet;
-
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 use sim_core::value::Value;
 
 use super::node::CrdtNode;
@@ -16,8 +14,8 @@ use crate::model::{ReplicaState, Replicas};
 pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
     let mut found = Replicas::default();
     let all_up = nodes.first().is_some_and(|(_, node)| nodes.len() == node.nodes() as usize);
-    found.states = gather(nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())));
-    let keys: BTreeSet<_> = gather(nodes.iter().flat_map(|(_, node)| node.objects().states.keys()));
+    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
+    let keys: SortedSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
     for key in keys {
         let own = |place: usize| nodes[place].1.objects().states.get(key);
         let first = own(0);

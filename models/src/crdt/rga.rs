@@ -4,10 +4,8 @@
 //! Each element names the one it was put behind; of several put behind one, the latest comes first. Removed elements stay
 //! as tombstones, for others may be behind them. Deliberately absent: the removal of tombstones, which takes agreement.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -29,8 +27,8 @@ stored!(Id { count, node });
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Rga {
     /// Each element with the one it is behind; `None` for the head.
-    elements: BTreeMap<Id, (Option<Id>, Value)>,
-    removed: BTreeSet<Id>,
+    elements: SortedMap<Id, (Option<Id>, Value)>,
+    removed: SortedSet<Id>,
 }
 
 stored!(Rga { elements, removed });
@@ -66,14 +64,14 @@ impl Rga {
     #[must_use]
     pub fn insert(&self, previous: Option<Id>, value: &Value, node: Peer) -> Rga {
         let last = self.elements.last_key_value().map_or(0, |(id, _)| id.count);
-        let elements = gather([(Id { count: last + 1, node }, (previous, value.clone()))]);
-        Rga { elements, removed: BTreeSet::new() }
+        let elements = [(Id { count: last + 1, node }, (previous, value.clone()))].into();
+        Rga { elements, removed: SortedSet::new() }
     }
 
     /// The delta of removing an element.
     #[must_use]
     pub fn remove(&self, id: Id) -> Rga {
-        Rga { elements: BTreeMap::new(), removed: gather([id]) }
+        Rga { elements: SortedMap::new(), removed: [id].into() }
     }
 }
 

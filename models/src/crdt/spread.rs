@@ -5,9 +5,10 @@
 //! State-based CRDTs", ICDE'19, avoiding back-propagation). Deliberately absent: their other improvement, which takes out
 //! of a delta what was known already.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::lattice::Lattice;
 use super::state::Objects;
@@ -39,7 +40,7 @@ pub struct Spread {
     first: u64,
     deltas: VecDeque<Told>,
     /// Up to which number each other node has all.
-    acknowledged: BTreeMap<Peer, u64>,
+    acknowledged: SortedMap<Peer, u64>,
     keep: usize,
 }
 
@@ -51,7 +52,7 @@ impl Spread {
             began: first,
             first,
             deltas: VecDeque::new(),
-            acknowledged: BTreeMap::new(),
+            acknowledged: SortedMap::new(),
             keep: keep as usize,
         }
     }

@@ -2,8 +2,7 @@
 //!
 //! Deliberately absent: objects of different types in one system.
 
-use std::collections::BTreeMap;
-
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Key, Value};
 
 use super::bytes::{Stored, stored};
@@ -98,7 +97,7 @@ states! {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Objects {
     /// By key; `None` for the only one.
-    pub states: BTreeMap<Option<Key>, State>,
+    pub states: SortedMap<Option<Key>, State>,
 }
 
 stored!(Objects { states });

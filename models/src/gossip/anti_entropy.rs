@@ -6,15 +6,14 @@
 //! separate write. There are no deletions (and so no death certificates) and no durability: a restarted node starts
 //! empty, and the others fill it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use sim_core::fingerprint::content;
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Span;
 use sim_core::units::Bytes;
 use sim_core::value::{Call, Value};
@@ -128,7 +127,7 @@ pub struct Shared {
 /// A node and its database.
 pub struct AntiEntropyNode {
     shared: Arc<Shared>,
-    rows: BTreeMap<u64, (Version, i64)>,
+    rows: SortedMap<u64, (Version, i64)>,
     /// Hashes of the subtrees of the rows.
     hashes: tree::Sums,
     /// Number of the latest key that the node wrote itself. Each life of a node uses other keys.
@@ -155,7 +154,7 @@ impl Node for AntiEntropyNode {
         }
         AntiEntropyNode {
             shared: Arc::clone(shared),
-            rows: BTreeMap::new(),
+            rows: SortedMap::new(),
             hashes: tree::Sums::default(),
             written: (number >> 31) as u32,
             compared: Heard::default(),
@@ -171,7 +170,7 @@ impl Node for AntiEntropyNode {
         match message {
             Message::Hashes(_, hashes) => self.compare(from, &hashes, ctx),
             Message::Rows { leaves, rows, asks, .. } => {
-                let theirs: BTreeMap<u64, Version> = gather(rows.iter().map(|row| (row.0, row.1)));
+                let theirs: SortedMap<u64, Version> = rows.iter().map(|row| (row.0, row.1)).collect();
                 if self.shared.settings.exchange != Exchange::Pull || !asks {
                     for row in rows {
                         self.apply(row, ctx);

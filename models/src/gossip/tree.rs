@@ -5,7 +5,7 @@
 //! anything else walks here. Hashes are worked out anew, or kept in [`Sums`] by a database that grows. Deliberately absent: what is
 //! exchanged.
 
-use std::collections::BTreeMap;
+use sim_core::sorted::SortedMap;
 
 /// Whether a place lies below a subtree: one of level l is told by l leading bits.
 #[must_use]
@@ -23,7 +23,7 @@ pub fn hash(items: impl Iterator<Item = (u64, u64)>, subtree: u32) -> u64 {
 
 /// The hashes of all subtrees that have items, kept while items change. Equal to [`hash`] of all items.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Sums(BTreeMap<u32, u64>);
+pub struct Sums(SortedMap<u32, u64>);
 
 impl Sums {
     /// An item at a place has this content from now on, in a tree of this depth; `old` is the hash of what was there.

@@ -6,10 +6,9 @@
 //! With several independent services, a node has the lock once a majority of them have granted it: Redlock, by Redis's
 //! documentation on distributed locks. They tell nobody of each other's grants, so such a node asks again and again.
 
-use std::collections::BTreeSet;
-
 use sim_core::node::Context;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
 
 use super::{Lock, Message, Timer, Token};
@@ -50,7 +49,7 @@ pub enum News {
 pub struct Claim {
     services: Vec<Peer>,
     /// Services that have granted what the node asked for last, with that grant's number and time.
-    votes: (Token, Time, BTreeSet<Peer>),
+    votes: (Token, Time, SortedSet<Peer>),
     terms: Terms,
     lock: Lock,
     /// End of its lease, on its own clock, while it holds the lock.
@@ -70,7 +69,7 @@ impl Claim {
     #[must_use]
     pub fn among(services: Vec<Peer>, terms: Terms, token: Token) -> Claim {
         let lock = Lock { token, ..Lock::default() };
-        let votes = (0, Time::ZERO, BTreeSet::new());
+        let votes = (0, Time::ZERO, SortedSet::new());
         Claim { services, votes, terms, lock, until: None, asked: None }
     }
 
@@ -167,7 +166,7 @@ impl Claim {
         }
         let &Message::Granted { token, sent } = message else { return false };
         if (token, sent) > (self.votes.0, self.votes.1) {
-            self.votes = (token, sent, BTreeSet::new());
+            self.votes = (token, sent, SortedSet::new());
         }
         let is_latest = (token, sent) == (self.votes.0, self.votes.1);
         is_latest && self.votes.2.insert(from) && self.votes.2.len() == self.services.len() / 2 + 1

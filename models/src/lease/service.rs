@@ -4,7 +4,6 @@
 //! after a restart, and ignore it from then on. After a restart, the latest lease lasts for a whole time to live again, as
 //! etcd's leases do under a new leader.
 
-use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -12,6 +11,7 @@ use std::marker::PhantomData;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 
 use super::{Grants, Lock, Message, Rule, Timer, Token};
@@ -26,7 +26,7 @@ pub struct Service<M, T> {
     until: Time,
     /// Answers that wait for the disk.
     journal: Journal<(Peer, Message)>,
-    watchers: BTreeSet<Peer>,
+    watchers: SortedSet<Peer>,
     model: PhantomData<fn() -> (M, T)>,
 }
 
@@ -63,7 +63,7 @@ where
             ctx.arm(Timer::Expiry.into(), grants.ttl);
         }
         let until = ctx.wall() + grants.ttl;
-        Service { grants: *grants, lock, until, journal, watchers: BTreeSet::new(), model: PhantomData }
+        Service { grants: *grants, lock, until, journal, watchers: SortedSet::new(), model: PhantomData }
     }
 
     fn on_message(&mut self, from: Peer, message: M, ctx: &mut Context<'_, M, T>) {

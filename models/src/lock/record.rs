@@ -3,9 +3,8 @@
 //! A worker writes a whole record back, as a program writes back a file. So whoever writes too late also undoes what the
 //! record said of others' operations.
 
-use std::collections::BTreeMap;
-
 use sim_core::node::RequestId;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Value};
 
 use crate::wal::bytes::{Reader, Writer};
@@ -16,7 +15,7 @@ pub struct Record {
     /// The value of a register or counter.
     pub value: Value,
     /// Number and answer of each client process's latest write, so that a retried write takes effect once.
-    done: BTreeMap<u32, (u32, Value)>,
+    done: SortedMap<u32, (u32, Value)>,
 }
 
 /// Whether workers offer a call.
@@ -72,7 +71,7 @@ impl Record {
 
     /// Reads it from disk.
     pub(super) fn load(reader: &mut Reader<'_>) -> Option<Record> {
-        let mut record = Record { value: reader.value()?, done: BTreeMap::new() };
+        let mut record = Record { value: reader.value()?, done: SortedMap::new() };
         for _ in 0..reader.number()? {
             let process = u32::try_from(reader.number()?).ok()?;
             let serial = u32::try_from(reader.number()?).ok()?;

@@ -1,11 +1,10 @@
 //! The storage that the lock protects. It knows nothing of leases; with fencing, it refuses tokens older than the latest that
 //! it saw (Kleppmann, "How to do distributed locking", 2016).
 
-use std::collections::BTreeMap;
-
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::value::Key;
 
 use super::message::{Message, Order, Timer};
@@ -28,9 +27,9 @@ pub struct Storage {
 pub(super) struct State {
     /// The latest fencing token.
     pub(super) token: Token,
-    pub(super) records: BTreeMap<Option<Key>, Record>,
+    pub(super) records: SortedMap<Option<Key>, Record>,
     /// The latest message of each worker.
-    heard: BTreeMap<Peer, Order>,
+    heard: SortedMap<Peer, Order>,
 }
 
 type Ctx<'a> = Context<'a, Message, Timer>;

@@ -1,11 +1,10 @@
 //! An application with Kafka's client library: it finds the leaders, reads, and hands appends to its producer.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 
@@ -35,11 +34,11 @@ pub struct Application {
     pub(super) lanes: Vec<Lane>,
     /// Number of records that went to each partition in turn.
     turn: u64,
-    reads: BTreeMap<u64, Reading>,
+    reads: SortedMap<u64, Reading>,
     /// Number of background records so far.
     background: u64,
     /// Queries to the projection, by number.
-    pub(super) queries: BTreeMap<u64, Query>,
+    pub(super) queries: SortedMap<u64, Query>,
     /// Number of questions for metadata, which go to each broker in turn.
     questions: u32,
 }
@@ -50,7 +49,7 @@ struct Reading {
     id: RequestId,
     key: Option<Key>,
     since: Time,
-    missing: BTreeSet<u32>,
+    missing: SortedSet<u32>,
     values: Vec<Value>,
 }
 
@@ -76,9 +75,9 @@ impl Node for Application {
             requests: u64::from(ctx.life() - 1) << 32,
             lanes: (0..shared.settings.partitions).map(|_| Lane::default()).collect(),
             turn: 0,
-            reads: BTreeMap::new(),
+            reads: SortedMap::new(),
             background: background_until(&shared.settings, ctx.now()),
-            queries: BTreeMap::new(),
+            queries: SortedMap::new(),
             questions: ctx.me().index() as u32,
         };
         application.refresh(ctx);
@@ -149,7 +148,7 @@ impl Node for Application {
             Call::Read => {
                 self.requests += 1;
                 let all = || (0..self.shared.settings.partitions).collect();
-                let missing = self.partition_of(key).map_or_else(all, |partition| gather([partition]));
+                let missing = self.partition_of(key).map_or_else(all, |partition| [partition].into());
                 let reading = Reading { id, key, since: ctx.now(), missing, values: Vec::new() };
                 self.reads.insert(self.requests, reading);
                 self.consume(self.requests, ctx);

@@ -4,10 +4,10 @@
 //! batches, because replicas copy whole batches. Records that a compaction removes leave empty ones behind, so that the
 //! others keep their offsets.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
 
@@ -123,7 +123,7 @@ pub struct Log {
     /// Offset up to which the log is compacted.
     compacted: u64,
     /// Deletions that a compaction has met, each with the time from which it may go.
-    pub(super) deletions: BTreeMap<u64, Time>,
+    pub(super) deletions: SortedMap<u64, Time>,
 }
 
 impl Entry {
@@ -247,7 +247,7 @@ impl Log {
     }
 
     /// Removes the records at these offsets. The log is compacted up to `until` then.
-    pub(super) fn remove(&mut self, gone: &BTreeSet<u64>, until: u64) {
+    pub(super) fn remove(&mut self, gone: &SortedSet<u64>, until: u64) {
         let end = self.entries.partition_point(|entry| entry.end() <= until);
         for entry in &mut self.entries[..end] {
             if gone.range(entry.offset..entry.end()).next().is_some() {

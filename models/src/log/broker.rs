@@ -2,14 +2,13 @@
 //!
 //! The parts are methods in files of their own: `leader` and `follower`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::Shared;
@@ -34,7 +33,7 @@ pub struct Broker {
     /// Its disk. Ends of logs wait for their batches to be durable; a checkpoint has none.
     pub(super) journal: Journal<Option<(u32, u64)>>,
     pub(super) metadata: Arc<Metadata>,
-    pub(super) replicas: BTreeMap<u32, Replica>,
+    pub(super) replicas: SortedMap<u32, Replica>,
 }
 
 /// A replica of a partition.
@@ -53,10 +52,10 @@ pub(super) struct Replica {
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
 /// What is on the disk of a broker.
-pub(super) fn restored(shared: &Shared, broker: Peer) -> BTreeMap<u32, Restored> {
+pub(super) fn restored(shared: &Shared, broker: Peer) -> SortedMap<u32, Restored> {
     let numbers = 0..shared.settings.all_partitions();
     let own = numbers.filter(|number| shared.replicas(*number).any(|replica| replica == broker));
-    gather(own.map(|number| (number, Restored::default())))
+    own.map(|number| (number, Restored::default())).collect()
 }
 
 impl Node for Broker {
@@ -84,7 +83,7 @@ impl Node for Broker {
             me: ctx.me(),
             journal,
             metadata: Arc::default(),
-            replicas: gather(restored.into_iter().map(replica)),
+            replicas: restored.into_iter().map(replica).collect(),
         }
     }
 

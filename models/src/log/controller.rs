@@ -3,12 +3,12 @@
 //! It is one node that stands for a group under consensus (KRaft), and has its state on disk before it tells others.
 //! While it is down, no leader changes.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::Shared;
@@ -32,7 +32,7 @@ pub struct Controller {
     /// The consumer groups.
     pub(super) groups: Vec<Group>,
     /// Producers with transactions.
-    pub(super) transactions: BTreeMap<Peer, Transaction>,
+    pub(super) transactions: SortedMap<Peer, Transaction>,
 }
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
@@ -46,7 +46,7 @@ impl Node for Controller {
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Controller {
         let mut metadata = Metadata::first(shared);
         let mut groups: Vec<Group> = shared.settings.groups.iter().map(|_| Group::default()).collect();
-        let mut transactions = BTreeMap::<Peer, Transaction>::new();
+        let mut transactions = SortedMap::<Peer, Transaction>::new();
         let now = ctx.now();
         let journal = Journal::open(ctx, |record| {
             if let Some(latest) = Metadata::read(record) {

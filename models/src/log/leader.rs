@@ -5,11 +5,10 @@
 //! stands still while these are fewer than `min_insync_replicas`. A follower joins them once it has everything up to
 //! the high watermark, and up to the beginning of the leader's epoch.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Key, Value};
 
@@ -29,7 +28,7 @@ const BATCHES: usize = 256;
 pub(super) struct Leading {
     /// End of its log when it became the leader.
     pub(super) start: u64,
-    pub(super) followers: BTreeMap<Peer, Follower>,
+    pub(super) followers: SortedMap<Peer, Follower>,
     /// In-sync replicas that it has asked the controller for, and the state of the partition then.
     asked: Option<(u64, Vec<(Peer, u32)>)>,
     /// Batches that wait for replicas.
@@ -90,7 +89,7 @@ impl Broker {
             (peer, Follower { caught_up, ..Follower::default() })
         };
         let others = self.shared.replicas(number).filter(|peer| *peer != self.me);
-        let followers = gather(others.map(follower));
+        let followers = others.map(follower).collect();
         let (start, asked, waiting, pulls) = (replica.log.end(), None, Vec::new(), Pulls::new());
         replica.leading = Some(Leading { start, followers, asked, waiting, pulls });
         self.advance(number, ctx);

@@ -1,6 +1,8 @@
 //! What a log knows of its producers: their latest batches, and their transactions.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use super::batch::{Batch, Entry, Kind, Stamp};
 use super::config::BATCHES_KNOWN;
@@ -8,11 +10,11 @@ use super::config::BATCHES_KNOWN;
 /// The producers of a log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Producers {
-    latest: BTreeMap<u64, Latest>,
+    latest: SortedMap<u64, Latest>,
     /// Offsets of the batches of each open transaction.
-    open: BTreeMap<u64, Vec<u64>>,
+    open: SortedMap<u64, Vec<u64>>,
     /// Offsets of all batches whose transaction was aborted.
-    aborted: BTreeSet<u64>,
+    aborted: SortedSet<u64>,
 }
 
 /// Latest batches of a producer.

@@ -1,6 +1,5 @@
 //! Brokers, the controller and applications as people and programs see them, and whether all replicas hold the same.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
@@ -8,6 +7,7 @@ use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Key, Value};
 
 use super::Member;
@@ -201,7 +201,7 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
 
 /// What a node that is down would boot from.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
-    let (mut latest, mut replicas) = (None, BTreeMap::new());
+    let (mut latest, mut replicas) = (None, SortedMap::new());
     let is_sound = peek(disk, |record| match Metadata::read(record) {
         Some(metadata) => latest = Some(metadata),
         None => Restored::take(record, |number| Some(replicas.entry(number).or_default())),

@@ -1,9 +1,7 @@
 //! The proposer: it stands for election with phase 1 for all instances at once, and leads with phase 2 for each command (§3).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use super::config::{Bug, Proposers, Reads};
 use super::message::{Ballot, Instance, Message, Timer, Value, Vote};
@@ -29,9 +27,9 @@ pub(super) enum Role {
 pub(super) struct Campaign {
     ballot: Ballot,
     first: Instance,
-    promised: BTreeSet<Peer>,
+    promised: SortedSet<Peer>,
     /// For each instance, the accepted proposal with the highest number.
-    votes: BTreeMap<Instance, Vote>,
+    votes: SortedMap<Instance, Vote>,
 }
 
 /// What a leader knows.
@@ -45,7 +43,7 @@ pub(super) struct Leading {
     /// The last instance that may have been chosen under a lower number.
     pub(super) adopted: Instance,
     /// What is not known to be chosen.
-    pub(super) proposals: BTreeMap<Instance, Proposal>,
+    pub(super) proposals: SortedMap<Instance, Proposal>,
     pub(super) reads: Vec<Reading>,
     pub(super) latest_read: u64,
 }
@@ -54,7 +52,7 @@ pub(super) struct Leading {
 #[derive(Debug)]
 pub(super) struct Proposal {
     value: Value,
-    accepted: BTreeSet<Peer>,
+    accepted: SortedSet<Peer>,
 }
 
 impl Role {
@@ -129,8 +127,8 @@ impl Server {
         let count = u64::from(self.shared.count);
         let ballot = (self.seen / count + 1) * count + self.me.index() as u64;
         let first = self.chosen + 1;
-        let votes = gather(self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())));
-        self.role = Role::Candidate(Campaign { ballot, first, promised: BTreeSet::new(), votes });
+        let votes = self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())).collect();
+        self.role = Role::Candidate(Campaign { ballot, first, promised: SortedSet::new(), votes });
         ctx.mark("election started");
         ctx.status("candidate", ballot);
         self.be_patient(ctx);
@@ -181,7 +179,7 @@ impl Server {
             next: first,
             looked: first,
             adopted,
-            proposals: BTreeMap::new(),
+            proposals: SortedMap::new(),
             reads: Vec::new(),
             latest_read: 0,
         });
@@ -217,7 +215,7 @@ impl Server {
         }
         let (ballot, first) = (leading.ballot, leading.next);
         for value in &values {
-            let proposal = Proposal { value: value.clone(), accepted: BTreeSet::new() };
+            let proposal = Proposal { value: value.clone(), accepted: SortedSet::new() };
             leading.proposals.insert(leading.next, proposal);
             leading.next += 1;
         }

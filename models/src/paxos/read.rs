@@ -1,9 +1,8 @@
 //! Reads beside the log: the leader answers from its own state once a majority has confirmed that nobody outbid it.
 
-use std::collections::BTreeSet;
-
 use sim_core::node::Reply;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 
 use super::message::{Ballot, Instance, Message};
 use super::proposer::Role;
@@ -16,7 +15,7 @@ pub(super) struct Reading {
     /// The last instance that may have been chosen before the read.
     after: Instance,
     pub(super) ask: Ask,
-    confirmed: BTreeSet<Peer>,
+    confirmed: SortedSet<Peer>,
 }
 
 impl Server {
@@ -26,7 +25,7 @@ impl Server {
         leading.latest_read += 1;
         let (ballot, number) = (leading.ballot, leading.latest_read);
         let after = self.chosen.max(leading.adopted);
-        leading.reads.push(Reading { number, after, ask, confirmed: BTreeSet::new() });
+        leading.reads.push(Reading { number, after, ask, confirmed: SortedSet::new() });
         self.broadcast(Message::Confirm { ballot, read: number }, ctx);
     }
 

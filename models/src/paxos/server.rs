@@ -3,13 +3,14 @@
 //! The roles are methods in files of their own: `acceptor`, `proposer`, `learner`; `read` has the reads beside the log. A server
 //! sends messages to itself as well, and handles them at once.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::config::{Paxos, Proposers};
 use super::message::{Ballot, Instance, Message, Record, Timer, Vote};
@@ -36,7 +37,7 @@ pub struct Server {
     pub(super) journal: Journal<(Peer, Message)>,
     /// As an acceptor: the highest number that it has promised, and what it has accepted.
     pub(super) promised: Ballot,
-    pub(super) votes: BTreeMap<Instance, Vote>,
+    pub(super) votes: SortedMap<Instance, Vote>,
     /// As a learner: all instances up to this one are chosen, and applied to the machine.
     pub(super) chosen: Instance,
     pub(super) machine: Machine,
@@ -44,7 +45,7 @@ pub struct Server {
     pub(super) seen: Ballot,
     pub(super) role: Role,
     /// Commands of its clients, by the instances in which it has proposed them.
-    pub(super) asked: BTreeMap<Instance, Ask>,
+    pub(super) asked: SortedMap<Instance, Ask>,
     /// Commands of its clients that it has not proposed.
     pub(super) queue: VecDeque<Ask>,
     /// Another server has outbid it, and it keeps still for a while.
@@ -67,7 +68,7 @@ impl Node for Server {
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
 
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Server {
-        let (mut promised, mut votes, mut known): (Ballot, BTreeMap<Instance, Vote>, Instance) =
+        let (mut promised, mut votes, mut known): (Ballot, SortedMap<Instance, Vote>, Instance) =
             Default::default();
         let journal = Journal::open(ctx, |record| match Record::read(record) {
             Some(Record::Promise(ballot)) => promised = ballot,
@@ -91,7 +92,7 @@ impl Node for Server {
             machine,
             seen: promised,
             role: Role::Follower,
-            asked: BTreeMap::new(),
+            asked: SortedMap::new(),
             queue: VecDeque::new(),
             backs_off: false,
         };

@@ -1,10 +1,10 @@
 //! Normal operation: requests get sequence numbers in three phases, and replicas execute them in this order (§4.2).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::history::Answer;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::message::{Message, Proposal, Request, Sequence, Timer, Value, View};
 use super::record::Record;
@@ -12,7 +12,7 @@ use super::replica::{Ctx, Replica, Waiting};
 use crate::raft::entry::Command;
 
 /// Votes for proposals of one phase: for each replica, view and digest of the latest.
-pub(super) type Votes = BTreeMap<Peer, (View, u64)>;
+pub(super) type Votes = SortedMap<Peer, (View, u64)>;
 
 /// What a replica knows of a sequence number.
 #[derive(Debug, Default)]

@@ -1,10 +1,10 @@
 //! Checkpoints: replicas compare their states now and then, and forget the messages before (§4.3).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::fingerprint::content;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::message::{Message, Sequence};
 use super::record::Record;
@@ -17,9 +17,9 @@ pub(super) struct Checkpoints {
     /// Number of the last stable one: 2f + 1 replicas have the same state.
     pub(super) stable: Sequence,
     /// Its own states, from the last stable one on.
-    pub(super) states: BTreeMap<Sequence, Arc<Vec<u8>>>,
+    pub(super) states: SortedMap<Sequence, Arc<Vec<u8>>>,
     /// The latest checkpoint of each replica, with the digest of its state.
-    votes: BTreeMap<Peer, (Sequence, u64)>,
+    votes: SortedMap<Peer, (Sequence, u64)>,
 }
 
 impl Checkpoints {

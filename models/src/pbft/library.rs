@@ -3,13 +3,13 @@
 //! In the paper, this is the client itself. Squall's clients take the first answer that they get, so a node on the client's machine
 //! compares the answers.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::history::Answer;
 use sim_core::node::{Context, Node, Reply, Request as Ask, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::message::{Message, Request, Timer, View};
 use super::replica::Shared;
@@ -23,7 +23,7 @@ pub struct Library {
     /// The latest view that it knows.
     pub(super) view: View,
     /// For each process, the latest operation without an answer.
-    pub(super) calls: BTreeMap<u32, Call>,
+    pub(super) calls: SortedMap<u32, Call>,
 }
 
 /// An operation without an answer.
@@ -32,7 +32,7 @@ pub(super) struct Call {
     id: RequestId,
     request: Arc<Request>,
     /// The latest answer of each replica, and its view.
-    answers: BTreeMap<Peer, (View, Answer)>,
+    answers: SortedMap<Peer, (View, Answer)>,
 }
 
 type Ctx<'a> = Context<'a, Message, Timer>;
@@ -45,7 +45,7 @@ impl Node for Library {
 
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Library {
         ctx.status("library", 0);
-        Library { shared: shared.clone(), view: 0, calls: BTreeMap::new() }
+        Library { shared: shared.clone(), view: 0, calls: SortedMap::new() }
     }
 
     fn on_request(&mut self, ask: Ask, ctx: &mut Ctx<'_>) {
@@ -64,7 +64,7 @@ impl Node for Library {
         let request = Arc::new(Request { client: ctx.me(), command });
         ctx.send(self.shared.primary(self.view), Message::Submit(request.clone()));
         ctx.arm(Timer::Unanswered(id.process), self.shared.settings.resend);
-        self.calls.insert(id.process, Call { id, request, answers: BTreeMap::new() });
+        self.calls.insert(id.process, Call { id, request, answers: SortedMap::new() });
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Ctx<'_>) {

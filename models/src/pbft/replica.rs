@@ -3,7 +3,7 @@
 //! The protocol's parts are methods in files of their own: `agreement`, `checkpoint`, `view_change` and `status`. `liar` changes
 //! what a liar sends. A replica sends messages to itself as well, and handles them at once.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
@@ -11,6 +11,7 @@ use sim_core::disk::{SyncId, SyncResult};
 use sim_core::history::Answer;
 use sim_core::node::{Context, Node, Reply, Request as Ask};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::agreement::Slot;
 use super::checkpoint::Checkpoints;
@@ -63,13 +64,13 @@ pub struct Replica {
     /// It has voted for its view, which has not begun.
     pub(super) is_changing: bool,
     /// The message log (§4): what it knows of each sequence number.
-    pub(super) slots: BTreeMap<Sequence, Slot>,
+    pub(super) slots: SortedMap<Sequence, Slot>,
     /// Number of the last request that it has executed.
     pub(super) executed: Sequence,
     pub(super) machine: Machine,
     pub(super) checkpoints: Checkpoints,
     /// The latest vote of each replica for a view.
-    pub(super) changes: BTreeMap<Peer, Arc<ViewChange>>,
+    pub(super) changes: SortedMap<Peer, Arc<ViewChange>>,
     /// The message that began its view.
     pub(super) begun: Option<Arc<NewView>>,
     /// Number of view changes since it has last executed the request that it had waited for longest.
@@ -77,7 +78,7 @@ pub struct Replica {
     /// Requests that it has not executed, oldest first.
     pub(super) waiting: VecDeque<Waiting>,
     /// For each client's process, the latest operation and its answer.
-    pub(super) results: BTreeMap<u32, (u32, Answer)>,
+    pub(super) results: SortedMap<u32, (u32, Answer)>,
     /// The last number that it has heard of.
     pub(super) heard: Sequence,
     /// What it waited for when it last looked: the number of the next request.
@@ -109,15 +110,15 @@ impl Node for Replica {
             journal,
             view: 0,
             is_changing: false,
-            slots: BTreeMap::new(),
+            slots: SortedMap::new(),
             executed: 0,
             machine: Machine::new(true),
             checkpoints: Checkpoints::default(),
-            changes: BTreeMap::new(),
+            changes: SortedMap::new(),
             begun: None,
             failures: 0,
             waiting: VecDeque::new(),
-            results: BTreeMap::new(),
+            results: SortedMap::new(),
             heard: 0,
             looked: None,
         };

@@ -1,8 +1,8 @@
 //! View changes: replicas replace a primary that takes too long (§4.4).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::sorted::SortedMap;
 use sim_core::time::Span;
 
 use super::agreement::Slot;
@@ -45,10 +45,11 @@ impl Replica {
             return;
         }
         self.changes.insert(change.replica, change);
-        let later = self.changes.values().map(|vote| vote.view).filter(|view| *view > self.view);
-        if later.clone().count() > self.faulty() {
+        let later = || self.changes.values().map(|vote| vote.view).filter(|view| *view > self.view);
+        if later().count() > self.faulty() {
             // One of them at least is no liar.
-            return self.leave(later.min().unwrap_or(self.view + 1), ctx);
+            let view = later().min().unwrap_or(self.view + 1);
+            return self.leave(view, ctx);
         }
         // Who votes for a later view has given this one up.
         let ready = self.changes.values().filter(|vote| vote.view >= self.view).count();
@@ -90,7 +91,7 @@ impl Replica {
         (self.view, self.is_changing, self.begun) = (new.view, true, Some(new.clone()));
         let stable = new.changes.iter().map(|vote| vote.stable).max().unwrap_or(0);
         self.stabilise(stable, ctx);
-        let mut latest: BTreeMap<Sequence, &Proposal> = BTreeMap::new();
+        let mut latest: SortedMap<Sequence, &Proposal> = SortedMap::new();
         for (sequence, proposal) in new.changes.iter().flat_map(|vote| &vote.prepared) {
             let known = latest.entry(*sequence).or_insert(proposal);
             if known.view < proposal.view {

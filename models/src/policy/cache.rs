@@ -2,10 +2,9 @@
 //! about to expire. Early recomputation prevents a stampede when a popular entry expires (XFetch: Vattani, Chierichetti
 //! and Lowenstein, "Optimal Probabilistic Cache Stampede Prevention", VLDB 2015, §3).
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use sim_core::random::Rng;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::units::Ratio;
 
@@ -73,7 +72,7 @@ struct Item {
 #[derive(Clone, Debug)]
 pub struct Cache {
     config: CacheConfig,
-    places: BTreeMap<u64, u32>,
+    places: SortedMap<u64, u32>,
     items: Vec<Item>,
     order: Order,
     /// Random draw of the latest lookup.
@@ -120,7 +119,7 @@ impl Cache {
     #[must_use]
     pub fn new(config: CacheConfig) -> Cache {
         let order = Order::new(config.evict);
-        Cache { config, places: BTreeMap::new(), items: Vec::new(), order, draw: 0 }
+        Cache { config, places: SortedMap::new(), items: Vec::new(), order, draw: 0 }
     }
 
     /// Looks up a key, which counts as a use of its entry. Always uses one draw.

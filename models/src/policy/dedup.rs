@@ -1,9 +1,10 @@
 //! Deduplication by idempotency key: a server stores its replies for a while, and answers a repeated request without
 //! repeating the work. A request is repeated after its reply has expired or a full store has dropped it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::Outcome;
@@ -33,7 +34,7 @@ pub enum Known {
 #[derive(Clone, Debug)]
 pub struct Dedup {
     config: DedupConfig,
-    keys: BTreeMap<u64, (Time, Option<Outcome>)>,
+    keys: SortedMap<u64, (Time, Option<Outcome>)>,
     order: VecDeque<(Time, u64)>,
 }
 
@@ -41,7 +42,7 @@ impl Dedup {
     /// An empty store.
     #[must_use]
     pub fn new(config: DedupConfig) -> Dedup {
-        Dedup { config, keys: BTreeMap::new(), order: VecDeque::new() }
+        Dedup { config, keys: SortedMap::new(), order: VecDeque::new() }
     }
 
     /// Registers a request, and marks a new key as in progress.

@@ -5,9 +5,10 @@
 //! algorithm for networks (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012; RFC 8289 §5).
 //! [`super::shed`] rejects work on arrival.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 /// Queue discipline: the order in which waiting work is served, and the work that is dropped.
@@ -70,7 +71,7 @@ struct Waiting {
 pub struct Queue {
     discipline: Discipline,
     line: VecDeque<Waiting>,
-    classes: BTreeMap<u8, VecDeque<Waiting>>,
+    classes: SortedMap<u8, VecDeque<Waiting>>,
     len: u32,
     /// Time at which the queue was last empty.
     empty_at: Time,
@@ -105,7 +106,7 @@ impl Queue {
         Queue {
             discipline,
             line: VecDeque::new(),
-            classes: BTreeMap::new(),
+            classes: SortedMap::new(),
             len: 0,
             empty_at: Time::ZERO,
             codel: CoDel::default(),

@@ -1,13 +1,12 @@
 //! A broker: it takes tasks from publishers, and gives them to workers while it leads the queue.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key};
 
@@ -35,7 +34,7 @@ pub struct Broker {
 #[derive(Debug)]
 enum Copies {
     /// A majority agrees on each change. Publishers wait for the places of theirs.
-    Quorum(Box<Hosted>, BTreeMap<Place, RequestId>),
+    Quorum(Box<Hosted>, SortedMap<Place, RequestId>),
     /// Mirrors apply the changes of the leader.
     Classic(Box<Mirrors>),
 }
@@ -56,7 +55,7 @@ impl Node for Broker {
         let (copies, tasks) = match shared.settings.queue {
             Queue::Quorum => {
                 let hosted = Hosted::boot(&shared.raft, ctx);
-                (Copies::Quorum(Box::new(hosted), BTreeMap::new()), Tasks::default())
+                (Copies::Quorum(Box::new(hosted), SortedMap::new()), Tasks::default())
             }
             Queue::Classic { promote, synchronise, tick } => {
                 let terms = Terms { promote, synchronise, tick, brokers: shared.brokers };
@@ -304,7 +303,8 @@ impl Broker {
         if let Some(timeout) = until {
             held.iter().for_each(|delivery| dispatch.extend(*delivery, now + timeout));
         }
-        let has: BTreeSet<Delivery> = gather(held.iter().copied().chain(ended.iter().map(|(own, _)| *own)));
+        let has: SortedSet<Delivery> =
+            held.iter().copied().chain(ended.iter().map(|(own, _)| *own)).collect();
         // What was sent a while ago would be there, or is on its way for the second time.
         for delivery in dispatch.missing(from, &has, Time(now.0.saturating_sub(report.0))) {
             if dispatch.repeats(delivery, now)

@@ -3,9 +3,9 @@
 //! Nothing of this is copied. A new leader delivers every task again that is not done.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 
 use super::message::Delivery;
@@ -15,15 +15,15 @@ use super::task::Tasks;
 #[derive(Clone, Debug, Default)]
 pub struct Dispatch {
     /// Tasks for the next worker: the greatest priority first, then the oldest.
-    ready: BTreeSet<(Reverse<u32>, u64)>,
+    ready: SortedSet<(Reverse<u32>, u64)>,
     /// Tasks that become ready at a time, and why they are hidden.
-    hidden: BTreeMap<(Time, u64), Hidden>,
-    out: BTreeMap<u64, Out>,
+    hidden: SortedMap<(Time, u64), Hidden>,
+    out: SortedMap<u64, Out>,
     /// Tasks whose end is being recorded.
-    ending: BTreeSet<u64>,
+    ending: SortedSet<u64>,
     /// Last wait before a task was delivered again.
-    waits: BTreeMap<u64, Span>,
-    workers: BTreeMap<Peer, Worker>,
+    waits: SortedMap<u64, Span>,
+    workers: SortedMap<Peer, Worker>,
     /// Worker that received the latest task.
     latest: Option<Peer>,
     /// Number of the latest delivery.
@@ -213,7 +213,7 @@ impl Dispatch {
     }
 
     /// Deliveries to a worker that it does not have, although they were sent at this time or before.
-    pub(super) fn missing(&self, peer: Peer, has: &BTreeSet<Delivery>, sent: Time) -> Vec<Delivery> {
+    pub(super) fn missing(&self, peer: Peer, has: &SortedSet<Delivery>, sent: Time) -> Vec<Delivery> {
         let out = self.out.iter().filter(|(_, out)| out.worker == peer && out.sent <= sent);
         out.map(|(id, out)| (*id, out.delivery)).filter(|delivery| !has.contains(delivery)).collect()
     }

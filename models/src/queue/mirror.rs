@@ -6,14 +6,14 @@
 //! one side discards its tasks, as with `autoheal`.)
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
-use sim_core::gather::gather;
 use sim_core::node::{Context, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
@@ -30,7 +30,7 @@ pub struct View {
     /// The leader.
     pub leader: Peer,
     /// The mirrors, each with its life.
-    pub mirrors: BTreeMap<Peer, u32>,
+    pub mirrors: SortedMap<Peer, u32>,
     /// Number of the oldest task.
     pub oldest: u64,
 }
@@ -82,13 +82,13 @@ pub struct Mirrors {
     journal: Journal<Wait>,
     view: Arc<View>,
     standing: Standing,
-    others: BTreeMap<Peer, Other>,
+    others: SortedMap<Peer, Other>,
     /// Number of the latest change.
     number: u64,
     /// As the leader: the last changes, which a mirror may lack.
     log: VecDeque<Change>,
     /// As the leader: changes that mirrors have, now and at the last tick.
-    copied: BTreeMap<Peer, (u64, u64)>,
+    copied: SortedMap<Peer, (u64, u64)>,
     /// As the leader: latest change on its own disk.
     durable: u64,
     /// Publishers that wait for a change.
@@ -98,7 +98,7 @@ pub struct Mirrors {
     /// As a mirror: number of its first task.
     first: u64,
     /// As a mirror: changes that overtook others.
-    early: BTreeMap<u64, Change>,
+    early: SortedMap<u64, Change>,
 }
 
 type Ctx<'a> = Context<'a, Message, Timer>;
@@ -136,7 +136,7 @@ impl Mirrors {
         });
         let (me, life) = (ctx.me(), ctx.life());
         let all = (0..terms.brokers).map(Peer::node);
-        let mirrors = gather(all.clone().skip(1).map(|peer| (peer, 1)));
+        let mirrors = all.clone().skip(1).map(|peer| (peer, 1)).collect();
         let view = View { epoch, leader: if led { me } else { Peer::node(0) }, mirrors, oldest: 0 };
         let standing = match (life, me.index()) {
             (1, 0) => Standing::Leads,
@@ -151,7 +151,7 @@ impl Mirrors {
             standing: if peer.index() == 0 { Standing::Leads } else { Standing::Whole },
             epoch: 1,
         };
-        let others = gather(all.filter(|peer| life == 1 && *peer != me).map(|peer| (peer, at(peer))));
+        let others = all.filter(|peer| life == 1 && *peer != me).map(|peer| (peer, at(peer))).collect();
         let mut mirrors = Mirrors {
             me,
             life,
@@ -162,9 +162,9 @@ impl Mirrors {
             brokers: terms.brokers,
             journal,
             copied: if standing == Standing::Leads {
-                gather(view.mirrors.keys().map(|peer| (*peer, (0, 0))))
+                view.mirrors.keys().map(|peer| (*peer, (0, 0))).collect()
             } else {
-                BTreeMap::new()
+                SortedMap::new()
             },
             view: Arc::new(view),
             standing,
@@ -175,7 +175,7 @@ impl Mirrors {
             waiting: VecDeque::new(),
             joining: None,
             first: 0,
-            early: BTreeMap::new(),
+            early: SortedMap::new(),
         };
         if standing == Standing::Leads {
             mirrors.note(ctx);
@@ -275,7 +275,7 @@ impl Mirrors {
             let mirrors =
                 self.view.mirrors.clone().into_iter().filter(|(peer, _)| self.copied.contains_key(peer));
             let oldest = tasks.all.keys().next().copied().unwrap_or(tasks.next);
-            self.view = Arc::new(View { mirrors: gather(mirrors), oldest, ..(*self.view).clone() });
+            self.view = Arc::new(View { mirrors: mirrors.collect(), oldest, ..(*self.view).clone() });
             self.repeat(ctx);
         } else if self.is_heir(now) {
             ctx.mark("mirror promoted");
@@ -284,7 +284,7 @@ impl Mirrors {
             }
             let epoch =
                 self.others.values().map(|other| other.epoch).max().unwrap_or(0).max(self.view.epoch) + 1;
-            self.view = Arc::new(View { epoch, leader: self.me, mirrors: BTreeMap::new(), oldest: 0 });
+            self.view = Arc::new(View { epoch, leader: self.me, mirrors: SortedMap::new(), oldest: 0 });
             self.standing = Standing::Leads;
             self.joining = None;
             (self.number, self.durable) = (0, 0);
@@ -374,7 +374,7 @@ impl Mirrors {
         let tasks = if whole || self.synchronise {
             tasks.clone()
         } else {
-            Tasks { next: tasks.next, all: BTreeMap::new() }
+            Tasks { next: tasks.next, all: SortedMap::new() }
         };
         let (epoch, number) = (self.view.epoch, self.number);
         ctx.send(from, Message::Welcome { epoch, number, tasks: Arc::new(tasks) });

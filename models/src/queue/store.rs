@@ -1,11 +1,11 @@
 //! The store: workers write the results of their tasks to it, and clients read them.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Span;
 use sim_core::value::{Call, Value};
 
@@ -21,11 +21,11 @@ pub struct Store {
     journal: Journal<Wait>,
     /// The results in their order.
     pub(super) results: Vec<Value>,
-    known: BTreeSet<Value>,
+    known: SortedSet<Value>,
     /// Messages that it has seen, so that a repeated one has no effect.
-    seen: BTreeSet<Origin>,
+    seen: SortedSet<Origin>,
     /// Results that are being written.
-    writing: BTreeMap<u64, (Origin, Value)>,
+    writing: SortedMap<u64, (Origin, Value)>,
     /// Number of the latest of them.
     latest: u64,
 }
@@ -49,7 +49,7 @@ impl Node for Store {
     const CONNECTED: bool = true;
 
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Store {
-        let (mut results, mut seen) = (Vec::new(), BTreeSet::new());
+        let (mut results, mut seen) = (Vec::new(), SortedSet::new());
         let journal = Journal::open(ctx, |record| {
             if let Some((origin, value)) = restore(record) {
                 seen.insert(origin);
@@ -57,7 +57,7 @@ impl Node for Store {
             }
         });
         let known = results.iter().cloned().collect();
-        Store { shared: shared.clone(), journal, results, known, seen, writing: BTreeMap::new(), latest: 0 }
+        Store { shared: shared.clone(), journal, results, known, seen, writing: SortedMap::new(), latest: 0 }
     }
 
     fn on_message(&mut self, from: Peer, message: Message, ctx: &mut Ctx<'_>) {

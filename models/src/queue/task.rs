@@ -1,8 +1,6 @@
 //! Tasks in a queue, and the changes that its copies apply in one order.
 
-use std::collections::BTreeMap;
-
-use sim_core::gather::gather;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 use sim_core::value::Value;
 
@@ -36,7 +34,7 @@ pub struct Tasks {
     /// Number of the next task.
     pub next: u64,
     /// The tasks.
-    pub all: BTreeMap<u64, Task>,
+    pub all: SortedMap<u64, Task>,
 }
 
 impl Tasks {
@@ -79,8 +77,7 @@ impl Tasks {
             let [id, task] = items.as_slice() else { return None };
             if let Change::Enqueue(task) = Change::decode(task)? { Some((number(id)?, task)) } else { None }
         };
-        let all: Vec<_> = all.iter().map(task).collect::<Option<_>>()?;
-        Some(Tasks { next: number(next)?, all: gather(all) })
+        Some(Tasks { next: number(next)?, all: all.iter().map(task).collect::<Option<_>>()? })
     }
 }
 

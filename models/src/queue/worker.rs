@@ -1,11 +1,12 @@
 //! A worker: it consumes from the leader of the queue, carries out tasks, writes their results to the store, and
 //! acknowledges them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Value};
 
@@ -30,9 +31,9 @@ pub struct Worker {
     /// Tasks that wait for their turn.
     pub(super) buffer: VecDeque<(Delivery, Value)>,
     /// Tasks in work.
-    pub(super) jobs: BTreeMap<Delivery, Job>,
+    pub(super) jobs: SortedMap<Delivery, Job>,
     /// Deliveries with an end that the broker has not confirmed.
-    ended: BTreeMap<Delivery, bool>,
+    ended: SortedMap<Delivery, bool>,
     /// Time up to which its work has been measured.
     since: Time,
 }
@@ -62,8 +63,8 @@ impl Node for Worker {
             broker: Peer::node(0),
             heard: ctx.now(),
             buffer: VecDeque::new(),
-            jobs: BTreeMap::new(),
-            ended: BTreeMap::new(),
+            jobs: SortedMap::new(),
+            ended: SortedMap::new(),
             since: Time::ZERO,
         };
         worker.report(ctx);

@@ -9,9 +9,8 @@
 //! meanwhile: it coordinates nothing before it has heard from half of the others where the ring is. Deliberately absent: changes side by side, and
 //! agreement on who leads one: the plan says it.
 
-use std::collections::BTreeSet;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 
 use super::config::Action;
@@ -22,11 +21,11 @@ use super::node::{Ctx, QuorumNode};
 #[derive(Debug, Default)]
 pub(super) struct Administration {
     /// Who has not yet followed to the present epoch; absent where this node leads nothing.
-    waits_for: Option<BTreeSet<Peer>>,
+    waits_for: Option<SortedSet<Peer>>,
     /// To whom it owes word that it has followed.
-    owed: BTreeSet<Peer>,
+    owed: SortedSet<Peer>,
     /// Who has told since it booted again where the ring is; absent once these are enough.
-    unsure: Option<BTreeSet<Peer>>,
+    unsure: Option<SortedSet<Peer>>,
 }
 
 impl QuorumNode {
@@ -39,7 +38,7 @@ impl QuorumNode {
             self.hand_over(change, ctx);
         }
         if ctx.now() > Time::ZERO && self.shared.nodes > 1 {
-            self.administration.unsure = Some(BTreeSet::new());
+            self.administration.unsure = Some(SortedSet::new());
             return self.ask_around(ctx);
         }
         self.lead(ctx);

@@ -5,9 +5,8 @@
 //! simulation, and a stored tree would have to be kept at every change. Deliberately absent: whose version is right,
 //! which merging decides.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::message::{Message, Timer};
@@ -46,8 +45,8 @@ impl QuorumNode {
     }
 
     /// The hashes of a tree's nodes at a depth; nodes without keys are absent.
-    fn tree(&self, other: Peer, depth: u32) -> BTreeMap<u64, u64> {
-        let mut nodes = BTreeMap::new();
+    fn tree(&self, other: Peer, depth: u32) -> SortedMap<u64, u64> {
+        let mut nodes = SortedMap::new();
         for (object, held) in self.held.iter().filter(|(object, _)| self.shares(**object, other)) {
             *nodes.entry(branch(*object, depth)).or_default() ^= hash(*object, &held.cell);
         }

@@ -8,7 +8,7 @@
 //! consensus, and the attempt fails. An attempt whose predecessors were all refused needs none of this, for they did nothing.
 //! Deliberately absent: attempts that only a node which was removed for good has seen.
 
-use std::collections::BTreeMap;
+use sim_core::sorted::SortedMap;
 
 use super::versions::Object;
 
@@ -34,7 +34,7 @@ pub(super) struct Latest {
 
 /// What a replica remembers of all.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Attempts(BTreeMap<(Object, u32), Latest>);
+pub(super) struct Attempts(SortedMap<(Object, u32), Latest>);
 
 impl Attempts {
     /// Goes on from what is on the disk.

@@ -3,7 +3,7 @@
 //!
 //! The parts are methods in files of their own: `coordinator`, `replica`, `anti_entropy`, `liveness`.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
@@ -11,6 +11,7 @@ use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Request};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::administration::Administration;
@@ -32,36 +33,36 @@ pub struct QuorumNode {
     pub(super) me: Peer,
     pub(super) storage: Storage,
     /// What it holds as a replica.
-    pub(super) held: BTreeMap<Object, Held>,
+    pub(super) held: SortedMap<Object, Held>,
     /// What it keeps for other replicas.
-    pub(super) hints: BTreeMap<(Peer, Object), Hint>,
+    pub(super) hints: SortedMap<(Peer, Object), Hint>,
     /// What clients tried here, where replicas tell attempts apart.
     pub(super) attempts: Attempts,
     /// The latest messages by which replicas compared what they hold.
     pub(super) compared: Heard,
     /// What it coordinates.
-    pub(super) operations: BTreeMap<Number, Coordination>,
+    pub(super) operations: SortedMap<Number, Coordination>,
     /// Names this life of it among all that it has: the number before the first that it gives.
     pub(super) life: u64,
     /// The latest timestamp that it has given or seen, where clocks are hybrid.
     pub(super) latest_stamp: u64,
     /// What it wrote as a coordinator in this life and has not replaced itself; kept where versions have dots.
-    pub(super) written: BTreeMap<Object, Cell>,
+    pub(super) written: SortedMap<Object, Cell>,
     /// How far changes of membership have come, as far as it knows, and its part in them.
     pub(super) epoch: Epoch,
     pub(super) administration: Administration,
     /// Keys on their way to newcomers, each by the number under which it was sent.
-    pub(super) moving: BTreeMap<(Peer, Object), Number>,
+    pub(super) moving: SortedMap<(Peer, Object), Number>,
     /// The last number given to anything.
     pub(super) last_number: Number,
     /// Measuring reads of its own.
-    pub(super) measuring: BTreeMap<Number, Measuring>,
+    pub(super) measuring: SortedMap<Number, Measuring>,
     /// Measuring reads of others that wait for their version here.
     pub(super) waiting: Vec<Waiting>,
     /// When what was held under a key came to be; kept while anybody measures.
-    pub(super) arrivals: BTreeMap<Object, VecDeque<(Time, Cell)>>,
+    pub(super) arrivals: SortedMap<Object, VecDeque<(Time, Cell)>>,
     /// What the heartbeats of others say, and whether each is suspected; empty where nobody watches.
-    pub(super) watches: BTreeMap<Peer, (Watch, bool)>,
+    pub(super) watches: SortedMap<Peer, (Watch, bool)>,
 }
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
@@ -101,18 +102,18 @@ impl Node for QuorumNode {
             hints,
             attempts,
             compared: Heard::default(),
-            operations: BTreeMap::new(),
+            operations: SortedMap::new(),
             life,
             latest_stamp: 0,
-            written: BTreeMap::new(),
+            written: SortedMap::new(),
             epoch,
             administration: Administration::default(),
-            moving: BTreeMap::new(),
+            moving: SortedMap::new(),
             last_number: life,
-            measuring: BTreeMap::new(),
+            measuring: SortedMap::new(),
             waiting: Vec::new(),
-            arrivals: BTreeMap::new(),
-            watches: BTreeMap::new(),
+            arrivals: SortedMap::new(),
+            watches: SortedMap::new(),
         };
         if refused {
             ctx.halt("log refused");
@@ -258,7 +259,7 @@ impl QuorumNode {
 
     /// What it keeps for other replicas, by home and key.
     #[must_use]
-    pub fn kept_for_others(&self) -> &BTreeMap<(Peer, Object), Hint> {
+    pub fn kept_for_others(&self) -> &SortedMap<(Peer, Object), Hint> {
         &self.hints
     }
 
@@ -270,7 +271,7 @@ impl QuorumNode {
 
     /// All that it holds.
     #[must_use]
-    pub fn all_held(&self) -> &BTreeMap<Object, Held> {
+    pub fn all_held(&self) -> &SortedMap<Object, Held> {
         &self.held
     }
 

@@ -3,10 +3,8 @@
 //! What is kept for a silent replica counts as known: a key whose homes agree while somebody keeps news for one of them
 //! has not settled. Deliberately absent: what clients read, which may hide what a replica lacks.
 
-use std::collections::BTreeMap;
-
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::node::QuorumNode;
 use super::versions::{Cell, Object};
@@ -22,7 +20,7 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     let (ring, other) = shared.rings(epoch);
     let is_member =
         |node| ring.members().contains(node) || other.is_some_and(|ring| ring.members().contains(node));
-    let mut known: BTreeMap<Object, Cell> = BTreeMap::new();
+    let mut known: SortedMap<Object, Cell> = SortedMap::new();
     for (peer, node) in nodes {
         // What only a node has that has left is no replica's any more.
         let held = node.all_held().iter().filter(|_| is_member(peer));
@@ -36,8 +34,8 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
             }
         }
     }
-    let mut states: BTreeMap<Peer, ReplicaState> =
-        gather(nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())));
+    let mut states: SortedMap<Peer, ReplicaState> =
+        nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
     for (object, all) in &known {
         let homes = shared.homes(*object, epoch);
         let mut same = true;

@@ -4,6 +4,7 @@
 //! Other placements begin with other nodes, and go on along the ring. Deliberately absent: who is up, which no ring knows.
 
 use sim_core::peer::Peer;
+use sim_core::sorted::Order as _;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::config::Placement;
@@ -112,7 +113,7 @@ fn copysets(members: &[Peer], size: usize, scatter: u32) -> Vec<Vec<Peer>> {
     let mut groups = Vec::new();
     for number in 0..permutations as u64 {
         let mut nodes = members.to_vec();
-        nodes.sort_by_key(|node| xxh3_64_with_seed(&node.raw().to_le_bytes(), 3 + number));
+        nodes.order_by_key(|node| xxh3_64_with_seed(&node.raw().to_le_bytes(), 3 + number));
         let whole = nodes.len() / size * size;
         groups.extend(nodes[..whole].chunks(size).map(<[Peer]>::to_vec));
         if whole < nodes.len() {

@@ -3,11 +3,12 @@
 //!
 //! Deliberately absent: compaction of the log; the last record of a key is the one that counts.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use sim_core::disk::{FileId, SyncId, SyncResult};
 use sim_core::node::Token;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Key, Value};
 
 use super::attempts::{Attempt, Attempts, Latest};
@@ -35,8 +36,8 @@ pub(super) struct Storage {
 /// What a disk holds.
 pub(super) struct Restored {
     pub(super) storage: Storage,
-    pub(super) held: BTreeMap<Object, Held>,
-    pub(super) hints: BTreeMap<(Peer, Object), Hint>,
+    pub(super) held: SortedMap<Object, Held>,
+    pub(super) hints: SortedMap<(Peer, Object), Hint>,
     pub(super) attempts: Attempts,
     pub(super) epoch: Epoch,
     /// What had been made durable is damaged: the server must not go on.
@@ -50,7 +51,7 @@ impl Storage {
     /// Opens the disk and reads what it holds. Hints get a number of this life, for they may have grown since they were last
     /// offered.
     pub(super) fn open(quorum: &Quorum, number: Number, ctx: &mut Ctx<'_>) -> Restored {
-        let (mut held, mut hints, mut epoch) = (BTreeMap::new(), BTreeMap::new(), Epoch(0));
+        let (mut held, mut hints, mut epoch) = (SortedMap::new(), SortedMap::new(), Epoch(0));
         let mut attempts = Attempts::default();
         let hasty = quorum.persistence != Persistence::Synced;
         if quorum.persistence == Persistence::Memory {

@@ -5,11 +5,11 @@
 //! Merging is commutative, associative and idempotent under each rule. Deliberately absent: where versions come from
 //! and how they travel.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use sim_core::peer::Peer;
+use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::value::{Key, Value};
 
 /// The object that an operation names.
@@ -86,9 +86,9 @@ pub struct Stamp {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Past {
     /// All writes up to these are known.
-    pub upto: BTreeMap<Actor, u64>,
+    pub upto: SortedMap<Actor, u64>,
     /// These are known too, but not all before them.
-    pub dots: BTreeSet<Dot>,
+    pub dots: SortedSet<Dot>,
 }
 
 impl Hash for Past {
@@ -221,7 +221,7 @@ impl Cell {
     #[must_use]
     pub fn answer(&self) -> Value {
         let mut values: Vec<&Value> = self.0.iter().filter_map(|version| version.value.as_ref()).collect();
-        values.sort();
+        values.order();
         match values.as_slice() {
             [] => Value::Nil,
             [value] => (*value).clone(),

@@ -3,7 +3,6 @@
 
 use super::node::{RaftNode, Role};
 use crate::model::Held;
-use sim_core::gather::gather;
 
 /// The objects and their values; `None` where no leader can tell.
 pub(super) fn held(nodes: &[&RaftNode]) -> Option<Held> {
@@ -13,5 +12,5 @@ pub(super) fn held(nodes: &[&RaftNode]) -> Option<Held> {
         return None;
     }
     let machine = leader.machine();
-    Some(gather(machine.objects().map(|(key, value)| (key, vec![value.clone()]))))
+    Some(machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect())
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use sim_core::node::Context;
 use sim_core::peer::Peer;
+use sim_core::sorted::Order as _;
 
 use super::admin::{Action, Scheme};
 use super::catch_up::Trials;
@@ -127,7 +128,7 @@ impl RaftNode {
         let surplus = now.voters.iter().copied().filter(|peer| !next.voters.contains(peer));
         let mut surplus: Vec<Peer> = surplus.collect();
         // The leader itself goes last, for it cannot lead on.
-        surplus.sort_by_key(|peer| *peer == self.me);
+        surplus.order_by_key(|peer| *peer == self.me);
         if missing.len() + surplus.len() == 1 {
             return self.change(next, ctx);
         }

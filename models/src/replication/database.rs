@@ -2,7 +2,6 @@
 //!
 //! The parts are methods in files of their own: `primary`, `replica`, `failover`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
@@ -10,6 +9,7 @@ use sim_core::disk::{SyncId, SyncResult};
 use sim_core::history::Answer;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::Operation;
 
@@ -52,7 +52,7 @@ pub struct Database {
     /// As a replica: number of entries that it certainly shares with the primary.
     pub(super) matched: Option<u64>,
     /// Entries that overtook others on their way, by the index before them.
-    pub(super) early: BTreeMap<u64, Vec<Arc<Entry>>>,
+    pub(super) early: SortedMap<u64, Vec<Arc<Entry>>>,
     /// Number of entries that it has confirmed to the primary.
     pub(super) confirmed: u64,
     pub(super) is_replaying: bool,
@@ -89,7 +89,7 @@ impl Node for Database {
             log,
             primary: None,
             matched: None,
-            early: BTreeMap::new(),
+            early: SortedMap::new(),
             confirmed: 0,
             is_replaying: false,
             readers: Vec::new(),

@@ -4,9 +4,8 @@
 //! The old primary answers no client after the end of its lease, if it is fenced. So a position that is asked for after
 //! that covers every write that clients were told of.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::config::{Fencing, Replication};
 use super::database::{Ctx, Database, Shared, patience};
@@ -19,7 +18,7 @@ use crate::lease::{Lock, Token};
 pub(super) struct Race {
     /// Token of the lease that has ended.
     token: Token,
-    positions: BTreeMap<Peer, Position>,
+    positions: SortedMap<Peer, Position>,
 }
 
 /// Whether a database may ask for the lock, given its own position, those of others, and the old primary's last report.
@@ -27,7 +26,7 @@ fn may_lead(
     settings: &Replication,
     databases: u32,
     own: Position,
-    others: &BTreeMap<Peer, Position>,
+    others: &SortedMap<Peer, Position>,
     report: u64,
 ) -> bool {
     let is_known = others.len() as u32 + 1 >= settings.commit.electors(databases);
@@ -77,7 +76,7 @@ impl Database {
             return;
         }
         let token = self.claim.token();
-        self.race = Some(Race { token, positions: BTreeMap::new() });
+        self.race = Some(Race { token, positions: SortedMap::new() });
         self.others().for_each(|peer| ctx.send(peer, Message::Poll { token }));
         ctx.arm(Timer::Polled, patience(&self.shared.settings));
         if self.shared.databases == 1 {

@@ -3,13 +3,13 @@
 //! A new primary opens its epoch with an entry of its own, and serves clients once that is confirmed like any write. Until
 //! then, a write that it took over may still be replaced by what another database has (compare Raft §5.4.2).
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::gather::gather;
 use sim_core::history::Answer;
 use sim_core::node::{Reply, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::config::{Commit, Fencing, Reads, WaitPoint};
@@ -31,7 +31,7 @@ pub(super) struct Leading {
     opening: u64,
     /// Number of entries that clients can rely on.
     pub(super) settled: u64,
-    pub(super) followers: BTreeMap<Peer, Follower>,
+    pub(super) followers: SortedMap<Peer, Follower>,
     /// Entries that are not settled, in order.
     waiting: VecDeque<Waiting>,
     /// It no longer waits for replicas, since they did not confirm in time.
@@ -87,7 +87,7 @@ impl Database {
         self.leading = Some(Leading {
             opening: sent + 1,
             settled: 0,
-            followers: gather(self.others().map(follower)),
+            followers: self.others().map(follower).collect(),
             waiting: VecDeque::new(),
             alone: false,
             is_closing: false,
@@ -251,7 +251,8 @@ impl Database {
         let settings = &self.shared.settings;
         let Some(leading) = &mut self.leading else { return };
         let mut reached: Vec<u64> = leading.followers.values().map(|follower| follower.confirmed).collect();
-        reached.sort_unstable_by(|one, other| other.cmp(one));
+        reached.sort_unstable();
+        reached.reverse();
         let wanted = settings.commit.replicas() as usize;
         let reached = if wanted == 0 { self.durable } else { reached[wanted - 1].min(self.durable) };
         if leading.alone && reached == self.durable {

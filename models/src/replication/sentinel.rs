@@ -4,13 +4,12 @@
 //! Source: Redis's documentation, "High availability with Redis Sentinel". Real sentinels keep their votes on disk; here, one
 //! that has restarted does not vote for a while.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 
 use super::database::Shared;
@@ -25,11 +24,11 @@ pub struct Sentinel {
     /// The appointed primary, with the epoch as its token.
     lock: Lock,
     /// When each database answered last, and how far it was.
-    heard: BTreeMap<Peer, (Time, Position)>,
+    heard: SortedMap<Peer, (Time, Position)>,
     /// The latest epoch in which this sentinel has voted.
     voted: u64,
     /// Those who voted for it in that epoch.
-    votes: BTreeSet<Peer>,
+    votes: SortedSet<Peer>,
     /// It votes from then on.
     from: Time,
 }
@@ -47,9 +46,9 @@ impl Node for Sentinel {
         let sentinel = Sentinel {
             shared: shared.clone(),
             lock: Lock::default(),
-            heard: BTreeMap::new(),
+            heard: SortedMap::new(),
             voted: 0,
-            votes: BTreeSet::new(),
+            votes: SortedSet::new(),
             from,
         };
         sentinel.watch(ctx);
@@ -66,7 +65,7 @@ impl Node for Sentinel {
             Message::Vote { epoch }
                 if epoch > self.voted && ctx.now() >= self.from && self.is_down(ctx.now()) =>
             {
-                (self.voted, self.votes) = (epoch, BTreeSet::new());
+                (self.voted, self.votes) = (epoch, SortedSet::new());
                 ctx.send(from, Message::Voted { epoch });
             }
             Message::Voted { epoch } if epoch == self.voted => {
@@ -80,7 +79,7 @@ impl Node for Sentinel {
     fn on_timer(&mut self, _: Timer, ctx: &mut Ctx<'_>) {
         if ctx.now() >= self.from && self.is_down(ctx.now()) && ctx.rng().chance(0.3) {
             self.voted = self.voted.max(self.lock.token) + 1;
-            self.votes = gather([ctx.me()]);
+            self.votes = [ctx.me()].into();
             let epoch = self.voted;
             self.others(ctx.me()).for_each(|peer| ctx.send(peer, Message::Vote { epoch }));
             self.elect(ctx);

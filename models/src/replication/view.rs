@@ -1,6 +1,5 @@
 //! Databases and the lock service as people and programs see them, and whether all databases hold the same.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use serde_json::{Value, json};
@@ -8,6 +7,7 @@ use sim_core::disk::Disk;
 use sim_core::history::Answer;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Operation};
 
 use super::Member;
@@ -154,7 +154,7 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
     let Some((_, newest)) = databases.iter().max_by_key(|(_, own)| own.log.position(own.applied)) else {
         return found;
     };
-    let held: Vec<BTreeMap<_, _>> =
+    let held: Vec<SortedMap<_, _>> =
         databases.iter().map(|(_, own)| own.machine.objects().collect()).collect();
     found.states =
         databases.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect();

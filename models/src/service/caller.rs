@@ -2,12 +2,11 @@
 //!
 //! What the policies ask for is queued as acts, which the node takes up one by one; so nothing here calls back.
 
-use std::collections::BTreeMap;
-
 use sim_core::node::Context;
 use sim_core::peer::Peer;
 use sim_core::record::TraceSpan;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::balance::Balancer;
@@ -37,7 +36,7 @@ struct Out {
     flights: Vec<Option<Flight>>,
     connections: Vec<Connection>,
     /// The instance each call was last sent to, where another attempt should go elsewhere.
-    last: BTreeMap<u64, u32>,
+    last: SortedMap<u64, u32>,
     elsewhere: bool,
     carried: Carried,
     /// Whether it may have lesser answers to tell of.
@@ -83,7 +82,7 @@ impl Caller {
                 balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, own as u64),
                 flights: Vec::new(),
                 connections: vec![Connection::default(); to.count as usize],
-                last: BTreeMap::new(),
+                last: SortedMap::new(),
                 elsewhere: to.count > 1
                     && edge.spec.balancer.retries_elsewhere()
                     && edge.spec.policies.iter().any(repeats),

@@ -6,13 +6,13 @@
 //! `lesser`, `breaker` and `hosts open` before it.
 //! Deliberately absent: objectives and budgets, which are `checks`' business.
 
-use std::collections::BTreeMap;
 use std::sync::Mutex;
 
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 /// One name for one text, for the whole program: measures are named by static strings, services by scenario files.
-static NAMES: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
+static NAMES: Mutex<SortedMap<String, &'static str>> = Mutex::new(SortedMap::new());
 
 /// The static form of a name. As many are kept as there are different names.
 #[must_use]

@@ -1,9 +1,7 @@
 //! Which writes of services their database still has at the end of a run.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::value::{Key, Value};
 
@@ -29,11 +27,11 @@ fn held(
     are_all_up: bool,
     acknowledged: &[Acknowledged],
     at: Time,
-) -> Option<BTreeSet<WriteId>> {
+) -> Option<SortedSet<WriteId>> {
     let found = Guest::replicas(guests, at)?;
     let is_whole = are_all_up && found.unsettled == 0;
-    let agreed: BTreeMap<Option<Key>, Vec<Value>> = gather(found.agreed);
-    let ended: BTreeMap<&Value, Time> = gather(acknowledged.iter().map(|own| (&own.value, own.at)));
+    let agreed: SortedMap<Option<Key>, Vec<Value>> = found.agreed.into_iter().collect();
+    let ended: SortedMap<&Value, Time> = acknowledged.iter().map(|own| (&own.value, own.at)).collect();
     // Times are those of the nodes' clocks, which may run at different speeds.
     let is_before = |one: Time, other: Time| one.0 + one.0 / 50 + Span::ms(100).0 < other.0;
     let is_there = |own: &&Acknowledged| match agreed.get(&own.key) {
@@ -43,5 +41,5 @@ fn held(
             !values.iter().all(|value| ended.get(value).is_some_and(|at| is_before(*at, own.asked)))
         }
     };
-    Some(gather(acknowledged.iter().filter(is_there).map(|own| own.write)))
+    Some(acknowledged.iter().filter(is_there).map(|own| own.write).collect())
 }

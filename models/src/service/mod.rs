@@ -41,12 +41,12 @@ mod users;
 mod validate;
 mod words;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::client::ClientConfig;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::world::NodeGroup;
 
@@ -136,13 +136,13 @@ impl Model for Service {
     }
 
     fn survivors<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Option<Survivors> {
-        let mut databases: BTreeMap<u16, Vec<(Peer, &Database)>> = BTreeMap::new();
+        let mut databases: SortedMap<u16, Vec<(Peer, &Database)>> = SortedMap::new();
         for (part, own, database) in nodes.filter_map(|(peer, node)| node.database(peer)) {
             databases.entry(part).or_default().push((own, database));
         }
         let all = databases.values().filter_map(|nodes| lost::survivors(nodes, at));
         all.reduce(|mut all, mut next| {
-            all.writes.append(&mut next.writes);
+            all.writes.extend(next.writes);
             all.acknowledged
                 .iter_mut()
                 .for_each(|own| own.extend(next.acknowledged.take().unwrap_or_default()));

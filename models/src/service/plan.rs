@@ -1,10 +1,10 @@
 //! A graph of services made ready to run: nodes numbered, steps as short programs with jumps, edges in a row.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use sim_core::peer::Peer;
 use sim_core::random::distribution::Distribution;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 
 use super::bill::Bill;
@@ -123,9 +123,9 @@ pub struct Program {
 /// instances find them there.
 #[derive(Debug, Default)]
 pub struct Ledger {
-    effects: Mutex<BTreeSet<u64>>,
+    effects: Mutex<SortedSet<u64>>,
     /// How many writes each node has only in its memory.
-    unwritten: Mutex<BTreeMap<usize, u32>>,
+    unwritten: Mutex<SortedMap<usize, u32>>,
 }
 
 impl Clone for Ledger {

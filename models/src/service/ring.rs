@@ -1,5 +1,7 @@
 //! A ring of consistent hashing: every instance has points on it, a key belongs to the next point (Karger et al. 1997).
 
+use sim_core::sorted::Order as _;
+
 use crate::hash::mix;
 
 /// The ring.
@@ -22,7 +24,7 @@ impl Ring {
             |instance: u32, point: u32| mix(mix((u64::from(instance) << 32) | u64::from(point)) ^ salt);
         let mut points: Vec<(u64, u32)> =
             (0..instances).flat_map(|i| (0..points.max(1)).map(move |p| (place(i, p), i))).collect();
-        points.sort_unstable();
+        points.order();
         Ring { points }
     }
 

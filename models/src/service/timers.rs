@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use sim_core::peer::Peer;
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use super::pod::kubelet::Duty;
@@ -78,7 +79,7 @@ impl Timers {
     pub(super) fn steps(&self) -> Vec<(Time, Wake)> {
         let steps = self.heap.iter().filter(|Reverse((_, _, wake))| matches!(wake, Wake::Work { .. }));
         let mut steps: Vec<_> = steps.map(|Reverse(step)| *step).collect();
-        steps.sort_unstable();
+        steps.order();
         steps.into_iter().map(|(at, _, wake)| (at, wake)).collect()
     }
 

@@ -3,14 +3,13 @@
 //!
 //! There is no replication. When the server is down, so is the service.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::history::Answer;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Key, Operation, Value};
 use sim_core::world::NodeGroup;
 
@@ -29,9 +28,9 @@ pub struct Solo {
 
 /// The server, or a node that redirects to it.
 pub struct SoloNode {
-    map: BTreeMap<Option<Key>, Value>,
+    map: SortedMap<Option<Key>, Value>,
     /// Latest reply to each process, so that a retry is not applied twice.
-    sessions: BTreeMap<u32, (u32, Reply)>,
+    sessions: SortedMap<u32, (u32, Reply)>,
     /// With `durable`: the writes, and the replies that wait for the disk.
     journal: Option<Journal<(RequestId, Reply)>>,
 }
@@ -44,7 +43,7 @@ impl Node for SoloNode {
     type Timer = ();
 
     fn boot(config: &Solo, ctx: &mut Ctx<'_>) -> SoloNode {
-        let mut node = SoloNode { map: BTreeMap::new(), sessions: BTreeMap::new(), journal: None };
+        let mut node = SoloNode { map: SortedMap::new(), sessions: SortedMap::new(), journal: None };
         if config.durable {
             node.journal = Some(Journal::open(ctx, |record| _ = node.restore(record)));
         }

@@ -4,12 +4,12 @@
 //! suspect it. A suspect that hears of it raises its incarnation. Lifeguard's awareness stretches period and time-out
 //! while a node has reason to doubt itself.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use crate::life::first_number;
@@ -119,8 +119,8 @@ pub struct SwimNode {
     /// The number of its latest ping; an answer to a ping of an earlier life has another.
     number: u32,
     /// Pings made for others: own number to (who asked, their number).
-    relays: BTreeMap<u32, (Peer, u32)>,
-    suspects: BTreeMap<u32, Suspected>,
+    relays: SortedMap<u32, (Peer, u32)>,
+    suspects: SortedMap<u32, Suspected>,
 }
 
 type Ctx<'a> = Context<'a, Message, Timer>;
@@ -145,8 +145,8 @@ impl Node for SwimNode {
             next: usize::MAX,
             probe: None,
             number: (first_number(ctx.rng()) >> 31) as u32,
-            relays: BTreeMap::new(),
-            suspects: BTreeMap::new(),
+            relays: SortedMap::new(),
+            suspects: SortedMap::new(),
         };
         ctx.measure("watches", -1);
         let settings = &shared.settings;

@@ -3,13 +3,13 @@
 //! The ledger has what must survive the coordinator. A two-phase commit is in it once it is decided, and one that is not was
 //! aborted. A saga is in it from its beginning.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Value};
 
@@ -24,11 +24,11 @@ pub struct Coordinator {
     shared: Arc<Shared>,
     ledger: Ledger,
     /// Transactions of the ledger that have not ended.
-    pub(super) open: BTreeMap<Tx, (Order, Fate)>,
+    pub(super) open: SortedMap<Tx, (Order, Fate)>,
     /// Idempotency keys: when each was stored, and the transaction that it is for.
-    keys: BTreeMap<Operation, (Time, Option<Tx>)>,
+    keys: SortedMap<Operation, (Time, Option<Tx>)>,
     /// Transactions in work, while this coordinator leads.
-    pub(super) runs: BTreeMap<Tx, Run>,
+    pub(super) runs: SortedMap<Tx, Run>,
     leads: bool,
     /// Number of the latest transaction.
     latest: u32,
@@ -54,7 +54,7 @@ pub(super) struct Run {
     /// What the coordinator asks for at present; nothing while it waits for the ledger or for events.
     act: Option<Act>,
     /// Services that have not answered.
-    missing: BTreeSet<u32>,
+    missing: SortedSet<u32>,
     /// Number of compensations that failed.
     failures: u32,
 }
@@ -69,11 +69,11 @@ impl Node for Coordinator {
     const CONNECTED: bool = true;
 
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Coordinator {
-        let (mut open, mut keys) = (BTreeMap::new(), BTreeMap::new());
+        let (mut open, mut keys) = (SortedMap::new(), SortedMap::new());
         let replicated = shared.settings.replicated.then_some(&shared.raft);
         let ledger = Ledger::open(replicated, |record| take(&record, &mut open, &mut keys), ctx);
         ctx.arm(Timer::Repeat, shared.settings.repeat);
-        let runs = BTreeMap::new();
+        let runs = SortedMap::new();
         let mut coordinator =
             Coordinator { shared: shared.clone(), ledger, open, keys, runs, leads: false, latest: 0 };
         coordinator.settle(ctx);
@@ -144,8 +144,8 @@ impl Node for Coordinator {
 /// Takes in a record of the ledger.
 fn take(
     record: &Record,
-    open: &mut BTreeMap<Tx, (Order, Fate)>,
-    keys: &mut BTreeMap<Operation, (Time, Option<Tx>)>,
+    open: &mut SortedMap<Tx, (Order, Fate)>,
+    keys: &mut SortedMap<Operation, (Time, Option<Tx>)>,
 ) {
     match record {
         Record::Begin(tx, order, operation, at) | Record::Commit(tx, order, operation, at) => {
@@ -197,7 +197,7 @@ impl Coordinator {
                 operation: None,
                 since,
                 act: None,
-                missing: BTreeSet::new(),
+                missing: SortedSet::new(),
                 failures: 0,
             };
             self.runs.insert(tx, run);
@@ -248,7 +248,7 @@ impl Coordinator {
             operation,
             since,
             act: None,
-            missing: BTreeSet::new(),
+            missing: SortedSet::new(),
             failures: 0,
         };
         let begin = Record::Begin(tx, run.order.clone(), self.key_of(&run), since);

@@ -1,11 +1,11 @@
 //! Atomic commitment, watched at every step: no service commits what another one has aborted.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use sim_core::observer::{Observer, Step};
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
+use sim_core::sorted::SortedMap;
 
 use super::Member;
 use super::message::Tx;
@@ -15,7 +15,7 @@ use super::service::State;
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
     /// For each transaction, whether it was committed, and the first service that decided.
-    known: BTreeMap<Tx, (bool, Peer)>,
+    known: SortedMap<Tx, (bool, Peer)>,
 }
 
 impl Observer<Member> for Invariants {

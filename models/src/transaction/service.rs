@@ -1,12 +1,11 @@
 //! A service: a small database with its part of each order, and the events that it publishes.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
-use sim_core::gather::gather;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Call, Key, Value};
 
 use super::Shared;
@@ -24,7 +23,7 @@ pub struct Service {
     journal: Journal<Wait>,
     pub(super) database: Database,
     /// Keys of orders that it has voted for and that are not decided.
-    locks: BTreeSet<Option<Key>>,
+    locks: SortedSet<Option<Key>>,
     /// Events that nobody has confirmed.
     pub(super) events: Vec<Event>,
     /// Number of times that events have been repeated.
@@ -39,7 +38,7 @@ pub(super) struct Database {
     /// Orders whose part is done, in their order.
     pub(super) done: Vec<(Tx, Value)>,
     /// State of each transaction that it knows.
-    pub(super) states: BTreeMap<Tx, (State, Order)>,
+    pub(super) states: SortedMap<Tx, (State, Order)>,
 }
 
 /// State of a transaction at a service.
@@ -81,7 +80,7 @@ impl Node for Service {
         let (mut database, mut events) = (Database::default(), Vec::new());
         let journal = Journal::open(ctx, |record| _ = restore(record, &mut database, &mut events));
         let prepared = database.states.values().filter(|(state, _)| *state == State::Prepared);
-        let locks = gather(prepared.map(|(_, order)| order.key));
+        let locks = prepared.map(|(_, order)| order.key).collect();
         ctx.arm(Timer::Repeat, shared.settings.repeat);
         Service {
             shared: shared.clone(),

@@ -1,9 +1,9 @@
 //! Phase 3: the leader proposes transactions, and commits what a majority has. Heartbeats repeat what was lost.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::message::{Message, Timer};
@@ -25,12 +25,12 @@ pub(super) struct Following {
     /// Number of committed transactions.
     committed: u64,
     /// Transactions that overtook others.
-    early: BTreeMap<u64, Arc<Entry>>,
+    early: SortedMap<u64, Arc<Entry>>,
 }
 
 impl Following {
     pub(super) fn new(leader: Peer) -> Following {
-        Following { leader, is_synchronised: false, is_active: false, committed: 0, early: BTreeMap::new() }
+        Following { leader, is_synchronised: false, is_active: false, committed: 0, early: SortedMap::new() }
     }
 }
 
@@ -40,19 +40,19 @@ pub(super) struct Leading {
     /// Its epoch; 0 before a majority has told which epochs it has promised.
     pub(super) epoch: u64,
     /// Epochs that followers have promised: at first any, then this one.
-    pub(super) promised: BTreeMap<Peer, u64>,
+    pub(super) promised: SortedMap<Peer, u64>,
     /// Histories of followers that await phase 2.
-    pub(super) histories: BTreeMap<Peer, Vec<Position>>,
+    pub(super) histories: SortedMap<Peer, Vec<Position>>,
     /// Phase 2 has begun.
     pub(super) has_begun: bool,
     /// Length of the initial history.
     pub(super) initial: u64,
     /// Servers that have got the history, itself included.
-    pub(super) followers: BTreeMap<Peer, Follower>,
+    pub(super) followers: SortedMap<Peer, Follower>,
     /// Phase 3 has begun, with this number of committed transactions.
     pub(super) committed: Option<u64>,
     /// Time at which it last heard of each follower.
-    heard: BTreeMap<Peer, Time>,
+    heard: SortedMap<Peer, Time>,
     since: Time,
 }
 
@@ -69,13 +69,13 @@ impl Leading {
     pub(super) fn new(since: Time) -> Leading {
         Leading {
             epoch: 0,
-            promised: BTreeMap::new(),
-            histories: BTreeMap::new(),
+            promised: SortedMap::new(),
+            histories: SortedMap::new(),
             has_begun: false,
             initial: 0,
-            followers: BTreeMap::new(),
+            followers: SortedMap::new(),
             committed: None,
-            heard: BTreeMap::new(),
+            heard: SortedMap::new(),
             since,
         }
     }
@@ -173,7 +173,8 @@ impl Server {
         let is_joining = follower.acked.is_none();
         follower.acked = follower.acked.max(Some(index));
         let mut acked: Vec<u64> = leading.followers.values().filter_map(|own| own.acked).collect();
-        acked.sort_unstable_by(|a, b| b.cmp(a));
+        acked.sort_unstable();
+        acked.reverse();
         let (before, initial) = (leading.committed, leading.initial);
         leading.committed = before.max(acked.get(majority - 1).copied().filter(|index| *index >= initial));
         let Some(committed) = leading.committed else { return };

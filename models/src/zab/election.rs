@@ -2,9 +2,8 @@
 //!
 //! Safety does not depend on it. A candidate with an old history would lose in phase 1.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::message::{Candidate, Message, Timer};
 use super::server::{Ctx, Role, Server};
@@ -13,7 +12,7 @@ use super::server::{Ctx, Role, Server};
 #[derive(Debug, Default)]
 pub(super) struct Election {
     /// The latest vote of each server in this round, its own included.
-    votes: BTreeMap<Peer, Candidate>,
+    votes: SortedMap<Peer, Candidate>,
     /// A majority agrees with it.
     ends: bool,
 }

@@ -3,13 +3,13 @@
 //! The phases are methods in files of their own: `election`, `recovery` (phases 1 and 2) and `broadcast` (phase 3). A leader is
 //! among its own followers.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::value::Operation;
 
 use super::broadcast::{Following, Leading};
@@ -48,7 +48,7 @@ pub struct Server {
     pub(super) round: u64,
     pub(super) role: Role,
     /// Requests of its clients that wait for a transaction, by process and serial number.
-    asked: BTreeMap<(u32, u32), RequestId>,
+    asked: SortedMap<(u32, u32), RequestId>,
     /// Reads that wait.
     readers: Vec<Reader>,
     /// Number of its last `sync`.
@@ -102,7 +102,7 @@ impl Node for Server {
             machine: Machine::new(true),
             round: 0,
             role: Role::Looking(Election::default()),
-            asked: BTreeMap::new(),
+            asked: SortedMap::new(),
             readers: Vec::new(),
             syncs: 0,
         };

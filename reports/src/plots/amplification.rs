@@ -3,9 +3,8 @@
 //!
 //! Deliberately absent: windows without a call, which have no ratio.
 
-use std::collections::BTreeMap;
-
 use checks::services::{edges, told};
+use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
 use crate::number::fixed;
@@ -16,7 +15,7 @@ use crate::plots::over_time::{Line, Words, highest, over_time};
 pub fn amplification(run: &Run<'_>) -> Option<String> {
     let record = run.record;
     let windows = |name: &str| {
-        let mut sums: BTreeMap<u64, i64> = BTreeMap::new();
+        let mut sums: SortedMap<u64, i64> = SortedMap::new();
         for measure in told(record, name) {
             *sums.entry(measure.at.0).or_default() += measure.value;
         }
@@ -35,7 +34,7 @@ pub fn amplification(run: &Run<'_>) -> Option<String> {
         let mut points = Vec::new();
         for (place, now) in at.iter().enumerate() {
             let near = &at[place.saturating_sub(1)..(place + 2).min(at.len())];
-            let sum = |of: &BTreeMap<u64, i64>| near.iter().filter_map(|at| of.get(at)).sum::<i64>();
+            let sum = |of: &SortedMap<u64, i64>| near.iter().filter_map(|at| of.get(at)).sum::<i64>();
             if sum(&calls) > 0 {
                 points.push((*now, sum(&attempts) as f64 / sum(&calls) as f64));
             }

@@ -3,9 +3,8 @@
 //!
 //! Deliberately absent: breakers of single hosts.
 
-use std::collections::BTreeMap;
-
 use checks::services::{edges, told};
+use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
 use crate::number::percent;
@@ -17,7 +16,7 @@ pub fn breakers(run: &Run<'_>) -> Option<String> {
     let record = run.record;
     let mut lines = Vec::new();
     for (edge, _, _) in edges(record) {
-        let mut windows: BTreeMap<u64, (f64, f64)> = BTreeMap::new();
+        let mut windows: SortedMap<u64, (f64, f64)> = SortedMap::new();
         for measure in told(record, &format!("breaker {edge}")) {
             let window = windows.entry(measure.at.0).or_default();
             window.0 += measure.value as f64 / 2.0;

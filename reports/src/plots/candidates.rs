@@ -3,6 +3,8 @@
 //!
 //! Deliberately absent: differences, which the worlds' common part hides here (see [`super::effect`]).
 
+use sim_core::sorted::Order as _;
+
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -75,7 +77,7 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
 
 fn sorted(values: &[f64], size: f64) -> Vec<f64> {
     let mut values: Vec<f64> = values.iter().map(|value| value / size).collect();
-    values.sort_by(f64::total_cmp);
+    values.order_by(f64::total_cmp);
     values
 }
 

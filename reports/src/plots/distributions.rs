@@ -5,6 +5,7 @@
 //! equal in every run, and those of single clients.
 
 use checks::metrics::of_one_client;
+use sim_core::sorted::Order as _;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -65,7 +66,7 @@ fn varies(sorted: &[f64]) -> bool {
 /// The values there are, sorted.
 fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
     let mut values: Vec<f64> = metric.values.iter().copied().filter(|value| value.is_finite()).collect();
-    values.sort_by(f64::total_cmp);
+    values.order_by(f64::total_cmp);
     values
 }
 
@@ -87,7 +88,7 @@ fn wilson(hits: usize, runs: usize) -> (f64, f64) {
 fn failed(input: &Distributions) -> Vec<usize> {
     let mut runs: Vec<usize> =
         input.failures.iter().map(|failure| failure.run).filter(|run| *run < input.seeds.len()).collect();
-    runs.sort_unstable();
+    runs.order();
     runs.dedup();
     runs
 }
@@ -183,7 +184,7 @@ fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64
     canvas.line((x, y), (x, rect.bottom()), &Paint::line(INK, 2.0).dashed("5 3"));
     canvas.circle((x, y), 5.0, &Paint::solid(BLUE).outlined(PAPER, 1.5));
     let mut seen: Vec<f64> = bad.iter().map(|value| chart.at_x(*value)).collect();
-    seen.sort_by(f64::total_cmp);
+    seen.order_by(f64::total_cmp);
     seen.dedup_by(|a, b| (*a - *b).abs() < 3.0);
     for x in seen {
         let y = rect.bottom();

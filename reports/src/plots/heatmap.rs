@@ -3,6 +3,8 @@
 //! The numbers stand in the cells, so that nothing depends on telling shades apart. Where there are more parameters, a
 //! cell is the mean over the others. Deliberately absent: interpolation between points that were not run.
 
+use sim_core::sorted::Order as _;
+
 use crate::axis::{Axis, Scale};
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -52,7 +54,7 @@ fn ink(share: f64) -> Color {
 fn levels(points: &[Point], parameter: usize) -> Vec<(f64, String)> {
     let mut all: Vec<(f64, String)> =
         points.iter().map(|p| (p.coordinates[parameter], p.values[parameter].clone())).collect();
-    all.sort_by(|a, b| a.0.total_cmp(&b.0));
+    all.order_by(|a, b| a.0.total_cmp(&b.0));
     all.dedup_by(|a, b| a.1 == b.1);
     all.truncate(LEVELS_MAX);
     all

@@ -4,9 +4,8 @@
 //! Deliberately absent: operations that failed or ended unknown. Their time is the client's patience, not the
 //! system's speed; the picture says how many there were.
 
-use std::collections::BTreeMap;
-
 use sim_core::record::Record;
+use sim_core::sorted::{Order as _, SortedMap};
 
 use crate::axis::Axis;
 use crate::canvas::{Anchor, Canvas, Paint, Rect};
@@ -68,7 +67,7 @@ fn stroke(i: usize) -> f64 {
 
 /// All operations first, then each kind if there are several, the most frequent first.
 fn series(record: &Record) -> Vec<Series> {
-    let mut kinds: BTreeMap<&'static str, Vec<u64>> = BTreeMap::new();
+    let mut kinds: SortedMap<&'static str, Vec<u64>> = SortedMap::new();
     let mut all = Vec::new();
     for entry in record.history.entries.iter().filter(|entry| entry.is_ok()) {
         let took = entry.completed.since(entry.invoked).0;
@@ -80,7 +79,7 @@ fn series(record: &Record) -> Vec<Series> {
     }
     let mut by_count: Vec<(String, Vec<u64>)> =
         kinds.into_iter().map(|(name, took)| (name.to_string(), took)).collect();
-    by_count.sort_by_key(|(name, took)| (std::cmp::Reverse(took.len()), name.clone()));
+    by_count.order_by_key(|(name, took)| (std::cmp::Reverse(took.len()), name.clone()));
     if by_count.len() > KINDS_MAX {
         let rest = by_count.split_off(KINDS_MAX - 1);
         let name = format!("{} other kinds", rest.len());

@@ -4,6 +4,7 @@
 //! The lines that reach highest are drawn, the others are counted. Deliberately absent: what the figures mean.
 
 use sim_core::record::Record;
+use sim_core::sorted::Order as _;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -81,7 +82,7 @@ pub fn over_time_along(
         return None;
     }
     let mut order: Vec<usize> = (0..lines.len()).collect();
-    order.sort_by(|a, b| lines[*b].greatest().total_cmp(&lines[*a].greatest()));
+    order.order_by(|a, b| lines[*b].greatest().total_cmp(&lines[*a].greatest()));
     let left_out = order.split_off(order.len().min(SERIES.len())).len();
     order.sort_unstable();
     let end = end_ns(record);

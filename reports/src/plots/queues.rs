@@ -2,9 +2,8 @@
 //!
 //! Deliberately absent: instances one by one; the file `services.csv` has them.
 
-use std::collections::BTreeMap;
-
 use checks::services::{service_of, told};
+use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
 use crate::number::whole;
@@ -15,7 +14,7 @@ use crate::text::count;
 #[must_use]
 pub fn queues(run: &Run<'_>) -> Option<String> {
     let record = run.record;
-    let mut services: BTreeMap<String, BTreeMap<u64, i64>> = BTreeMap::new();
+    let mut services: SortedMap<String, SortedMap<u64, i64>> = SortedMap::new();
     for (name, what) in [("queue", ""), ("lag", " (messages not yet delivered)")] {
         for measure in told(record, name) {
             let line = services.entry(format!("{}{what}", service_of(record, measure.node))).or_default();
@@ -24,7 +23,7 @@ pub fn queues(run: &Run<'_>) -> Option<String> {
         }
     }
     services.retain(|_, line| line.values().any(|value| *value > 0));
-    let line = |(name, line): (String, BTreeMap<u64, i64>)| {
+    let line = |(name, line): (String, SortedMap<u64, i64>)| {
         let most = line.values().max().copied().unwrap_or(0).unsigned_abs();
         let points = line.into_iter().map(|(at, value)| (at, value as f64)).collect();
         Line { name, said: format!("at most {}", whole(most)), points }

@@ -2,9 +2,8 @@
 //!
 //! Deliberately absent: runs whose replicas nobody looked at; the check `Agrees` has them looked at.
 
-use std::collections::BTreeMap;
-
 use sim_core::record::{Measure, Record};
+use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
 use crate::number::whole;
@@ -56,7 +55,7 @@ pub fn siblings(run: &Run<'_>) -> Option<String> {
 }
 
 fn lines(record: &Record, name: &str) -> Vec<Line> {
-    let mut nodes: BTreeMap<usize, Vec<&Measure>> = BTreeMap::new();
+    let mut nodes: SortedMap<usize, Vec<&Measure>> = SortedMap::new();
     for measure in record.measures.get(name).into_iter().flatten() {
         nodes.entry(measure.node.index()).or_default().push(measure);
     }

@@ -6,6 +6,7 @@
 
 use checks::services::{EdgeFigures, Figures, figures, service_of};
 use sim_core::record::Record;
+use sim_core::sorted::Order as _;
 
 use crate::arrow::Arrow;
 use crate::canvas::{Canvas, Paint, Rect, Type};
@@ -125,7 +126,7 @@ fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
                 edges.iter().filter(|e| e.1 == i && layers[e.0] < layer).map(|e| middle[e.0]).collect();
             callers.iter().sum::<f64>() / callers.len().max(1) as f64
         };
-        here.sort_by(|a, b| wanted(*a).total_cmp(&wanted(*b)).then(a.cmp(b)));
+        here.order_by(|a, b| wanted(*a).total_cmp(&wanted(*b)).then(a.cmp(b)));
         let step = height / here.len() as f64;
         let centres: Vec<f64> = (0..here.len()).map(|row| top + step * (row as f64 + 0.5)).collect();
         for (i, y) in here.into_iter().zip(centres) {

@@ -3,9 +3,8 @@
 //!
 //! Deliberately absent: histories that are not of registers of unique values, which say nothing of an answer's age.
 
-use std::collections::BTreeMap;
-
 use checks::weak::staleness::measure;
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Value};
 
 use crate::input::Run;
@@ -30,7 +29,7 @@ pub fn staleness(run: &Run<'_>) -> Option<String> {
     let ages = measure(&run.record.history, &Value::Nil).ok()?;
     let oldest = ages.iter().map(|age| age.time).max().filter(|age| age.0 > 0)?;
     let window = (end_ns(run.record) / WINDOWS).max(1);
-    let mut windows: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
+    let mut windows: SortedMap<u64, (u64, u64)> = SortedMap::new();
     for age in &ages {
         let place = entries[age.entry].invoked.0 / window;
         let (all, stale) = windows.entry(place).or_default();

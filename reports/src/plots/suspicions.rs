@@ -4,10 +4,9 @@
 //!
 //! Deliberately absent: detectors that nobody says watch anyone.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use checks::metrics::detection::{Suspicion, suspicions};
 use sim_core::record::{Life, Record};
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Rect};
@@ -69,8 +68,8 @@ pub fn suspicions_over_time(run: &Run<'_>) -> Option<String> {
 }
 
 /// How many watch each node; `None` if nobody said that it watches.
-fn watchers(record: &Record) -> Option<BTreeMap<i64, usize>> {
-    let mut by: BTreeMap<i64, BTreeSet<u32>> = BTreeMap::new();
+fn watchers(record: &Record) -> Option<SortedMap<i64, usize>> {
+    let mut by: SortedMap<i64, SortedSet<u32>> = SortedMap::new();
     for watch in record.measures.get("watches")? {
         by.entry(watch.value).or_default().insert(watch.node.raw());
     }
@@ -78,8 +77,8 @@ fn watchers(record: &Record) -> Option<BTreeMap<i64, usize>> {
 }
 
 /// A row for each member that was suspected, or for each group of nodes where these are too many.
-fn about(record: &Record, all: &[Suspicion], watchers: &BTreeMap<i64, usize>, end: u64) -> Vec<Row> {
-    let subjects: BTreeSet<i64> = all.iter().map(|suspicion| suspicion.of).collect();
+fn about(record: &Record, all: &[Suspicion], watchers: &SortedMap<i64, usize>, end: u64) -> Vec<Row> {
+    let subjects: SortedSet<i64> = all.iter().map(|suspicion| suspicion.of).collect();
     let single = subjects.len() <= ROWS_MAX;
     let groups = Groups::of(record.node_count as usize);
     let everyone = watchers.get(&-1).copied().unwrap_or(0);
@@ -87,7 +86,7 @@ fn about(record: &Record, all: &[Suspicion], watchers: &BTreeMap<i64, usize>, en
         0 => watchers.get(&node).copied().unwrap_or(1),
         all => all.saturating_sub(1).max(1),
     } as f64;
-    let mut rows: BTreeMap<i64, (f64, Vec<f64>)> = BTreeMap::new();
+    let mut rows: SortedMap<i64, (f64, Vec<f64>)> = SortedMap::new();
     let row = |node: i64| if single { node } else { node / groups.size as i64 };
     if single {
         rows.extend(subjects.iter().map(|node| (*node, (of(*node), vec![0.0; COLUMNS]))));
@@ -166,8 +165,8 @@ fn knowing(record: &Record, all: &[Suspicion], end: u64) -> Option<Knowing> {
 }
 
 fn story(record: &Record, all: &[Suspicion], knowing: Option<&Knowing>) -> String {
-    let by: BTreeSet<u32> = all.iter().map(|suspicion| suspicion.by).collect();
-    let of: BTreeSet<i64> = all.iter().map(|suspicion| suspicion.of).collect();
+    let by: SortedSet<u32> = all.iter().map(|suspicion| suspicion.by).collect();
+    let of: SortedSet<i64> = all.iter().map(|suspicion| suspicion.of).collect();
     let mut story = format!(
         "{} suspicions by {} of {} nodes, about {}",
         whole(all.len() as u64),

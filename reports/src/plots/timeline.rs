@@ -3,6 +3,8 @@
 //! Above a number of nodes, only the busiest get lanes, and a chart counts what all were. Deliberately absent:
 //! messages; a timeline shows seconds, and messages last milliseconds.
 
+use sim_core::sorted::Order as _;
+
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
 use crate::faults::{CutOff, Strip, cut_off, until};
@@ -110,7 +112,7 @@ fn chosen(lanes: &Lanes) -> (Vec<usize>, &'static str) {
             return (Vec::new(), "");
         }
         let alike = changes.iter().filter(|change| **change == busiest).count() > LANES_OF_CROWD;
-        order.sort_by_key(|node| (std::cmp::Reverse(changes[*node]), *node));
+        order.order_by_key(|node| (std::cmp::Reverse(changes[*node]), *node));
         order.truncate(LANES_OF_CROWD);
         order.sort_unstable();
         return (order, if alike { " (the first of them above)" } else { " (the busiest above)" });

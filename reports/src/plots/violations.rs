@@ -10,6 +10,7 @@ use crate::lanes::{end_ns, ended};
 use crate::number::instant;
 use crate::style::{ALARM, INK, SMALL};
 use crate::text::fit;
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 /// The height of a row of labels.
@@ -59,7 +60,7 @@ pub fn notices(run: &Run<'_>, chart: &Chart) -> Vec<Notice> {
         let at = entries.map(|entry| ended(entry).0).max().unwrap_or(end);
         found.push((at, true, format!("not {check}: {}", witness.anomaly)));
     }
-    found.sort();
+    found.order();
     if found.len() > NOTICES_MAX {
         let more = found.len() - NOTICES_MAX;
         found.truncate(NOTICES_MAX);

@@ -3,10 +3,11 @@
 //!
 //! Deliberately absent: the other traces; the file `traces.csv` has them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use checks::critical::{path, traces};
 use sim_core::record::{Record, TraceSpan};
+use sim_core::sorted::{Order as _, SortedMap};
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -43,7 +44,7 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
     let failed = all.values().filter_map(|spans| root(spans)).filter(|root| !root.ok).count();
     let root = root(spans)?;
     let (begin, whole) = (root.begin.0, root.end.since(root.begin).0.max(1));
-    let own: BTreeMap<u64, u64> = path(spans).into_iter().map(|piece| (piece.span, piece.own.0)).collect();
+    let own: SortedMap<u64, u64> = path(spans).into_iter().map(|piece| (piece.span, piece.own.0)).collect();
     let rows = rows(spans);
     let cut = spans.len() - rows.len();
     let more = if cut > 0 { format!(" · {cut} further down are left out") } else { String::new() };
@@ -78,22 +79,22 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
 /// The spans in the order of a tree, each with its depth.
 fn rows<'a>(spans: &[&'a TraceSpan]) -> Vec<(usize, &'a TraceSpan)> {
     // Level by level, so that who is shown hangs below somebody who is.
-    let mut below: BTreeMap<u64, Vec<&TraceSpan>> = BTreeMap::new();
+    let mut below: SortedMap<u64, Vec<&TraceSpan>> = SortedMap::new();
     for span in spans {
         below.entry(span.parent).or_default().push(span);
     }
     let mut level: VecDeque<&TraceSpan> = below.remove(&0).into_iter().flatten().take(1).collect();
-    let mut children: BTreeMap<u64, Vec<&TraceSpan>> = BTreeMap::new();
+    let mut children: SortedMap<u64, Vec<&TraceSpan>> = SortedMap::new();
     let mut shown = 0;
     while let Some(span) = level.pop_front().filter(|_| shown < ROWS_MAX) {
         shown += 1;
         children.entry(span.parent).or_default().push(span);
         let mut next = below.remove(&span.span).unwrap_or_default();
-        next.sort_by_key(|span| (span.begin, span.span));
+        next.order_by_key(|span| (span.begin, span.span));
         level.extend(next);
     }
     for list in children.values_mut() {
-        list.sort_by_key(|span| std::cmp::Reverse((span.begin, span.span)));
+        list.order_by_key(|span| std::cmp::Reverse((span.begin, span.span)));
     }
     let mut open: Vec<(usize, &TraceSpan)> = Vec::new();
     open.extend(children.remove(&0).into_iter().flatten().map(|span| (0, span)));

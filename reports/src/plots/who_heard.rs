@@ -4,10 +4,9 @@
 //! Of one rumor a node has heard or not. Of many updates it has a share of those made lately, within a fifth of the
 //! run, so that what was learnt long ago does not hide what is missing now. Deliberately absent: from whom.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use checks::metrics::gossip::{HEARD, first_hearings};
 use sim_core::record::{Life, Record};
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -114,8 +113,8 @@ fn updates(record: &Record) -> Option<News> {
     let list = record.measures.get("applied")?;
     let end = end_ns(record);
     let lately = end / 5;
-    let mut starts: BTreeMap<i64, u64> = BTreeMap::new();
-    let (mut seen, mut known) = (BTreeSet::new(), Vec::new());
+    let mut starts: SortedMap<i64, u64> = SortedMap::new();
+    let (mut seen, mut known) = (SortedSet::new(), Vec::new());
     for measure in list.iter().filter(|measure| seen.insert((measure.value, measure.node))) {
         let start = *starts.entry(measure.value).or_insert(measure.at.0);
         known.push(Known {
@@ -181,7 +180,7 @@ fn cells(record: &Record, groups: Groups, news: &News) -> (Vec<Row>, Vec<(f64, f
 
 /// Cells of nodes that are down.
 fn mark_down(record: &Record, rows: &mut [Row], end: u64) {
-    let mut since: BTreeMap<usize, u64> = BTreeMap::new();
+    let mut since: SortedMap<usize, u64> = SortedMap::new();
     let mut fill = |node: usize, from: u64, to: u64| {
         if let Some(row) = rows.get_mut(node) {
             let (from, to) = (column_from(from, end), column_from(to, end));

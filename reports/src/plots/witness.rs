@@ -5,6 +5,7 @@
 //! seconds both fit. Deliberately absent: operations that the argument does not need.
 
 use checks::verdict::Witness;
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use crate::arrow::{Arrow, reason};
@@ -81,7 +82,7 @@ pub fn witness(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String
 fn processes(exhibits: &[Exhibit<'_>]) -> Vec<u32> {
     let mut order: Vec<(Time, u64, u32)> =
         exhibits.iter().map(|e| (e.entry.invoked, e.entry.invoked_index, e.entry.process)).collect();
-    order.sort_unstable();
+    order.order();
     let mut processes: Vec<u32> = Vec::new();
     for (.., process) in order {
         if !processes.contains(&process) {
@@ -104,7 +105,7 @@ fn lay_out(exhibits: &[Exhibit<'_>], width: f64) -> (Spans, f64) {
             events.push((ended.0, ended.1, i, true));
         }
     }
-    events.sort_unstable();
+    events.order();
     let (from, to) = (LEFT + 16.0, width - MARGIN - 24.0);
     for room in [420.0, 300.0, 220.0, 160.0, 110.0, 60.0, 0.0] {
         let gap = if room > 110.0 { GAP } else { GAP / 2.0 };
@@ -206,7 +207,7 @@ fn instants(
             at.push((*to, exhibit.entry.completed));
         }
     }
-    at.sort_by(|a, b| a.0.total_cmp(&b.0));
+    at.order_by(|a, b| a.0.total_cmp(&b.0));
     canvas.line((LEFT, bottom), (canvas.width() - MARGIN, bottom), &Paint::line(INK, 1.2));
     let mut free_from = f64::MIN;
     for (x, time) in at {

@@ -1,10 +1,9 @@
 //! What a node forgot in a restart, where a violation followed: for whom it had voted, what it had promised.
 
-use std::collections::BTreeSet;
-
 use sim_core::peer::Peer;
 use sim_core::record::Record;
 use sim_core::recording::{Recording, Track};
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 
 use crate::style::leads;
@@ -13,7 +12,7 @@ use crate::style::leads;
 pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time, String)> {
     let violation = record.violation.as_ref()?;
     let elected = record.statuses.iter().filter(|change| leads(&change.role) && change.at <= violation.at);
-    let leaders: BTreeSet<String> = elected.map(|change| record.name_of(change.node)).collect();
+    let leaders: SortedSet<String> = elected.map(|change| record.name_of(change.node)).collect();
     let found = recording.nodes.iter().enumerate().flat_map(|(node, tracks)| {
         let own = tracks.iter().filter_map(move |track| {
             let (name, _) = recording.fields.get_index(track.field as usize)?;
@@ -34,7 +33,7 @@ pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time,
 fn change_of_mind<'a>(
     recording: &'a Recording,
     track: &Track,
-    leaders: &BTreeSet<String>,
+    leaders: &SortedSet<String>,
 ) -> Option<(usize, &'a str, &'a str)> {
     let (mut event, mut known, mut is_new) = (0, None, false);
     for (gap, value) in track.at.iter().zip(&track.value) {

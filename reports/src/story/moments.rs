@@ -1,7 +1,5 @@
 //! Three to six moments of a run: candidates with a weight, of which the heaviest are kept.
 
-use std::collections::BTreeMap;
-
 use checks::metrics::detection::{Suspicion, suspicions};
 use checks::metrics::gossip::first_hearings;
 use checks::metrics::waiting::Waiting;
@@ -10,6 +8,7 @@ use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life, LifeChange, Record, StatusChange};
 use sim_core::recording::Recording;
+use sim_core::sorted::{Order as _, SortedMap};
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
@@ -59,7 +58,7 @@ pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Momen
         }
     }
     // Stable, so that of equals the first stays.
-    all.0.sort_by_key(|(weight, moment)| (std::cmp::Reverse(*weight), moment.at));
+    all.0.order_by_key(|(weight, moment)| (std::cmp::Reverse(*weight), moment.at));
     let mut kept: Vec<Moment> = Vec::new();
     for (weight, moment) in all.0 {
         let most = if weight > WEIGHT_MIN { MOMENTS_MAX } else { MOMENTS_MIN };
@@ -67,7 +66,7 @@ pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Momen
             kept.push(moment);
         }
     }
-    kept.sort_by_cached_key(|moment| moment.at);
+    kept.order_by_key(|moment| moment.at);
     kept
 }
 
@@ -129,7 +128,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
     let word = epoch_word(record.statuses.iter().map(|change| change.role.as_str()));
     let fault = record.effective_faults().next().map(|fault| fault.at);
     let mut after_fault = false;
-    let mut roles: BTreeMap<Peer, &str> = BTreeMap::new();
+    let mut roles: SortedMap<Peer, &str> = SortedMap::new();
     // Who was that before is only told of a new epoch.
     let mut new: Vec<&StatusChange> = Vec::new();
     let mut stepped_down: Option<(&StatusChange, &str)> = None;
@@ -243,9 +242,9 @@ fn detection(record: &Record, all: &mut Candidates) {
     let is_right =
         |own: &Suspicion| own.of == i64::from(victim.raw()) && own.from >= crash.at && own.from < ended;
     let mut right: Vec<Suspicion> = suspicions(record).into_iter().filter(is_right).collect();
-    right.sort_by_key(|own| (own.by, own.from));
+    right.order_by_key(|own| (own.by, own.from));
     right.dedup_by_key(|own| own.by);
-    right.sort_by_key(|own| own.from);
+    right.order_by_key(|own| own.from);
     let Some((first, last)) = right.first().zip(right.last()) else { return };
     let name = record.name_of(*victim);
     let after = |own: &Suspicion| duration(own.from.since(crash.at).0 as f64);
@@ -282,7 +281,7 @@ fn collapse(record: &Record, all: &mut Candidates) {
 fn answers(run: &Run<'_>, all: &mut Candidates) {
     let record = run.record;
     let mut ends: Vec<&Entry> = record.history.entries.iter().filter(|entry| entry.is_ok()).collect();
-    ends.sort_by_key(|entry| (entry.completed, entry.completed_index));
+    ends.order_by_key(|entry| (entry.completed, entry.completed_index));
     // Only time in which clients waited counts.
     let waiting = Waiting::of(record.history.entries.iter());
     let gap = |pair: &&[&Entry]| waiting.clock(pair[1].completed).since(waiting.clock(pair[0].completed));
@@ -335,7 +334,7 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
 /// The first and the last time that the rarest marks were made.
 fn marks(recording: &Recording, all: &mut Candidates) {
     let events = &recording.events;
-    let mut seen: BTreeMap<&str, (Time, Time, u32)> = BTreeMap::new();
+    let mut seen: SortedMap<&str, (Time, Time, u32)> = SortedMap::new();
     let mut at = Time::ZERO;
     let text = |place: u32| recording.texts.get_index(place as usize).map_or("", String::as_str);
     for event in 0..events.len() {
@@ -346,7 +345,7 @@ fn marks(recording: &Recording, all: &mut Candidates) {
         }
     }
     let mut seen: Vec<(&str, (Time, Time, u32))> = seen.into_iter().collect();
-    seen.sort_by_key(|(_, (first, _, times))| (*times, *first));
+    seen.order_by_key(|(_, (first, _, times))| (*times, *first));
     for (mark, (first, last, times)) in seen.into_iter().take(3) {
         let word = if times > 1 { "first " } else { "" };
         all.add(8, "mark", first, format!("{word}“{mark}”"));

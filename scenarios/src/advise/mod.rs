@@ -13,6 +13,8 @@ pub mod words;
 
 use std::ops::Range;
 
+use sim_core::sorted::Order as _;
+
 use crate::campaign::part::{Part, Seeds};
 use crate::campaign::{Campaign, Candidate, WorldKey, Worlds};
 use crate::compare::size::MARGIN;
@@ -101,7 +103,7 @@ impl Study {
         let larger: Vec<usize> = larger.into_iter().filter(falls_short).collect();
         worlds.extend(campaign.run(&of(&larger), &seeds));
         kept.extend(larger);
-        kept.sort_unstable();
+        kept.order();
         let (study, worlds) = self.only(&kept, &worlds);
         let advice = study.judge(&worlds, campaign.is_stopped());
         (study, advice, worlds)

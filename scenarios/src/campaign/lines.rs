@@ -3,11 +3,11 @@
 //! A folder may hold runs of several scenarios and builds. Only those of this build are reused; all others stay as they
 //! are, whatever they say.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use sim_core::sorted::SortedMap;
 
 use super::part::Seeds;
 use crate::version::build;
@@ -52,7 +52,7 @@ pub enum Builds {
 pub struct Lines {
     text: Vec<u8>,
     /// Where the line of a run is, by scenario and seed.
-    places: BTreeMap<String, BTreeMap<u64, Range<usize>>>,
+    places: SortedMap<String, SortedMap<u64, Range<usize>>>,
     others: u64,
 }
 
@@ -153,7 +153,7 @@ fn begins_a_line(text: &[u8]) -> bool {
 /// A log in its lasting order: first the lines of others as they came, then this build's by scenario and seed, each run
 /// once. So equal runs are equal bytes, wherever they were interrupted.
 pub(super) fn in_order(text: &[u8]) -> Vec<u8> {
-    let (mut all, mut own) = (Vec::with_capacity(text.len()), BTreeMap::new());
+    let (mut all, mut own) = (Vec::with_capacity(text.len()), SortedMap::new());
     for (place, head) in heads(text) {
         match head {
             Some(head) if head.version == build() => {

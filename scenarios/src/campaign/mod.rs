@@ -22,6 +22,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::iter::{ParallelBridge, ParallelIterator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sim_core::sorted::Order as _;
 
 use self::folder::Folder;
 use self::log::Log;
@@ -188,7 +189,7 @@ impl<'a> Campaign<'a> {
                 // No threads to be had: one after another.
                 Err(_) => wanted.map(attempt).collect(),
             };
-        runs.sort_unstable_by_key(|(key, _)| *key);
+        runs.order_by_key(|(key, _)| *key);
         runs
     }
 

@@ -4,10 +4,11 @@
 //! those after some moment may be lost; a name may survive without the content that was written before it. ext4 with its
 //! default options flushes a file before a rename over another, XFS does not; the rules here are the weaker ones of both.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+
+use sim_core::sorted::SortedMap;
 
 use super::disk::Disk;
 use super::folder::Folder;
@@ -25,7 +26,7 @@ struct File {
 #[derive(Clone, Debug)]
 struct State {
     files: Vec<File>,
-    names: Vec<BTreeMap<PathBuf, usize>>,
+    names: Vec<SortedMap<PathBuf, usize>>,
     /// The state of all after each operation.
     past: Vec<Moment>,
     /// Whether a sync does nothing, as if it had been forgotten.
@@ -33,15 +34,15 @@ struct State {
 }
 
 /// All files, and the journal of their names up to then.
-type Moment = (Vec<File>, Vec<BTreeMap<PathBuf, usize>>);
+type Moment = (Vec<File>, Vec<SortedMap<PathBuf, usize>>);
 
 #[derive(Clone)]
 struct Simulated(Arc<Mutex<State>>);
 
 impl Simulated {
-    fn with(names: BTreeMap<PathBuf, Vec<u8>>, forgetful: bool) -> Simulated {
+    fn with(names: SortedMap<PathBuf, Vec<u8>>, forgetful: bool) -> Simulated {
         let mut state =
-            State { files: Vec::new(), names: vec![BTreeMap::new()], past: Vec::new(), forgetful };
+            State { files: Vec::new(), names: vec![SortedMap::new()], past: Vec::new(), forgetful };
         for (path, bytes) in names {
             state.names[0].insert(path, state.files.len());
             state.files.push(File { synced: bytes.len(), bytes });
@@ -58,7 +59,7 @@ impl Simulated {
     }
 
     /// Every content that a loss of power after any operation may leave.
-    fn after_losses(&self) -> Vec<BTreeMap<PathBuf, Vec<u8>>> {
+    fn after_losses(&self) -> Vec<SortedMap<PathBuf, Vec<u8>>> {
         let mut all = Vec::new();
         for (files, journal) in &self.0.lock().expect("no panic before").past {
             for names in journal {
@@ -83,11 +84,11 @@ impl Simulated {
 }
 
 impl State {
-    fn names(&self) -> &BTreeMap<PathBuf, usize> {
+    fn names(&self) -> &SortedMap<PathBuf, usize> {
         self.names.last().expect("there is always the present")
     }
 
-    fn rename(&mut self, change: impl FnOnce(&mut BTreeMap<PathBuf, usize>)) {
+    fn rename(&mut self, change: impl FnOnce(&mut SortedMap<PathBuf, usize>)) {
         let mut names = self.names().clone();
         change(&mut names);
         self.names.push(names);
@@ -158,23 +159,23 @@ impl Disk for Simulated {
 const FOLDER: &str = "out";
 
 /// Four hundred runs and somebody's notes, as a finished campaign left them.
-fn earlier() -> BTreeMap<PathBuf, Vec<u8>> {
-    let runs = (0..400).map(|seed| line("a", seed, &BTreeMap::from([("value", seed)])));
+fn earlier() -> SortedMap<PathBuf, Vec<u8>> {
+    let runs = (0..400).map(|seed| line("a", seed, &SortedMap::from([("value", seed)])));
     let other = "{\"scenario\":\"a\",\"version\":\"0.0.1\",\"seed\":1}\nmy notes\n".to_string();
     let log = other + &runs.collect::<String>();
-    BTreeMap::from([(Path::new(FOLDER).join(RUNS), log.into_bytes())])
+    SortedMap::from([(Path::new(FOLDER).join(RUNS), log.into_bytes())])
 }
 
 /// Adds runs to what is there, and closes the log.
 fn campaign(disk: &Simulated, seeds: std::ops::Range<u64>) {
     let folder = Folder::on(Box::new(disk.clone()), Path::new(FOLDER));
     let log = Log::open(&folder, RUNS).expect("a log");
-    seeds.rev().for_each(|seed| log.add("b", seed, &BTreeMap::from([("value", seed)])));
+    seeds.rev().for_each(|seed| log.add("b", seed, &SortedMap::from([("value", seed)])));
     log.close().expect("closed");
 }
 
 /// How many of the earlier runs are lost where a campaign goes on after a loss of power.
-fn lost(content: BTreeMap<PathBuf, Vec<u8>>) -> usize {
+fn lost(content: SortedMap<PathBuf, Vec<u8>>) -> usize {
     let disk = Simulated::with(content, false);
     let folder = Folder::on(Box::new(disk.clone()), Path::new(FOLDER));
     if Log::open(&folder, RUNS).is_err() {
@@ -184,7 +185,7 @@ fn lost(content: BTreeMap<PathBuf, Vec<u8>>) -> usize {
     let text = folder.read(RUNS).expect("readable").expect("there");
     let notes = String::from_utf8_lossy(&text).contains("\nmy notes\n");
     let lines = Lines::parse(text, Builds::This);
-    let there = |seed: &u64| lines.get::<BTreeMap<String, serde_json::Value>>("a", *seed).is_some();
+    let there = |seed: &u64| lines.get::<SortedMap<String, serde_json::Value>>("a", *seed).is_some();
     assert!((0..3).all(|seed| lines.line("b", seed).is_some()), "what ended afterwards is there");
     (0..400).filter(|seed| !there(seed)).count() + usize::from(!notes)
 }

@@ -1,10 +1,9 @@
 //! What repeats the runs of a folder: the scenarios as they were, arrivals included, and the commands. Neither the files
 //! that they came from nor the library of the build is needed.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::{Deserialize, Serialize};
 use sim_core::fingerprint::content;
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use super::folder::Folder;
 use crate::error::ScenarioError;
@@ -19,11 +18,11 @@ pub struct Recipe {
     schema: u32,
     /// The commands that ran them, without what changes no result.
     #[serde(default)]
-    commands: BTreeSet<String>,
+    commands: SortedSet<String>,
     /// The scenarios' texts by their hashes: those that differ in overrides alone share one.
-    texts: BTreeMap<String, String>,
+    texts: SortedMap<String, String>,
     /// The scenarios by the hashes that the log names them by.
-    scenarios: BTreeMap<String, Variant>,
+    scenarios: SortedMap<String, Variant>,
 }
 
 /// A scenario.
@@ -95,7 +94,7 @@ impl Recipe {
 
     /// The scenarios by their hashes.
     #[must_use]
-    pub fn scenarios(&self) -> &BTreeMap<String, Variant> {
+    pub fn scenarios(&self) -> &SortedMap<String, Variant> {
         &self.scenarios
     }
 

@@ -1,9 +1,7 @@
 //! A world: what `compare`, `sweep` and `metastable` keep of a run; and the table of them by seed and candidate.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
-use sim_core::gather::gather;
+use sim_core::sorted::SortedMap;
 
 use super::Kept;
 use crate::limits::CHECK;
@@ -29,7 +27,7 @@ pub struct World {
     /// Whether it is what the scenario expects of a run.
     pub as_expected: bool,
     /// The metrics. Every number is finite.
-    pub metrics: BTreeMap<String, f64>,
+    pub metrics: SortedMap<String, f64>,
     /// What a panic said that ended the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub panic: Option<String>,
@@ -71,7 +69,7 @@ impl Kept for World {
             fingerprint: outcome.record.fingerprint.to_string(),
             verdict,
             as_expected: outcome.as_expected,
-            metrics: gather(metrics.chain(marks)),
+            metrics: metrics.chain(marks).collect(),
             panic: None,
             limit,
         }
@@ -82,7 +80,7 @@ impl Kept for World {
             fingerprint: String::new(),
             verdict: "panic".into(),
             as_expected: false,
-            metrics: BTreeMap::new(),
+            metrics: SortedMap::new(),
             panic: Some(message),
             limit: None,
         }
@@ -96,7 +94,7 @@ impl Kept for World {
 /// Finished worlds, in the order of seeds and candidates whatever the threads did.
 #[derive(Clone, Debug, Default)]
 pub struct Worlds {
-    table: BTreeMap<WorldKey, World>,
+    table: SortedMap<WorldKey, World>,
 }
 
 impl Worlds {

@@ -11,6 +11,7 @@ mod tests;
 use checks::foreign::CATALOGUE;
 use checks::{anomalies, metrics};
 use models::model::Words;
+use sim_core::sorted::SortedSet;
 
 use self::source::{Member, TypeDoc, inner, plain, types_of};
 use self::spoken::said_by_nodes;
@@ -336,7 +337,7 @@ fn mentioning(types: &[TypeDoc], word: &str) -> Vec<Item> {
     for name in library::names() {
         all.extend(Opening::of_library(name).story.iter().filter_map(|paragraph| found(name, paragraph)));
     }
-    let mut named = std::collections::BTreeSet::new();
+    let mut named = SortedSet::new();
     all.retain(|item| named.insert(item.name.clone()));
     all
 }

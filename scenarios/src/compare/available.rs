@@ -1,8 +1,9 @@
 //! Whether the metrics that are asked for exist: a misspelt name ends a command before its first world.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::campaign::world::{AVAILABILITY, ERROR_RATE};
 use crate::campaign::{Candidate, Kept, World};
@@ -24,8 +25,8 @@ pub(crate) fn check_metrics(
 ) -> Result<(), ScenarioError> {
     let known = |name: &String| catalogue::list(Kind::Metrics).iter().any(|item| item.name == *name);
     let seed = seeds.start;
-    let mut there: BTreeSet<String> = BTreeSet::new();
-    let missing = |there: &BTreeSet<String>| wanted.iter().find(|name| !there.contains(*name));
+    let mut there: SortedSet<String> = SortedSet::new();
+    let missing = |there: &SortedSet<String>| wanted.iter().find(|name| !there.contains(*name));
     let worlds = seeds.flat_map(|seed| candidates.iter().map(move |candidate| (seed, candidate)));
     for (seed_now, candidate) in worlds.take(CHECKED) {
         if seed_now > seed && !missing(&there).is_some_and(known) {
@@ -37,7 +38,7 @@ pub(crate) fn check_metrics(
         if world.as_ref().is_ok_and(|world| world.limit.is_some()) {
             return Ok(());
         }
-        let own = world.map_or_else(|_| BTreeMap::new(), |world| world.metrics);
+        let own = world.map_or_else(|_| SortedMap::new(), |world| world.metrics);
         let rates =
             own.keys().filter_map(|name| Some(format!("{ERROR_RATE}{}", name.strip_prefix(AVAILABILITY)?)));
         there.extend(rates.collect::<Vec<_>>());

@@ -2,11 +2,11 @@
 //! known. Intervals must cover the true difference in 93% to 97%; candidates that are equal may be called different, any
 //! of them by any metric, in at most 5%.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use sim_core::random::Rng;
 use sim_core::random::distribution::Distribution;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Span;
 
 use super::size::MARGIN;
@@ -100,7 +100,7 @@ impl Trial {
             for candidate in 0..self.candidates {
                 let gain = if candidate == 0 { 0.0 } else { self.gain };
                 let value = |m: usize| (m.to_string(), shared[m] + self.shape.own(candidate, rng) + gain);
-                let metrics: BTreeMap<String, f64> = (0..self.metrics).map(value).collect();
+                let metrics: SortedMap<String, f64> = (0..self.metrics).map(value).collect();
                 let (fingerprint, verdict) = (String::new(), "pass".into());
                 let world =
                     World { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };

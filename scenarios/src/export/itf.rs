@@ -1,9 +1,8 @@
 //! The Informal Trace Format of Apalache and Quint: a state for each change of a node's role, epoch or process.
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value, json};
 use sim_core::record::Life;
+use sim_core::sorted::{Order as _, SortedSet};
 use sim_core::time::Time;
 
 use super::Run;
@@ -16,11 +15,11 @@ pub(super) fn write(run: &Run<'_>) -> String {
     let record = run.record();
     let count = record.nodes.len();
     let (mut roles, mut epochs) = (vec![String::new(); count], vec![0_u64; count]);
-    let mut running: BTreeSet<usize> = BTreeSet::new();
+    let mut running: SortedSet<usize> = SortedSet::new();
     let lives = record.lives.iter().map(|change| change.at);
     let mut instants: Vec<Time> = lives.chain(record.statuses.iter().map(|change| change.at)).collect();
     instants.retain(|at| *at <= run.until);
-    instants.sort_unstable();
+    instants.order();
     instants.dedup();
     let mut states = Vec::new();
     let (mut lives, mut statuses) = (record.lives.iter().peekable(), record.statuses.iter().peekable());

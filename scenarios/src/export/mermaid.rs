@@ -1,10 +1,9 @@
 //! Mermaid: a sequence diagram of messages, with notes for roles and faults. Mermaid reads at most 50,000 characters: of a longer
 //! run it gets the causal past of what a failed check reports, else the beginning.
 
-use std::collections::BTreeSet;
-
 use super::{Exported, Run};
 use crate::past::past;
+use sim_core::sorted::{Order as _, SortedSet};
 use sim_core::trace::Line;
 
 /// The most characters that Mermaid reads.
@@ -40,7 +39,7 @@ pub(super) fn write(run: &Run<'_>) -> Exported {
 /// The lines that may have influenced the last one: its causes, what happened before at the same places, and so on. Faults are for
 /// all.
 fn influences(lines: &[Line]) -> Vec<&Line> {
-    let (mut causes, mut places) = (BTreeSet::new(), BTreeSet::new());
+    let (mut causes, mut places) = (SortedSet::new(), SortedSet::new());
     causes.extend(lines.last().map(|line| line.id));
     let mut past = Vec::new();
     for line in lines.iter().rev() {
@@ -72,7 +71,7 @@ fn diagram<'l>(run: &Run<'_>, lines: impl Iterator<Item = &'l Line> + Clone) -> 
     let nodes = all.iter().map(String::as_str).filter(|name| seen.contains(name));
     let mut people: Vec<&str> = nodes.collect();
     seen.retain(|name| !people.contains(name));
-    seen.sort_unstable();
+    seen.order();
     seen.dedup();
     people.extend(seen);
     for name in &people {

@@ -1,12 +1,11 @@
 //! OTLP/JSON: the traces of services where there are some, else each operation of a client as a trace of one span. Time counts
 //! from the start of the run, which is 1970 to other tools.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 use sim_core::fingerprint::content;
 use sim_core::history::Outcome;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::Run;
@@ -20,7 +19,7 @@ const OK: u8 = 1;
 const ERROR: u8 = 2;
 
 pub(super) fn write(run: &Run<'_>) -> String {
-    let mut by_resource: BTreeMap<String, Vec<Value>> = BTreeMap::new();
+    let mut by_resource: SortedMap<String, Vec<Value>> = SortedMap::new();
     let record = run.record();
     // Traces of other scenarios and seeds have other names.
     let of_run = content(&(&run.loaded.hash, run.seed)).max(1);

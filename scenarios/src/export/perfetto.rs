@@ -3,6 +3,7 @@
 
 use serde_json::{Value, json};
 use sim_core::record::Life;
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use super::Run;
@@ -50,7 +51,7 @@ fn states(run: &Run<'_>, node: usize, events: &mut Vec<Value>) {
         (change.at, word.to_string())
     });
     let mut changes: Vec<(Time, String)> = lives.chain(statuses).collect();
-    changes.sort_by_cached_key(|(at, _)| *at);
+    changes.order_by_key(|(at, _)| *at);
     changes.insert(0, (Time::ZERO, "starting".to_string()));
     let ends = changes.iter().skip(1).map(|(at, _)| *at).chain([record.ended]).collect::<Vec<_>>();
     let of_length = changes.iter().zip(ends).filter(|((from, _), to)| from < to);

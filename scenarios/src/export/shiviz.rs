@@ -1,19 +1,19 @@
 //! ShiViz: two lines an event, its text and its vector clock. The parser's expression is
 //! `(?<event>.*)\n(?<host>\S*) (?<clock>{.*})`.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use serde_json::json;
+use sim_core::sorted::SortedMap;
 
 use super::Run;
 
-type Clock = BTreeMap<String, u64>;
+type Clock = SortedMap<String, u64>;
 
 pub(super) fn write(run: &Run<'_>) -> String {
-    let mut clocks: BTreeMap<String, Clock> = BTreeMap::new();
+    let mut clocks: SortedMap<String, Clock> = SortedMap::new();
     // What others may come of: a host's clock when it sent something.
-    let mut sent: BTreeMap<u64, (String, Clock)> = BTreeMap::new();
+    let mut sent: SortedMap<u64, (String, Clock)> = SortedMap::new();
     let mut text = String::new();
     for line in run.lines.iter().filter(|line| !line.who.is_empty()) {
         let host = line.who.replace(char::is_whitespace, "_");

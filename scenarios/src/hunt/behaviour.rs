@@ -1,17 +1,16 @@
 //! What a run did, as a set of traits: how often each mark was made, and which changes of status followed each other.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use sim_core::fingerprint::content;
 use sim_core::record::Record;
+use sim_core::sorted::{SortedMap, SortedSet};
 
 /// A trait of a run, by its hash.
 pub(super) type Trait = u64;
 
 /// How often each mark was made, told apart by the order of magnitude.
-fn of_marks(marks: &IndexMap<String, u64>) -> BTreeSet<Trait> {
+fn of_marks(marks: &IndexMap<String, u64>) -> SortedSet<Trait> {
     marks.iter().map(|(name, count)| content(&("mark", name, count.checked_ilog2()))).collect()
 }
 
@@ -25,7 +24,7 @@ pub fn reached<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) -> (us
 }
 
 /// The traits of a run. Nodes are told apart only from each other.
-pub(super) fn of(record: &Record) -> BTreeSet<Trait> {
+pub(super) fn of(record: &Record) -> SortedSet<Trait> {
     let mut traits = of_marks(&record.marks);
     let changes: Vec<_> = record.statuses.iter().filter(|change| change.at.0 > 0).collect();
     for three in changes.windows(3) {
@@ -40,7 +39,7 @@ pub(super) fn of(record: &Record) -> BTreeSet<Trait> {
 /// All traits seen so far, each with how many runs had it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Seen {
-    counts: BTreeMap<Trait, u64>,
+    counts: SortedMap<Trait, u64>,
     runs: u64,
     /// The traits of each run that had one that was new then.
     new: Vec<Vec<Trait>>,
@@ -48,7 +47,7 @@ pub(super) struct Seen {
 
 impl Seen {
     /// Adds a run; whether it had a trait that no other had before.
-    pub(super) fn add(&mut self, traits: BTreeSet<Trait>) -> bool {
+    pub(super) fn add(&mut self, traits: SortedSet<Trait>) -> bool {
         self.runs += 1;
         let mut first = Vec::new();
         for own in traits {

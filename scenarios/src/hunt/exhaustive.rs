@@ -5,13 +5,13 @@
 //! and so on, as bounded model checkers do. A run in which every node handles the same events in the same order as in an
 //! earlier one leads to nothing else, so no further lines are added to it.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use sim_core::change::Change;
 use sim_core::fault::{Crash, Fault, PlannedFault, Target, Trigger};
 use sim_core::fingerprint::content;
 use sim_core::recording::Recording;
+use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
 
 use super::{Hunt, Trial, under_any_faults};
@@ -54,7 +54,7 @@ pub fn search(
 ) -> Result<Search, String> {
     let base = under_any_faults(loaded)?;
     let mut search = Search { found: Hunt { seed, ..Hunt::default() }, ..Search::default() };
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let trial = |lines: &[Line]| Trial { scenario: with(&base, lines), seed };
     let own = trial(&[]);
     let outcome = own.clone().run().ok_or("the run panics without any change: see `squall run`")?;

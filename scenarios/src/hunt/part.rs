@@ -3,6 +3,8 @@
 
 use std::ops::Range;
 
+use sim_core::sorted::Order as _;
+
 use super::{Bug, Hunt, ROUND};
 use crate::campaign::part::Part;
 
@@ -30,7 +32,7 @@ impl Hunt {
             whole.runs += part.runs;
             whole.seen.add_all(part.seen);
         }
-        whole.bugs.sort_by_cached_key(|bug| bug.first);
+        whole.bugs.order_by_key(|bug| bug.first);
         (whole.behaviours, whole.chance_of_new) = (whole.seen.count(), whole.seen.chance_of_new());
         whole
     }

@@ -4,7 +4,6 @@
 //! nodes say enough of themselves: their status and how far their data is. Only ranks count, and nodes have no names, so runs that
 //! differ in nothing but numbers reach the same states.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use sim_core::any::AnyNode;
@@ -13,6 +12,7 @@ use sim_core::machine::Machine;
 use sim_core::node::Effect;
 use sim_core::observer::{Observer, Step};
 use sim_core::record::Violation;
+use sim_core::sorted::{Order as _, SortedSet};
 
 use super::behaviour::Trait;
 
@@ -24,9 +24,9 @@ const NODES_MAX: usize = 15;
 pub(super) struct States {
     /// The status of each node.
     statuses: Vec<(&'static str, u64)>,
-    pub(super) seen: BTreeSet<Trait>,
+    pub(super) seen: SortedSet<Trait>,
     /// The kinds of messages that nodes sent.
-    pub(super) kinds: BTreeSet<&'static str>,
+    pub(super) kinds: SortedSet<&'static str>,
 }
 
 impl Observer<AnyNode> for States {
@@ -68,13 +68,13 @@ impl Observer<AnyNode> for States {
 /// Role, rank of the epoch and rank of the data, of each node, in an order that forgets who is who.
 fn abstracted<'a>(nodes: &[(&'a str, u64, u64)]) -> Vec<(&'a str, usize, usize)> {
     let ranks = |of: fn(&(&str, u64, u64)) -> u64| {
-        let all: BTreeSet<u64> = nodes.iter().map(of).collect();
+        let all: SortedSet<u64> = nodes.iter().map(of).collect();
         nodes.iter().map(|node| all.range(..of(node)).count()).collect::<Vec<_>>()
     };
     let (epochs, data) = (ranks(|node| node.1), ranks(|node| node.2));
     let mut all: Vec<_> =
         nodes.iter().zip(epochs).zip(data).map(|((node, epoch), data)| (node.0, epoch, data)).collect();
-    all.sort_unstable();
+    all.order();
     all
 }
 

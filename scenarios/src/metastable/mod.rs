@@ -13,7 +13,7 @@ pub mod setup;
 pub mod size;
 pub mod verdict;
 
-use std::collections::BTreeMap;
+use sim_core::sorted::SortedMap;
 
 use self::setup::Setup;
 use crate::campaign::part::Seeds;
@@ -56,7 +56,7 @@ pub struct Search<'a, 'b> {
     setup: &'a Setup,
     campaign: &'a mut Campaign<'b>,
     /// The worlds by scenario hash and seed.
-    known: BTreeMap<(String, u64), World>,
+    known: SortedMap<(String, u64), World>,
     /// The worlds that panicked.
     panics: Vec<(Loaded, u64, String)>,
 }
@@ -69,7 +69,7 @@ impl<'a, 'b> Search<'a, 'b> {
     /// A search whose worlds are those of a campaign.
     #[must_use]
     pub fn new(setup: &'a Setup, campaign: &'a mut Campaign<'b>) -> Search<'a, 'b> {
-        Search { setup, campaign, known: BTreeMap::new(), panics: Vec::new() }
+        Search { setup, campaign, known: SortedMap::new(), panics: Vec::new() }
     }
 
     /// The worlds that panicked, each with its message.

@@ -4,6 +4,7 @@
 //! Deliberately absent: sizes that are a list of values, between which nothing lies.
 
 use serde::Serialize;
+use sim_core::sorted::Order as _;
 
 use super::setup::Setup;
 use super::{Bracket, MAJORITY, Search, Site, Value};
@@ -64,7 +65,7 @@ fn around(brackets: &[Bracket]) -> Vec<(LeastSize, f64)> {
     let mut sorted: Vec<&Bracket> =
         brackets.iter().filter(|bracket| bracket.site.size.is_some() && bracket.unwell < MAJORITY).collect();
     let number = |bracket: &Bracket| bracket.site.size.as_ref().map_or(0.0, |(number, _)| *number);
-    sorted.sort_by(|a, b| number(a).total_cmp(&number(b)));
+    sorted.order_by(|a, b| number(a).total_cmp(&number(b)));
     let mut found: Vec<(LeastSize, f64)> = Vec::new();
     for (i, bracket) in sorted.iter().enumerate() {
         let same = |other: &&&Bracket| other.site.load == bracket.site.load;
@@ -80,7 +81,7 @@ fn around(brackets: &[Bracket]) -> Vec<(LeastSize, f64)> {
             found.push((LeastSize { load, recovers, stuck }, bracket.tips));
         }
     }
-    found.sort_by(|a, b| {
+    found.order_by(|a, b| {
         let number = |(own, _): &(LeastSize, f64)| own.load.as_ref().map_or(0.0, |(number, _)| *number);
         number(a).total_cmp(&number(b))
     });

@@ -1,10 +1,10 @@
 //! The whole made of its parts.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
+use sim_core::sorted::{Order as _, SortedMap};
 
 use super::manifest::{ComparisonJob, Job, MANIFEST, Manifest};
 use crate::campaign::folder::Folder;
@@ -61,7 +61,7 @@ struct Shard {
 /// # Errors
 /// A log that cannot be read, a scenario that is not the same here.
 pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
-    let (mut parts, mut recipe): (BTreeMap<Part, Shard>, Recipe) = (BTreeMap::new(), Recipe::default());
+    let (mut parts, mut recipe): (SortedMap<Part, Shard>, Recipe) = (SortedMap::new(), Recipe::default());
     for (dir, index) in dirs.iter().zip(0..) {
         let (folder, part) = (Folder::to_read(dir), Part { index, of: dirs.len() as u64 });
         recipe.add_all(Recipe::read(&folder)?);
@@ -79,7 +79,7 @@ pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, Scena
 /// A directory without a manifest, parts of different jobs or versions, parts missing, given twice or unfinished, a
 /// scenario that is not the same here.
 pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
-    let (mut parts, mut recipe): (BTreeMap<Part, Shard>, Recipe) = (BTreeMap::new(), Recipe::default());
+    let (mut parts, mut recipe): (SortedMap<Part, Shard>, Recipe) = (SortedMap::new(), Recipe::default());
     for dir in dirs {
         let folder = Folder::to_read(dir);
         let manifest = manifest(dir, &folder)?;
@@ -194,7 +194,7 @@ fn same_here(names: &[String], here: &[&str], there: &[String]) -> Result<(), Sc
 
 /// The runs of all parts.
 struct Gathered<'a> {
-    parts: &'a BTreeMap<Part, Shard>,
+    parts: &'a SortedMap<Part, Shard>,
     lines: Vec<u8>,
     /// Whether none may be missing.
     are_all: bool,
@@ -244,7 +244,7 @@ fn merge_exploration(job: &Job, recipe: &Recipe, gathered: &mut Gathered) -> Res
     let loaded = only(job, recipe)?;
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
     let mut runs = gathered.runs::<Ended>(&job.hashes, seeds)?;
-    runs.sort_unstable_by_key(|(key, _)| *key);
+    runs.order_by_key(|(key, _)| *key);
     let runs = runs.into_iter().map(|(key, ended)| ended.of_seed(key.seed)).collect();
     let exploration = Exploration::of(&loaded, runs, !gathered.are_all);
     Ok(Found::Exploration(Box::new(loaded), Box::new(exploration)))

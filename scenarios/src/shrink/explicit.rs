@@ -9,6 +9,7 @@ use sim_core::fault::{Fault, PlannedFault, Shape, Target, Trigger};
 use sim_core::network::link::LinkConfig;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
+use sim_core::sorted::Order as _;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 use sim_core::value::{Call, Operation, Value};
@@ -81,7 +82,7 @@ pub(super) fn script(clients: &[ClientConfig]) -> Option<Vec<(usize, Scripted)>>
         let at = |step: &Scripted| Span(step.at.0 + clients.start.0);
         all.extend(steps.iter().map(|step| (group, Scripted { at: at(step), ..step.clone() })));
     }
-    all.sort_by_cached_key(|(_, step)| step.at);
+    all.order_by_key(|(_, step)| step.at);
     Some(all)
 }
 
@@ -106,7 +107,7 @@ pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault>
         {
             // The clients of the smaller side are cut off: those of the first group.
             let mut groups: Vec<Vec<String>> = parted.groups.iter().map(|group| named(group)).collect();
-            groups.sort_by_key(Vec::len);
+            groups.order_by_key(Vec::len);
             *shape = Shape::Groups(groups);
         }
         let needs_names = matches!(&target, Target::Nodes(nodes) if nodes.is_empty());

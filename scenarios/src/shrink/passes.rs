@@ -6,6 +6,7 @@ use sim_core::client::load::Load;
 use sim_core::client::script::Scripted;
 use sim_core::fault::{Crash, Fault, PlannedFault, Target, Trigger};
 use sim_core::random::distribution::Distribution;
+use sim_core::sorted::Order as _;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
@@ -337,7 +338,7 @@ fn rounder_times(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
             if let Some((_, own)) = all.get_mut(number) {
                 own.at = round(own.at, step);
             }
-            all.sort_by_cached_key(|(_, step)| step.at);
+            all.order_by_key(|(_, step)| step.at);
             *scenario = explicit::asking(scenario, &all);
         });
     }

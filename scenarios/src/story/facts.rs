@@ -1,13 +1,12 @@
 //! What the lines of a trace say, as data: their texts are for people.
 
-use std::collections::BTreeMap;
-
 use checks::metrics::leads;
 use sim_core::any::{AnyMessage, AnyNode, AnyTimer};
 use sim_core::carried::Carried;
 use sim_core::machine::Machine;
 use sim_core::network::Drop;
 use sim_core::node::{Effect, Status};
+use sim_core::sorted::SortedMap;
 use sim_core::value::Value;
 use sim_core::words::in_words;
 
@@ -35,12 +34,12 @@ struct Message {
 pub(super) struct Facts {
     /// The values that matter; empty for all.
     sought: Vec<Value>,
-    all: BTreeMap<u64, Fact>,
+    all: SortedMap<u64, Fact>,
 }
 
 impl Facts {
     pub(super) fn seeking(sought: Vec<Value>) -> Facts {
-        Facts { sought, all: BTreeMap::new() }
+        Facts { sought, all: SortedMap::new() }
     }
 
     pub(super) fn message(&mut self, line: u64, message: &AnyMessage) {

@@ -1,8 +1,7 @@
 //! The stories of figures that are out of bounds: of many operations, elections or measurements, the one that stands for all.
 
-use std::collections::BTreeMap;
-
 use sim_core::node::Status;
+use sim_core::sorted::{Order as _, SortedMap};
 use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 
@@ -74,7 +73,7 @@ impl Teller<'_> {
         let wants = |line: &&Line| facts.status(line.id).is_some_and(|own| own.role.contains("candidate"));
         let all: Vec<&Line> = lines.iter().filter(wants).collect();
         let mut nodes: Vec<&str> = all.iter().map(|line| line.who.as_str()).collect();
-        nodes.sort_unstable();
+        nodes.order();
         nodes.dedup();
         if let Some(first) = all.first() {
             let times = if all.len() > 1 { format!(" {} times", all.len()) } else { String::new() };
@@ -94,7 +93,7 @@ impl Teller<'_> {
         let statuses: Vec<&Line> =
             seen.lines.iter().filter(|line| line.what == "status" && line.at >= first).collect();
         let mut won = 0;
-        let mut candidates: BTreeMap<&str, u64> = BTreeMap::new();
+        let mut candidates: SortedMap<&str, u64> = SortedMap::new();
         for line in &statuses {
             let Some(Status { role, epoch: term }) = seen.facts.status(line.id) else { continue };
             if role == "candidate" {
@@ -154,7 +153,7 @@ impl Teller<'_> {
         // What the node heard before.
         let since = Time(at.0.saturating_sub(BEFORE.0));
         let heard = seen.lines[..found.id as usize].iter().rev().take_while(|line| line.at >= since);
-        let mut kinds: BTreeMap<(&str, Option<&str>), (&Line, u64)> = BTreeMap::new();
+        let mut kinds: SortedMap<(&str, Option<&str>), (&Line, u64)> = SortedMap::new();
         for line in heard.filter(|line| line.what == "message" && line.who == found.who) {
             kinds.entry((&line.peer, seen.facts.kind(line.id))).or_insert((line, 0)).1 += 1;
         }

@@ -1,7 +1,6 @@
 //! A run as a story needs it: each line of its trace with what became of it, and what nodes remembered, change by change.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use sim_core::any::AnyNode;
@@ -10,6 +9,7 @@ use sim_core::node::Work;
 use sim_core::observer::{Happening, Observer, Step};
 use sim_core::record::Violation;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 use sim_core::trace::{Line, Trace};
 use sim_core::value::{Key, Value};
@@ -33,7 +33,7 @@ pub(super) struct Seen {
     /// What the lines say.
     pub(super) facts: Facts,
     /// The lines with which each operation began and ended.
-    operations: BTreeMap<u64, (u64, u64)>,
+    operations: SortedMap<u64, (u64, u64)>,
 }
 
 /// A change of what a node remembers, in the fields that it shows.
@@ -77,14 +77,14 @@ impl Seen {
             model.glance(node, &mut glance);
             glance
         };
-        let (shown, changes, beliefs) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let (shown, changes, beliefs) = (SortedMap::new(), Vec::new(), Vec::new());
         let facts = Facts::seeking(values);
         let memory = Memory { look, wanted, lines: &lines, facts, event: None, shown, changes, beliefs };
         let mut both = (trace, memory);
         drive(scenario, model, seed, Time::NEVER, Some(&mut both));
         let (changes, beliefs, facts) = (both.1.changes, both.1.beliefs, both.1.facts);
         let lines = lines.into_inner();
-        let (mut fates, mut operations) = (vec![0; lines.len()], BTreeMap::new());
+        let (mut fates, mut operations) = (vec![0; lines.len()], SortedMap::new());
         for line in &lines {
             if let (Some(cause), "message" | "drop" | "request" | "complete") = (line.cause, line.what) {
                 fates[cause as usize - 1] = line.id as u32;
@@ -116,10 +116,10 @@ impl Seen {
 
     /// What nodes believed at a line of what all should agree on, where they differed: each belief with who held it.
     pub(super) fn disagreement(&self, line: u64) -> Option<Vec<(String, Vec<String>)>> {
-        let mut latest: BTreeMap<&str, &str> = BTreeMap::new();
+        let mut latest: SortedMap<&str, &str> = SortedMap::new();
         let before = self.beliefs.iter().take_while(|(since, ..)| *since <= line);
         before.for_each(|(_, node, belief)| _ = latest.insert(node, belief));
-        let mut by_belief: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        let mut by_belief: SortedMap<&str, Vec<String>> = SortedMap::new();
         latest.into_iter().for_each(|(node, belief)| by_belief.entry(belief).or_default().push(node.into()));
         let differ = by_belief.len() > 1;
         differ.then(|| by_belief.into_iter().map(|(belief, nodes)| (belief.to_string(), nodes)).collect())
@@ -161,7 +161,7 @@ impl Seen {
 }
 
 /// What a node shows: by name and item, the value and whether it is worth a stop.
-type Fields = BTreeMap<(&'static str, String), (String, bool)>;
+type Fields = SortedMap<(&'static str, String), (String, bool)>;
 
 /// The observer that compares what nodes show.
 struct Memory<'a, L> {
@@ -171,7 +171,7 @@ struct Memory<'a, L> {
     facts: Facts,
     /// The line of the latest work, and whether it was a boot.
     event: Option<(u64, bool)>,
-    shown: BTreeMap<usize, (String, Fields)>,
+    shown: SortedMap<usize, (String, Fields)>,
     changes: Vec<Change>,
     beliefs: Vec<(u64, String, String)>,
 }

@@ -3,6 +3,7 @@
 use checks::verdict::{Verdict, Witness};
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::record::Record;
+use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Micro, Value};
 
@@ -128,7 +129,7 @@ impl Subject {
                 self.operations.push(place);
             }
         }
-        self.operations.sort_unstable();
+        self.operations.order();
     }
 
     /// The measurement that stands for a metric.
@@ -187,12 +188,12 @@ fn telling(all: &[Entry], told: &[usize]) -> Vec<usize> {
         return told.to_vec();
     }
     let mut last: Vec<usize> = told.iter().copied().filter(|place| all[*place].is_ok()).collect();
-    last.sort_by_cached_key(|place| all[*place].completed);
+    last.order_by_key(|place| all[*place].completed);
     let took = |place: &usize| all[*place].completed.since(all[*place].invoked);
     let mut telling = last.split_off(last.len().saturating_sub(OPERATIONS_MAX - 1));
     telling
         .extend(last.into_iter().max_by_key(|place| took(place)).filter(|place| took(place) > Span::secs(1)));
-    telling.sort_by_cached_key(|place| all[*place].invoked);
+    telling.order_by_key(|place| all[*place].invoked);
     telling
 }
 

@@ -1,9 +1,8 @@
 //! Chooses what a story tells.
 
-use std::collections::BTreeSet;
-
 use sim_core::node::Status;
 use sim_core::record::Record;
+use sim_core::sorted::{Order as _, SortedSet};
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
@@ -65,12 +64,12 @@ impl<'a> Teller<'a> {
     }
 
     /// The lines of the steps so far, in order.
-    pub(super) fn lines(&self) -> BTreeSet<u64> {
+    pub(super) fn lines(&self) -> SortedSet<u64> {
         self.told.iter().map(|told| told.line).collect()
     }
 
     /// The nodes that have a part in the steps so far.
-    pub(super) fn nodes(&self) -> BTreeSet<&'a str> {
+    pub(super) fn nodes(&self) -> SortedSet<&'a str> {
         let lines = self.told.iter().flat_map(|told| told.behind.iter().copied().chain([told.line]));
         lines
             .map(|line| self.seen.line(line))
@@ -105,7 +104,7 @@ impl<'a> Teller<'a> {
 
     /// The steps in their order, no more than this many.
     pub(super) fn story(mut self, most: usize) -> Story {
-        self.told.sort_by_key(|told| (told.line, told.rank));
+        self.told.order_by_key(|told| (told.line, told.rank));
         let mut steps: Vec<Told<'a>> = Vec::new();
         for told in self.told {
             let is_taken = steps.last_mut().is_some_and(|last| last.takes(&told));
@@ -120,7 +119,7 @@ impl<'a> Teller<'a> {
             let Some(place) = steps.iter().position(|told| Some(told.rank) == least) else { break };
             steps.remove(place);
         }
-        let ids: BTreeSet<u64> = steps.iter().flat_map(|told| told.behind.iter().copied()).collect();
+        let ids: SortedSet<u64> = steps.iter().flat_map(|told| told.behind.iter().copied()).collect();
         let lines = ids.into_iter().map(|id| self.seen.line(id).clone()).collect();
         let step = |told: Told<'a>| {
             let at = self.seen.line(told.line).at;
@@ -236,7 +235,7 @@ impl<'a> Teller<'a> {
         };
         // Elections are told by their results.
         let is_known = |mark: &str| ["elect", "pre-vote", "promoted"].iter().any(|part| mark.contains(part));
-        let mut seen: BTreeSet<(&str, &str)> = BTreeSet::new();
+        let mut seen: SortedSet<(&str, &str)> = SortedSet::new();
         let lines = &self.seen.lines[*first as usize - 1..end as usize];
         let marks: Vec<&Line> = lines
             .iter()
@@ -244,7 +243,7 @@ impl<'a> Teller<'a> {
             .filter(|line| nodes.contains(line.who.as_str()) && seen.insert((&line.who, &line.text)))
             .collect();
         let mut marks = marks;
-        marks.sort_by_key(|line| self.record.marks.get(&line.text));
+        marks.order_by_key(|line| self.record.marks.get(&line.text));
         for line in marks.iter().take(MARKS_MAX) {
             self.add(Rank::Context, line.id, format!("{}: {}", line.who, line.text), line.cause);
         }

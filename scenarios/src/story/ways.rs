@@ -1,7 +1,6 @@
 //! The ways of one operation through the network: where its value went, and what became of its attempts.
 
-use std::collections::BTreeSet;
-
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
@@ -87,7 +86,7 @@ pub(super) fn ways<'a>(seen: &'a Seen, sent: impl Iterator<Item = &'a Line>) -> 
 
 /// What follows from a line until another, the line itself aside.
 pub(super) fn following(seen: &Seen, line: u64, until: u64) -> Vec<&Line> {
-    let mut found = BTreeSet::from([line]);
+    let mut found = SortedSet::from([line]);
     let later = seen.lines.iter().skip(line as usize).take_while(|own| own.id <= until);
     let own = later.filter(|own| {
         // What a timer does later is another matter.

@@ -10,6 +10,7 @@ use checks::statistics::summary::Summary;
 use indexmap::IndexMap;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
+use sim_core::sorted::Order as _;
 
 use super::Plan;
 use super::design::numbers;
@@ -115,7 +116,7 @@ pub(super) fn ranked(plan: &Plan, known: &Worlds, which: &[usize], seeds: Range<
         mean(known, &seeds, candidate, &objective.metric).map_or(f64::INFINITY, |mean| objective.cost(mean))
     };
     let mut scored: Vec<(f64, f64, usize)> = which.iter().map(|&c| (off(c), cost(c), c)).collect();
-    scored.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(a.2.cmp(&b.2)));
+    scored.order_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(a.2.cmp(&b.2)));
     scored.into_iter().map(|(_, _, candidate)| candidate).collect()
 }
 
@@ -208,7 +209,7 @@ fn front(points: &[PointResult], a: &Objective, b: &Objective) -> Vec<usize> {
     let beats = |(ax, ay): (f64, f64), (bx, by): (f64, f64)| ax <= bx && ay <= by && (ax < bx || ay < by);
     let mut front: Vec<&(usize, (f64, f64))> =
         all.iter().filter(|(_, own)| !all.iter().any(|(_, other)| beats(*other, *own))).collect();
-    front.sort_by(|(_, x), (_, y)| x.0.total_cmp(&y.0));
+    front.order_by(|(_, x), (_, y)| x.0.total_cmp(&y.0));
     front.into_iter().map(|(place, _)| *place).collect()
 }
 
@@ -244,7 +245,7 @@ fn sensitivity(plan: &Plan, known: &Worlds, metric: &str) -> Option<Sensitivity>
 /// The level of each value: its own in a grid and where there are few, else which of equally full parts of the range it is in.
 fn levels(column: &[f64], grid: bool) -> Vec<usize> {
     let mut distinct = column.to_vec();
-    distinct.sort_by(f64::total_cmp);
+    distinct.order_by(f64::total_cmp);
     let sorted = distinct.clone();
     distinct.dedup();
     let few = grid || distinct.len() * 2 <= column.len();

@@ -1,7 +1,5 @@
 //! State of all clients in a run: their logical processes and pending operations.
 
-use std::collections::BTreeMap;
-
 use crate::client::layered::{Inside, Layers};
 use crate::client::level::Level;
 use crate::client::load::Load;
@@ -17,6 +15,7 @@ use crate::node::{Reply, RequestId, Token};
 use crate::peer::Peer;
 use crate::places::Places;
 use crate::random::{Purpose, Rng, Streams};
+use crate::sorted::SortedMap;
 use crate::time::{Span, Time};
 use crate::value::{Call, Key, Operation, Value};
 
@@ -110,7 +109,7 @@ struct Process {
     serial: u32,
     op: Option<Op>,
     /// Tokens to send with the next request for each key.
-    tokens: BTreeMap<Option<Key>, Token>,
+    tokens: SortedMap<Option<Key>, Token>,
 }
 
 impl Clients {

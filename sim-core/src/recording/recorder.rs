@@ -3,7 +3,6 @@
 //! It follows causes as the trace does, and counts faults, operations and messages from the run's start on, so that a
 //! part in the middle of a run has the same numbers as the whole.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use super::tracks::Tracks;
@@ -15,6 +14,7 @@ use crate::node::{Effect, Reply, RequestId, Work};
 use crate::observer::{Happening, Link, Observer, Step};
 use crate::peer::Peer;
 use crate::record::{Injection, Violation};
+use crate::sorted::SortedMap;
 use crate::time::Time;
 use crate::trace::links::Links;
 use crate::trace::{Head, life_word};
@@ -44,13 +44,13 @@ pub struct Recorder<L> {
     step: u32,
     /// How many operations have begun; the running one of each process; the latest two that each process sent, by serial.
     operations: u64,
-    running: BTreeMap<u32, u64>,
-    sent: BTreeMap<u32, [(u32, u64); 2]>,
+    running: SortedMap<u32, u64>,
+    sent: SortedMap<u32, [(u32, u64); 2]>,
     /// How many faults have struck; those in force by line of the plan and time.
     faults: u64,
-    struck: BTreeMap<(usize, Time), u64>,
+    struck: SortedMap<(usize, Time), u64>,
     /// How many messages of each kind each link has carried.
-    carried: BTreeMap<(i64, i64, u32), u32>,
+    carried: SortedMap<(i64, i64, u32), u32>,
 }
 
 /// An event before it is put into columns.
@@ -82,11 +82,11 @@ impl<L> Recorder<L> {
             events: Vec::new(),
             step: 0,
             operations: 0,
-            running: BTreeMap::new(),
-            sent: BTreeMap::new(),
+            running: SortedMap::new(),
+            sent: SortedMap::new(),
             faults: 0,
-            struck: BTreeMap::new(),
-            carried: BTreeMap::new(),
+            struck: SortedMap::new(),
+            carried: SortedMap::new(),
         }
     }
 

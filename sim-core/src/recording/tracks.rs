@@ -1,8 +1,8 @@
 //! What a node showed over time: for each field the events at which its value changed.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
+
+use crate::sorted::SortedMap;
 
 /// The text of a value that is gone.
 const GONE: u32 = 0;
@@ -21,7 +21,7 @@ pub struct Track {
 /// All tracks of a node while they grow.
 #[derive(Debug, Default)]
 pub(super) struct Tracks {
-    tracks: BTreeMap<u32, (Track, u32)>,
+    tracks: SortedMap<u32, (Track, u32)>,
     /// The fields of the latest look, and of the one that is under way.
     shown: Vec<u32>,
     seen: Vec<u32>,

@@ -3,7 +3,7 @@
 //! Messages, replies, requests and syncs are followed by their names on the event queue, timers by what they are (a node has none
 //! twice), operations by their process, and the end of a fault by its begin.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use super::Head;
 use crate::fingerprint::content;
@@ -11,6 +11,7 @@ use crate::machine::Machine;
 use crate::node::{Effect, Work};
 use crate::observer::{Happening, Link};
 use crate::peer::Peer;
+use crate::sorted::SortedMap;
 use crate::time::Time;
 
 /// The lines that others may come of.
@@ -23,7 +24,7 @@ pub(crate) struct Links {
     /// The line of which the present event comes.
     origin: Option<u64>,
     /// The lines that put on its way what is still there, by its name.
-    ways: BTreeMap<u64, u64>,
+    ways: SortedMap<u64, u64>,
     /// The name of the present event, until it is told.
     name: Option<u64>,
     /// The effects of the latest step that have not been carried out; whether each arms a timer, which needs no name.
@@ -32,11 +33,11 @@ pub(crate) struct Links {
     /// The effect by which a node stops itself.
     halts: Option<u64>,
     /// Armed timers: node and content.
-    timers: BTreeMap<(Peer, u64), u64>,
+    timers: SortedMap<(Peer, u64), u64>,
     /// The latest line of each process's operation.
-    operations: BTreeMap<u32, u64>,
+    operations: SortedMap<u32, u64>,
     /// The beginnings of faults: line of the plan and time.
-    faults: BTreeMap<(usize, Time), u64>,
+    faults: SortedMap<(usize, Time), u64>,
 }
 
 impl Links {

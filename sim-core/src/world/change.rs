@@ -11,6 +11,7 @@ use crate::observer::{Happening, Observer};
 use crate::peer::Peer;
 use crate::random::{Purpose, Streams};
 use crate::record::{Injection, Record};
+use crate::sorted::Order as _;
 use crate::time::{Span, Time};
 use crate::world::{ConfigError, Event, Flow, Kind, World};
 
@@ -188,7 +189,7 @@ impl<N: Machine> World<N> {
             return;
         }
         let mut order: Vec<usize> = (0..record.faults.len()).collect();
-        order.sort_by_key(|place| record.faults[*place].at);
+        order.order_by_key(|place| record.faults[*place].at);
         let place_of = |old: usize| order.iter().position(|place| *place == old).unwrap_or(old);
         for parted in &mut record.parted {
             parted.fault = place_of(parted.fault);

@@ -1,11 +1,11 @@
 //! A node's armed timers. Most nodes have one, and keep it beside their state; those with more keep a list, and those with many
 //! an index. A coordinator has a time-out for each of its operations, so a search of a list would grow with the load.
 
-use std::collections::BTreeMap;
 use std::hash::Hash;
 
 use indexmap::IndexMap;
 
+use crate::sorted::SortedMap;
 use crate::time::Time;
 
 /// A list as long as this is searched as fast as an index.
@@ -45,7 +45,7 @@ pub(super) enum Timers<T> {
 #[derive(Debug)]
 pub(super) struct Crowd<T> {
     timers: IndexMap<T, (Time, u32)>,
-    armings: BTreeMap<u32, T>,
+    armings: SortedMap<u32, T>,
 }
 
 impl<T: Clone + Eq + Hash> Crowd<T> {

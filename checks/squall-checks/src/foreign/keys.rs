@@ -1,6 +1,7 @@
 //! All keys of which a history is violated, where each key is judged by itself: a witness shows only one.
 
 use sim_core::history::History;
+use sim_core::sorted::Order as _;
 use sim_core::value::Key;
 
 use crate::format::KeyNames;
@@ -19,7 +20,7 @@ pub fn violated(
     }
     let mut violated: Vec<Key> =
         parts.iter().filter(|(_, part)| is_violated(part)).map(|(key, _)| *key).collect();
-    violated.sort_unstable();
+    violated.order();
     let keys: Vec<String> = violated.into_iter().map(|key| names.name(key)).collect();
     (keys.len() > 1).then(|| format!("{} violated keys: {}", keys.len(), keys.join(", ")))
 }

@@ -4,6 +4,7 @@
 //! Deliberately absent: the search itself ([`crate::transactions::unordered`]), and lists, which show the order.
 
 use sim_core::history::{Answer as Told, Entry, Outcome};
+use sim_core::sorted::Order as _;
 use sim_core::value::{Micro, Value};
 
 use super::Answer;
@@ -88,7 +89,7 @@ fn rule_out(answer: &mut Answer, model: Model) {
     let weakest = all.weakest();
     let names = |models: ModelSet| {
         let mut names: Vec<String> = models.iter().map(|model| model.name().to_owned()).collect();
-        names.sort_unstable();
+        names.order();
         names
     };
     answer.not = names(weakest);

@@ -3,6 +3,7 @@
 //! Deliberately absent: exact numbers that are not whole, characters and tags, which no history needs: they become
 //! text or what they are tags of.
 
+use sim_core::sorted::Order as _;
 use sim_core::value::{Key, Value};
 
 use super::keys::KeyTable;
@@ -37,12 +38,12 @@ impl Datum {
             Datum::Map(pairs) => {
                 let pairs = pairs.into_iter().map(|(k, v)| Value::List(vec![k.into_value(), v.into_value()]));
                 let mut pairs: Vec<Value> = pairs.collect();
-                pairs.sort_unstable();
+                pairs.order();
                 Value::List(pairs)
             }
             Datum::Set(items) => {
                 let mut items: Vec<Value> = items.into_iter().map(Datum::into_value).collect();
-                items.sort_unstable();
+                items.order();
                 Value::List(items)
             }
         }

@@ -3,6 +3,7 @@
 //! Deliberately absent: the pairs ([`super::assemble`]).
 
 use sim_core::history::{Answer, Entry, History, Outcome};
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Micro, Value};
 
@@ -62,9 +63,9 @@ impl Assembly {
         }
         if self.dialect.ours && !entries.is_sorted_by_key(|entry| entry.invoked_index) {
             let mut order: Vec<usize> = (0..places.len()).collect();
-            order.sort_by_cached_key(|&index| entries[index].invoked_index);
+            order.order_by_key(|&index| entries[index].invoked_index);
             places = order.into_iter().map(|index| places[index]).collect();
-            entries.sort_by_cached_key(|entry| entry.invoked_index);
+            entries.order_by_key(|entry| entry.invoked_index);
         }
         if !names.is_empty() && shift > 0 {
             entries.iter_mut().for_each(|entry| settle(entry, shift));

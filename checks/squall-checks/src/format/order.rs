@@ -2,6 +2,8 @@
 //!
 //! `:index` is the order where all events have one of their own, else `:time`. Deliberately absent: clocks that differ between clients.
 
+use sim_core::sorted::Order as _;
+
 use super::clock::Clock;
 use super::event::{Event, Kind, Process};
 use crate::intern::Table;
@@ -184,7 +186,7 @@ pub(super) fn is_by_client(events: &[Event]) -> bool {
 /// Puts events in order. Nothing says which of those at one instant was first: so clients invoke as early, and end as late, as
 /// their own events allow.
 pub(super) fn sorted(mut events: Vec<Event>, by: By) -> Vec<Event> {
-    events.sort_by_cached_key(|event| by.place(event));
+    events.order_by_key(|event| by.place(event));
     if by == By::Index {
         return events;
     }
@@ -214,7 +216,7 @@ pub(super) fn sorted(mut events: Vec<Event>, by: By) -> Vec<Event> {
             .for_each(|(_, last)| ranks[*last].1 = u32::MAX);
     }
     let mut all: Vec<_> = ranks.into_iter().zip(events).collect();
-    all.sort_by_cached_key(|(rank, _)| *rank);
+    all.order_by_key(|(rank, _)| *rank);
     all.into_iter().map(|(_, event)| event).collect()
 }
 

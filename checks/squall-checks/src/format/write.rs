@@ -9,6 +9,7 @@
 use std::io::{self, Write};
 
 use sim_core::history::{Answer, Entry, History, Outcome};
+use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
@@ -96,7 +97,7 @@ fn write_events(history: &History, names: &KeyNames, style: Style, out: &mut imp
         order.push((entry.invoked_index, false, index));
         order.push((entry.completed_index, true, index));
     }
-    order.sort_unstable();
+    order.order();
     let known = order.iter().rev().find(|(position, ..)| *position != u64::MAX);
     let mut free = known.map_or(0, |(position, ..)| position + 1);
     let times = history.entries.iter().flat_map(|entry| [entry.invoked, entry.completed]);

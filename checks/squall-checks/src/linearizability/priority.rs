@@ -6,6 +6,7 @@
 use std::cmp::Ordering;
 
 use sim_core::history::History;
+use sim_core::sorted::Order as _;
 use sim_core::value::{Call, Value};
 
 use crate::format::{Decimal, as_written};
@@ -41,7 +42,7 @@ pub(crate) fn unclear(history: &History) -> Option<String> {
     if let Some(text) = texts().find(|value| !is_number(value)) {
         return Some(format!("the priorities {} and {text} have no known order", as_written(number)));
     }
-    values.sort_by(|a, b| compare(a, b));
+    values.order_by(|a, b| compare(a, b));
     let tied = values.windows(2).find(|pair| pair[0] != pair[1] && compare(pair[0], pair[1]).is_eq())?;
     Some(format!("{} and {} have the same priority", as_written(tied[0]), as_written(tied[1])))
 }

@@ -7,6 +7,7 @@
 
 use indexmap::{IndexMap, IndexSet};
 use sim_core::history::History;
+use sim_core::sorted::Order as _;
 
 use super::decide::decide;
 use super::explain::told_entry;
@@ -56,7 +57,7 @@ fn solve(
             it.deeds.iter().filter(|deed| kept.contains(&deed.entry)).map(|deed| (part as u32, *deed)),
         );
     }
-    deeds.sort_by_key(|(_, deed)| (deed.invoked, deed.entry));
+    deeds.order_by_key(|(_, deed)| (deed.invoked, deed.entry));
     let all: Vec<Deed<'_>> = deeds.iter().map(|(_, deed)| *deed).collect();
     let search = Ordering { history, deeds: &deeds, parts: parts.len(), budget: options.configurations_max };
     specify(model, &all, options, search)
@@ -231,7 +232,7 @@ fn witness(history: &History, model: Model, parts: &[Part<'_>], options: &Option
     }
     let mut story = vec!["The operations, each process's in its own order:".to_owned()];
     let mut told = kept.clone();
-    told.sort_by_key(|&entry| (history.entries[entry].process, history.entries[entry].invoked_index));
+    told.order_by_key(|&entry| (history.entries[entry].process, history.entries[entry].invoked_index));
     const TOLD_MAX: usize = 30;
     story.extend(told.iter().take(TOLD_MAX).map(|&entry| told_entry(history, entry, model, options)));
     if told.len() > TOLD_MAX {

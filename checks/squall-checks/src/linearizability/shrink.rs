@@ -75,7 +75,8 @@ fn fewer<'a>(model: Model, mut left: Vec<Deed<'a>>, options: &Options) -> Vec<De
 fn from_quiet_moment<'a>(model: Model, deeds: &[Deed<'a>], options: &Options) -> Option<Shrunk<'a>> {
     let mut ends: Vec<u64> =
         deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.returned).collect();
-    ends.sort_unstable_by(|a, b| b.cmp(a));
+    ends.sort_unstable();
+    ends.reverse();
     let spans = |deed: &Deed<'_>, end: u64| deed.is_required() && deed.invoked < end && deed.returned > end;
     let quiet = ends.into_iter().filter(|&end| !deeds.iter().any(|deed| spans(deed, end)));
     for end in quiet.take(MOMENTS_MAX) {

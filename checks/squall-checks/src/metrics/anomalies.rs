@@ -4,10 +4,9 @@
 //! Both are counted only where they are certain ([`crate::weak::kept`], [`super::lost`]), and absent where nothing could be
 //! judged: no session that met a key twice, no look at replicas after a write. Proofs are in `weak::sessions` and `weak::durability`.
 
-use std::collections::BTreeMap;
-
 use sim_core::history::Entry;
 use sim_core::record::Record;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 
@@ -128,7 +127,7 @@ fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
 /// The longest stretch from the invocation of a lost write to the completion of another, with no takeover between them.
 fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> Span {
     let takeovers: Vec<Time> = takeovers(record).map(|change| change.at).collect();
-    let mut stretches: BTreeMap<usize, (Time, Time)> = BTreeMap::new();
+    let mut stretches: SortedMap<usize, (Time, Time)> = SortedMap::new();
     for (asked, ended) in lost {
         let before = takeovers.partition_point(|at| at <= ended);
         let (from, to) = stretches.entry(before).or_insert((*asked, *ended));
@@ -139,7 +138,7 @@ fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> Span {
 
 /// Reads of what their session had read or written before, and whether they saw an older version.
 fn back(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Version>) -> Vec<Seen> {
-    let mut newest: BTreeMap<(u32, Option<Key>), Version> = BTreeMap::new();
+    let mut newest: SortedMap<(u32, Option<Key>), Version> = SortedMap::new();
     let mut seen = Vec::new();
     for (i, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_ok()) {
         let session = (entry.process, entry.operation.key);

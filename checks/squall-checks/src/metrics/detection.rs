@@ -11,9 +11,8 @@
 //! their number (mistakes that the end cuts count with what was seen of them), accuracy the share of the time observed
 //! in which the watched is trusted.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use sim_core::record::{Life, Measure, Record};
+use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use super::About;
@@ -53,7 +52,7 @@ pub(super) const METRICS: &[About] = &[
 ];
 
 /// When each node that ever went down was down: by index, in order.
-pub(super) type Outages = BTreeMap<i64, Vec<(Time, Time)>>;
+pub(super) type Outages = SortedMap<i64, Vec<(Time, Time)>>;
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     let outages = outages(record);
@@ -139,7 +138,7 @@ pub struct Suspicion {
 #[must_use]
 pub fn suspicions(record: &Record) -> Vec<Suspicion> {
     let outages = &outages(record);
-    let mut turns: BTreeMap<(u32, i64), Vec<(Time, bool)>> = BTreeMap::new();
+    let mut turns: SortedMap<(u32, i64), Vec<(Time, bool)>> = SortedMap::new();
     for (name, suspects) in [("suspected", true), ("trusted", false)] {
         for measure in list(record, name) {
             turns.entry((measure.node.raw(), measure.value)).or_default().push((measure.at, suspects));
@@ -147,7 +146,7 @@ pub fn suspicions(record: &Record) -> Vec<Suspicion> {
     }
     let mut found = Vec::new();
     for ((by, of), mut turns) in turns {
-        turns.sort_by_cached_key(|(at, _)| *at);
+        turns.order_by_key(|(at, _)| *at);
         for (place, (from, _)) in turns.iter().enumerate().filter(|(_, (_, suspects))| *suspects) {
             let next = turns.get(place + 1).map_or(Time::NEVER, |(at, _)| *at);
             found.push(Suspicion {
@@ -201,18 +200,18 @@ fn declarations(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     metrics.insert("false_positives".into(), wrong.len() as f64);
     let healthy: Vec<&&Measure> = wrong.iter().filter(|measure| !struck(measure.value)).collect();
     metrics.insert("false_positives_healthy".into(), healthy.len() as f64);
-    let members: BTreeSet<i64> = healthy.iter().map(|measure| measure.value).collect();
+    let members: SortedSet<i64> = healthy.iter().map(|measure| measure.value).collect();
     metrics.insert("false_positive_members".into(), members.len() as f64);
 }
 
 /// For each crash: when it was first probed, suspected and declared, and when the last one up knew.
 fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
-    let mut found: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
+    let mut found: SortedMap<&str, Vec<f64>> = SortedMap::new();
     for (node, spans) in outages {
         for (from, until) in spans {
             // Each watcher's first: one may come to believe it twice.
             let during = |name: &str| {
-                let mut seen = BTreeSet::new();
+                let mut seen = SortedSet::new();
                 let matches = move |m: &&Measure| {
                     m.value == *node && (*from..*until).contains(&m.at) && seen.insert(m.node)
                 };

@@ -5,10 +5,9 @@
 //! forgot the rumor in a crash and heard it again counts once, at the first time. Of averages (Kempe, Dobra & Gehrke,
 //! FOCS'03, §2) from `settled` (whether a node is within the tolerance, when that changes) and `error_ppb`.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use sim_core::peer::Peer;
 use sim_core::record::{Measure, Record};
+use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use super::About;
@@ -132,8 +131,8 @@ pub fn reaches(record: &Record) -> Vec<Reach> {
     if applied.len() != hops.len() {
         return Vec::new();
     }
-    let mut seen = BTreeSet::new();
-    let mut reaches: BTreeMap<i64, Reach> = BTreeMap::new();
+    let mut seen = SortedSet::new();
+    let mut reaches: SortedMap<i64, Reach> = SortedMap::new();
     for (update, hops) in applied.iter().zip(hops) {
         if seen.insert((update.value, update.node)) {
             let fresh = Reach { start: update.at, last: 0, sum: 0, nodes: 0 };
@@ -144,7 +143,7 @@ pub fn reaches(record: &Record) -> Vec<Reach> {
         }
     }
     let mut list: Vec<Reach> = reaches.into_values().collect();
-    list.sort_by_cached_key(|reach| reach.start);
+    list.order_by_key(|reach| reach.start);
     list
 }
 
@@ -165,8 +164,8 @@ fn reliability(
 /// The spread of many updates.
 fn updates(record: &Record, metrics: &mut Metrics) {
     let Some(list) = record.measures.get("applied") else { return };
-    let mut seen = BTreeSet::new();
-    let mut spreads: BTreeMap<i64, Spread> = BTreeMap::new();
+    let mut seen = SortedSet::new();
+    let mut spreads: SortedMap<i64, Spread> = SortedMap::new();
     for measure in list.iter().filter(|measure| seen.insert((measure.value, measure.node))) {
         let fresh = Spread { start: measure.at, nodes: 0, delays: 0, last: measure.at };
         let spread = spreads.entry(measure.value).or_insert(fresh);
@@ -220,7 +219,7 @@ fn averages(record: &Record, metrics: &mut Metrics) {
     let mut put = |name: &str, value: f64| {
         metrics.insert(name.to_string(), value);
     };
-    let mut errors: BTreeMap<Peer, i64> = BTreeMap::new();
+    let mut errors: SortedMap<Peer, i64> = SortedMap::new();
     for measure in record.measures.get("error_ppb").into_iter().flatten() {
         errors.insert(measure.node, measure.value);
     }
@@ -229,7 +228,7 @@ fn averages(record: &Record, metrics: &mut Metrics) {
         put("average_error", sum as f64 / errors.len() as f64 / 1e9);
         put("average_error_max", *worst as f64 / 1e9);
     }
-    let mut settled: BTreeMap<Peer, (Time, bool)> = BTreeMap::new();
+    let mut settled: SortedMap<Peer, (Time, bool)> = SortedMap::new();
     for measure in record.measures.get("settled").into_iter().flatten() {
         settled.insert(measure.node, (measure.at, measure.value != 0));
     }

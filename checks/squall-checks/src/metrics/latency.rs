@@ -1,6 +1,7 @@
 //! How long operations that ended ok took, overall and by kind.
 
 use sim_core::record::Record;
+use sim_core::sorted::Order as _;
 
 use super::About;
 use crate::metrics::Metrics;
@@ -78,10 +79,10 @@ pub(super) fn measure(record: &Record, kinds: Vec<&'static str>, done: &[Done], 
         &[("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p999", 0.999), ("max", 1.0)],
     );
     by_part(record, done, &kinds.iter().map(|(name, _)| *name).collect::<Vec<_>>(), metrics);
-    kinds.sort_unstable_by_key(|(name, _)| *name);
+    kinds.order_by_key(|(name, _)| *name);
     let named = record.clients.iter().zip(clients).filter(|(_, values)| !values.is_empty());
     let mut clients: Vec<(&String, Vec<u64>)> = named.collect();
-    clients.sort_by_key(|(name, _)| (name.len(), *name));
+    clients.order_by_key(|(name, _)| (name.len(), *name));
     for (client, values) in clients {
         put(metrics, &format!("latency_{client}_ms"), &values, &[("p50", 0.5)]);
     }

@@ -1,11 +1,10 @@
 //! Acknowledged writes that are in no log any more, as the model tells at the end of a run. Unlike a look at replicas, a log shows
 //! a loss that a later write hides.
 
-use std::collections::BTreeMap;
-
 use sim_core::history::Entry;
 use sim_core::peer::Peer;
 use sim_core::record::{Measure, Record};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 /// The measure that keeps them: when each was acknowledged, and how long it took.
@@ -17,7 +16,7 @@ pub type Write = ((u32, u32), Time, Time);
 /// The acknowledged writes of a history.
 #[must_use]
 pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
-    let mut numbers: BTreeMap<u32, u32> = BTreeMap::new();
+    let mut numbers: SortedMap<u32, u32> = SortedMap::new();
     let write = |entry: &Entry| {
         let number = numbers.entry(entry.process).or_default();
         *number += 1;

@@ -1,9 +1,8 @@
 //! How long the service takes to come back: from each fault's start, and from the end of all faults.
 
-use std::collections::BTreeMap;
-
 use sim_core::history::Entry;
 use sim_core::record::Record;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::Call;
 
@@ -86,7 +85,7 @@ pub(super) fn measure(record: &Record, phases: &Phases, done: &[Done], metrics: 
 
 /// The longest time in which clients waited for writes and none ended ok. Of a service's calls, each may need another database.
 fn longest_of_writes(record: &Record, phases: &Phases) -> Option<Span> {
-    let mut kinds: BTreeMap<Option<u32>, Vec<&Entry>> = BTreeMap::new();
+    let mut kinds: SortedMap<Option<u32>, Vec<&Entry>> = SortedMap::new();
     for entry in record.history.entries.iter().filter(|entry| !entry.operation.call.is_read_only()) {
         let method = if let Call::Invoke { method, .. } = entry.operation.call { Some(method) } else { None };
         kinds.entry(method).or_default().push(entry);

@@ -3,10 +3,9 @@
 //!
 //! Deliberately absent: the numbers that are read off it, which are in [`super::gossip`] and [`super::detection`].
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::{Deserialize, Serialize};
 use sim_core::record::{Life, Record};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use super::gossip::first_hearings;
@@ -58,8 +57,8 @@ impl Curve {
 /// How old updates were when they came to a node, and how many updates there are.
 fn updates(record: &Record) -> (Vec<u64>, usize) {
     let list = record.measures.get("applied").map_or(&[][..], Vec::as_slice);
-    let mut starts: BTreeMap<i64, Time> = BTreeMap::new();
-    let mut seen = BTreeSet::new();
+    let mut starts: SortedMap<i64, Time> = SortedMap::new();
+    let mut seen = SortedSet::new();
     let first = list.iter().filter(|measure| seen.insert((measure.value, measure.node)));
     let age = |measure: &sim_core::record::Measure| {
         measure.at.since(*starts.entry(measure.value).or_insert(measure.at)).0
@@ -77,7 +76,7 @@ fn deaths(record: &Record) -> Option<(Vec<u64>, usize)> {
             change.node == death.node && change.at > death.at && change.life == Life::Up
         };
         let until = record.lives.iter().find(back).map_or(Time::NEVER, |change| change.at);
-        let mut told = BTreeSet::new();
+        let mut told = SortedSet::new();
         let during = list.iter().filter(|m| m.value == node && (death.at..until).contains(&m.at));
         ages.extend(during.filter(|m| told.insert(m.node)).map(|m| m.at.since(death.at).0));
         crashes += 1;

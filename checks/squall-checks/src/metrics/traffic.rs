@@ -2,6 +2,7 @@
 
 use sim_core::peer::Peer;
 use sim_core::record::{Life, Record, StatusChange};
+use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 
 use super::About;
@@ -145,7 +146,7 @@ pub fn leaderless(record: &Record) -> Vec<(Time, Time)> {
         record.statuses.iter().map(|change| (change.at, change.node, leads(&change.role))).collect();
     let down = record.lives.iter().filter(|change| matches!(change.life, Life::Crashed | Life::Halted));
     changes.extend(down.map(|change| (change.at, change.node, false)));
-    changes.sort_by_cached_key(|(at, ..)| *at);
+    changes.order_by_key(|(at, ..)| *at);
     changes.push((record.ended, Peer::node(u32::MAX >> 1), false));
     let (mut leading, mut gaps) = (Vec::new(), Vec::new());
     // Since when there has been nobody.

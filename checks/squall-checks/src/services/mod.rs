@@ -9,11 +9,10 @@
 
 pub mod tables;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use indexmap::{IndexMap, IndexSet};
 use sim_core::peer::Peer;
 use sim_core::record::{Measure, NodeInfo, Record};
+use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use crate::critical;
@@ -164,7 +163,7 @@ pub fn figures(record: &Record) -> Option<Figures> {
     let whole: f64 = shares.values().sum();
     let mut path: Vec<(String, f64)> =
         shares.into_iter().map(|(name, time)| (name, time / whole.max(1.0))).collect();
-    path.sort_by(|a, b| b.1.total_cmp(&a.1));
+    path.order_by(|a, b| b.1.total_cmp(&a.1));
     Some(Figures {
         services: services(record),
         edges: edges(record).map(edge).collect(),
@@ -174,7 +173,7 @@ pub fn figures(record: &Record) -> Option<Figures> {
 }
 
 fn services(record: &Record) -> Vec<ServiceFigures> {
-    let mut by_service: IndexMap<&str, BTreeMap<&str, Vec<Measure>>> = IndexMap::new();
+    let mut by_service: IndexMap<&str, SortedMap<&str, Vec<Measure>>> = IndexMap::new();
     let names: IndexSet<&str> =
         (0..record.nodes.len()).map(|i| service_of(record, Peer::node(i as u32))).collect();
     for name in OWN {
@@ -194,7 +193,7 @@ fn services(record: &Record) -> Vec<ServiceFigures> {
         Some(ServiceFigures {
             name: name.to_string(),
             // Those that an autoscaler never started tell nothing.
-            instances: list("requests").iter().map(|own| own.node).collect::<BTreeSet<Peer>>().len(),
+            instances: list("requests").iter().map(|own| own.node).collect::<SortedSet<Peer>>().len(),
             requests,
             rate: requests as f64 / asked.max(served_until(list("requests"))).as_secs_f64().max(1e-9),
             errors: sum("errors"),

@@ -3,12 +3,12 @@
 //!
 //! Times are seconds since the start with nine decimals. Deliberately absent: writing the files.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use sim_core::history::Outcome;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::{OF_EDGES, OWN, edges, service_of, told};
@@ -33,8 +33,8 @@ fn node_name(record: &Record, node: Peer) -> String {
 }
 
 /// Rows by (time, node), each with a value or nothing in every column.
-fn windows(record: &Record, names: &[String]) -> BTreeMap<(Time, usize), Vec<Option<i64>>> {
-    let mut rows: BTreeMap<(Time, usize), Vec<Option<i64>>> = BTreeMap::new();
+fn windows(record: &Record, names: &[String]) -> SortedMap<(Time, usize), Vec<Option<i64>>> {
+    let mut rows: SortedMap<(Time, usize), Vec<Option<i64>>> = SortedMap::new();
     for (column, name) in names.iter().enumerate() {
         for measure in told(record, name) {
             let row =

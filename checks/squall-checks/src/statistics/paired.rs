@@ -7,6 +7,7 @@
 //! Student's t finds nothing in a mean that a few extreme worlds make uncertain. Several candidates against one baseline are adjusted after Holm (1979).
 
 use serde::Serialize;
+use sim_core::sorted::Order as _;
 
 use super::{half_width, mean_variance, signs, student};
 
@@ -99,7 +100,7 @@ fn p_value(mean: f64, variance: f64, count: usize) -> f64 {
 #[must_use]
 pub fn holm(p_values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p_values.len()).collect();
-    order.sort_by(|a, b| p_values[*a].total_cmp(&p_values[*b]));
+    order.order_by(|a, b| p_values[*a].total_cmp(&p_values[*b]));
     let mut adjusted = vec![1.0; p_values.len()];
     let mut least: f64 = 0.0;
     for (rank, &index) in order.iter().enumerate() {

@@ -1,6 +1,7 @@
 //! Summaries of numbers: percentiles, means with confidence intervals, shares with theirs.
 
 use serde::Serialize;
+use sim_core::sorted::Order as _;
 
 use super::{half_width, mean_variance};
 
@@ -29,7 +30,7 @@ impl Summary {
     /// Of these values; `None` if there are none.
     #[must_use]
     pub fn of(mut values: Vec<f64>) -> Option<Summary> {
-        values.sort_by(f64::total_cmp);
+        values.order_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
         let (mean, variance) = mean_variance(&values);
         let ci95 = half_width(variance, values.len());

@@ -5,6 +5,7 @@
 //! inferred.
 
 use serde::Serialize;
+use sim_core::sorted::Order as _;
 
 use super::cycles::{self, Cycle, Plan};
 use super::findings::Findings;
@@ -218,7 +219,7 @@ fn judge(mut findings: Findings, prohibited: AnomalySet) -> Analysis {
         let kept = findings.kinds.into_iter().filter(|(a, _)| reported(*a));
         let mut kept: Vec<Finding> =
             kept.map(|(anomaly, (count, witnesses))| Finding { anomaly, count, witnesses }).collect();
-        kept.sort_by_key(|finding| finding.anomaly.name());
+        kept.order_by_key(|finding| finding.anomaly.name());
         kept
     };
     let impossible = found.impossible_models();
@@ -260,6 +261,6 @@ fn verdict_of(findings: &[Finding], validity: Validity, prohibited: AnomalySet) 
 
 fn names(models: ModelSet) -> Vec<Model> {
     let mut names: Vec<Model> = models.iter().collect();
-    names.sort_by_key(|model| model.name());
+    names.order_by_key(|model| model.name());
     names
 }

@@ -7,6 +7,8 @@
 //! there is no time-out: where the bound is met, that a cycle exists is still known, only not each of its names.
 //! Deliberately absent: what an edge means in words.
 
+use sim_core::sorted::SortedMap;
+
 use super::lattice::{Anomaly, AnomalySet, Model, ModelSet, anomaly};
 use super::order::{Kind, PROCESS, REALTIME, RW, WR, WW};
 use crate::graph::{Edge, Graph, Searcher, components, shortest_cycle};
@@ -93,7 +95,7 @@ pub(crate) struct Plan {
     /// For each level the models that its failure rules out.
     impossible: Vec<ModelSet>,
     /// For each outcome of the levels (a bit each) the kinds of cycle that cannot be there.
-    absent: std::collections::BTreeMap<u16, AnomalySet>,
+    absent: SortedMap<u16, AnomalySet>,
 }
 
 const SHAPES: [(&str, Shape); 5] = [
@@ -140,7 +142,7 @@ impl Plan {
             priority,
             hunts: hunts.collect(),
             impossible: impossible.map(ModelSet::with_stronger).collect(),
-            absent: std::collections::BTreeMap::new(),
+            absent: SortedMap::new(),
         }
     }
 

@@ -4,6 +4,7 @@
 //!
 //! Deliberately absent: dependencies between transactions, save lost updates, which need no order of versions.
 
+use sim_core::sorted::Order as _;
 use sim_core::value::{Micro, Value};
 
 use super::findings::Findings;
@@ -161,7 +162,7 @@ pub(crate) fn lost_updates(log: &Log<'_>, findings: &mut Findings) {
             updates_of(log, i, &mut updates);
         }
     }
-    updates.sort_by(|a, b| (a.key, a.rough).cmp(&(b.key, b.rough)).then_with(|| a.read.cmp(b.read)));
+    updates.order_by(|a, b| (a.key, a.rough).cmp(&(b.key, b.rough)).then_with(|| a.read.cmp(b.read)));
     for group in updates.chunk_by(|a, b| a.key == b.key && a.rough == b.rough && a.read == b.read) {
         if group.len() < 2 {
             continue;

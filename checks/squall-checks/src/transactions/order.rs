@@ -6,6 +6,8 @@
 //! within a component, as the transitive reduction (Elle §6 does the same). Deliberately absent: clocks; only
 //! the positions of events in the history count.
 
+use sim_core::sorted::Order as _;
+
 use super::lattice::AnomalySet;
 use super::{End, Log, lattice};
 use crate::graph::Edge;
@@ -114,7 +116,7 @@ fn chain(log: &Log<'_>, nodes: usize, edges: &mut Vec<Edge>) -> (usize, bool) {
 pub(crate) fn reduced(log: &Log<'_>, members: &[u32], edges: &mut Vec<Edge>) {
     let txn = |local: u32| &log.txns[members[local as usize] as usize];
     let mut ends: Vec<u32> = (0..members.len() as u32).filter(|i| txn(*i).end == End::Ok).collect();
-    ends.sort_by_cached_key(|i| txn(*i).completed);
+    ends.order_by_key(|i| txn(*i).completed);
     let mut open: Vec<u32> = Vec::new();
     let mut at = 0;
     for local in 0..members.len() as u32 {

@@ -7,6 +7,7 @@
 //! Snapshot Isolation in Databases" (VLDB'23), without their solver. Deliberately absent: long histories; the problem
 //! is NP-complete (Biswas & Enea, OOPSLA'19), and beyond a bound the answer is that it was given up.
 
+use sim_core::sorted::Order as _;
 use sim_core::value::Value;
 
 use super::order;
@@ -96,7 +97,7 @@ pub fn check<'h>(
 fn is_in_order(seen: &Seen<'_>) -> bool {
     let ended = |txn: u32| seen.log.txns[seen.txns[txn as usize] as usize].completed;
     let mut order: Vec<u32> = (1..seen.len() as u32).collect();
-    order.sort_by_key(|txn| (ended(*txn), *txn));
+    order.order_by_key(|txn| (ended(*txn), *txn));
     let mut last = vec![INITIAL; seen.log.keys.len()];
     order.into_iter().all(|txn| {
         let sees_last = seen.reads(txn).iter().all(|read| last[read.key as usize] == read.from);

@@ -5,10 +5,9 @@
 //! newer replaced it, that would be there instead. A version is older than another if its write had ended before the
 //! other's began.
 
-use std::collections::BTreeMap;
-
 use sim_core::history::Entry;
 use sim_core::record::{Agreed, Record};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 
@@ -65,7 +64,7 @@ pub(crate) fn fates(
     counts: impl Fn(&Agreed) -> bool,
 ) -> Vec<(usize, bool)> {
     let entries = &record.history.entries;
-    let mut held: BTreeMap<Option<Key>, Vec<(Time, Vec<Version>)>> = BTreeMap::new();
+    let mut held: SortedMap<Option<Key>, Vec<(Time, Vec<Version>)>> = SortedMap::new();
     for agreed in record.agreed.iter().filter(|agreed| counts(agreed)) {
         let source = |value: &Value| match value {
             Value::Nil => Some(None),

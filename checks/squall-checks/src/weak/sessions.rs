@@ -10,6 +10,7 @@
 
 use std::ops::Range;
 
+use sim_core::sorted::Order as _;
 use sim_core::value::Value;
 
 use super::older::{Circle, Demands, Link, NONE, circle};
@@ -366,7 +367,7 @@ fn tell(seen: &Seen<'_>, circle: &Circle, guarantee: Guarantee) -> Verdict {
             .story
             .push(format!("By the order in which they ended, {} saw a stale version.", seen.describe(stale)));
         // The story ends with it.
-        witness.entries.sort_by_key(|entry| Some(*entry) == seen.entry(stale));
+        witness.entries.order_by_key(|entry| Some(*entry) == seen.entry(stale));
     }
     Verdict::Fail(Box::new(witness))
 }

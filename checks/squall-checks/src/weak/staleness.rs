@@ -7,6 +7,7 @@
 //! Deliberately absent: the least k for which an order of all operations exists, which is larger at times.
 
 use serde::Serialize;
+use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
@@ -84,21 +85,21 @@ pub fn measure<'h>(history: impl Into<Named<'h>>, initial: &Value) -> Result<Vec
     for (writes, queries) in writes.iter_mut().zip(queries) {
         ages.extend(of_key(&seen, writes, queries));
     }
-    ages.sort_by_key(|age| age.entry);
+    ages.order_by_key(|age| age.entry);
     Ok(ages)
 }
 
 /// The ages of the reads of one key: for each, of the writes that began after a point, how many ended before another.
 fn of_key(seen: &Seen<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec<Age> {
-    writes.sort_by_cached_key(|write| write.began);
+    writes.order_by_key(|write| write.began);
     let mut first_ended: Vec<usize> = vec![0; writes.len()];
     for i in (0..writes.len()).rev() {
         let later = (i + 1 < writes.len()).then(|| first_ended[i + 1]);
         first_ended[i] = later.filter(|j| writes[*j].ended < writes[i].ended).unwrap_or(i);
     }
     let mut by_end: Vec<usize> = (0..writes.len()).collect();
-    by_end.sort_by_cached_key(|i| writes[*i].ended);
-    queries.sort_by_cached_key(|query| query.began);
+    by_end.order_by_key(|i| writes[*i].ended);
+    queries.order_by_key(|query| query.began);
     // A Fenwick tree over writes by their begin counts those that ended so far.
     let mut tree = vec![0u64; writes.len() + 1];
     let (mut done, mut ended) = (0, 0);

@@ -3,9 +3,8 @@
 //!
 //! Deliberately absent: whether the transfers themselves were right; only their sum is.
 
-use std::collections::BTreeSet;
-
 use sim_core::history::{Answer, Entry, History, Outcome};
+use sim_core::sorted::{Order as _, SortedSet};
 use sim_core::value::{Call, Key, Micro, Value};
 
 use crate::format::as_written;
@@ -28,7 +27,7 @@ impl Bank {
     /// lists; `total` where absent is what the first read of all accounts shows. `None` if nothing read all accounts.
     #[must_use]
     pub fn of(history: &History, total: Option<i64>, negative_allowed: bool) -> Option<Bank> {
-        let mut accounts: BTreeSet<Key> = BTreeSet::new();
+        let mut accounts: SortedSet<Key> = SortedSet::new();
         for entry in &history.entries {
             if let Call::Txn(steps) = &entry.operation.call {
                 accounts.extend(steps.iter().map(|step| match step {
@@ -106,7 +105,7 @@ pub fn check<'h>(history: impl Into<Named<'h>>, bank: &Bank) -> Verdict {
         let Some(balances) = balances(entry, bank, &named) else { continue };
         reads += 1;
         let mut names: Vec<String> = balances.iter().map(|(name, _)| name.clone()).collect();
-        names.sort_unstable();
+        names.order();
         let others = known.get_or_insert_with(|| names.clone());
         let strange =
             names.iter().find(|name| !others.contains(name)).filter(|_| names.len() == others.len());

@@ -5,10 +5,9 @@
 //! correspond to those of Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and aborted reads. The
 //! nodes of a group have its name and a number.
 
-use std::collections::BTreeMap;
-
 use sim_core::history::{Entry, History};
 use sim_core::record::{Measure, Record};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 
@@ -53,8 +52,8 @@ pub(crate) fn appends(history: &History) -> Table<i64, usize> {
 pub(crate) fn groups<'r>(
     record: &'r Record,
     appends: &Table<i64, usize>,
-) -> (BTreeMap<&'r str, Fates<'r>>, Vec<&'r Measure>) {
-    let (mut groups, mut unknown) = (BTreeMap::<&str, Fates<'_>>::new(), Vec::new());
+) -> (SortedMap<&'r str, Fates<'r>>, Vec<&'r Measure>) {
+    let (mut groups, mut unknown) = (SortedMap::<&str, Fates<'_>>::new(), Vec::new());
     for effect in record.measures.get("handled").into_iter().flatten() {
         let fates = groups.entry(group(record, effect)).or_default();
         let Some(append) = appends.get(&effect.value) else {

@@ -1,11 +1,11 @@
 //! A node of the broadcast tree, and the upkeep of its views.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 
 use crate::detector::Watch;
@@ -42,15 +42,15 @@ pub struct PlumtreeNode {
     pub(super) shared: Arc<Shared>,
     views: Views,
     /// What the keep-alives of each neighbour say.
-    watches: BTreeMap<u32, Watch>,
+    watches: SortedMap<u32, Watch>,
     /// How many keep-alives it has sent to its neighbours.
     beats: u64,
     /// The neighbours that get announcements only.
-    pub(super) lazy: BTreeSet<u32>,
+    pub(super) lazy: SortedSet<u32>,
     /// The payloads it has, with the hops they made and who brought them.
-    have: BTreeMap<u64, (u16, Option<u32>)>,
+    have: SortedMap<u64, (u16, Option<u32>)>,
     /// Who announced a payload that has not come, in order, and the hops it would have made from them.
-    announced: BTreeMap<u64, Vec<(u32, Hops)>>,
+    announced: SortedMap<u64, Vec<(u32, Hops)>>,
     /// The name of its latest payload.
     name: u64,
     /// The latest steps of walks that came here, and the last number given to one.
@@ -115,11 +115,11 @@ impl PlumtreeNode {
         PlumtreeNode {
             shared: Arc::clone(shared),
             views: Views::default(),
-            watches: BTreeMap::new(),
+            watches: SortedMap::new(),
             beats: 0,
-            lazy: BTreeSet::new(),
-            have: BTreeMap::new(),
-            announced: BTreeMap::new(),
+            lazy: SortedSet::new(),
+            have: SortedMap::new(),
+            announced: SortedMap::new(),
             name,
             walked: Heard::default(),
             number: name,

@@ -1,9 +1,8 @@
 //! The segments of a log, and the records in them that may go.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
-use sim_core::gather::gather;
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
 
@@ -75,8 +74,9 @@ pub(in crate::log) fn compact(log: &mut Log, until: u64, now: Time, horizon: Tim
         let records = entries.flat_map(|entry| (entry.offset..).zip(&entry.batch.records));
         records.filter(|(_, record)| !record.is_removed())
     };
-    let latest: BTreeMap<Option<Key>, u64> = gather(records().map(|(offset, record)| (record.key, offset)));
-    let mut gone = BTreeSet::new();
+    let latest: SortedMap<Option<Key>, u64> =
+        records().map(|(offset, record)| (record.key, offset)).collect();
+    let mut gone = SortedSet::new();
     for (offset, record) in records() {
         let is_latest = latest.get(&record.key) == Some(&offset);
         let is_over = record.value == Value::Nil && *deletions.entry(offset).or_insert(horizon) <= now;

@@ -1,10 +1,9 @@
 //! The partitions of each member of a group, as Kafka's `RangeAssignor` and `CooperativeStickyAssignor` choose them.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_core::gather::gather;
+use sim_core::sorted::{Order as _, SortedSet};
 
 /// Consecutive partitions for each member. The first members get one more if the number is uneven.
 pub(super) fn range(members: usize, partitions: Range<u32>) -> Vec<Vec<u32>> {
@@ -18,11 +17,11 @@ pub(super) fn range(members: usize, partitions: Range<u32>) -> Vec<Vec<u32>> {
 pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>> {
     let (each, more) = shares(owned.len(), &partitions);
     let mut order: Vec<usize> = (0..owned.len()).collect();
-    order.sort_by_key(|member| (Reverse(owned[*member].len()), *member));
+    order.order_by_key(|member| (Reverse(owned[*member].len()), *member));
     let mut room = vec![each; owned.len()];
     order.iter().take(more).for_each(|member| room[*member] += 1);
     let mut assigned: Vec<Vec<u32>> = vec![Vec::new(); owned.len()];
-    let mut free: BTreeSet<u32> = gather(partitions);
+    let mut free: SortedSet<u32> = partitions.collect();
     for member in order {
         // Those that it must give up are not free yet.
         assigned[member] = owned[member].iter().copied().filter(|partition| free.remove(partition)).collect();

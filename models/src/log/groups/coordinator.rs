@@ -8,11 +8,10 @@
 //! when all have joined again, or after `max_poll_interval` without those that have not. The first rebalance of an empty
 //! group waits for `initial_rebalance_delay`, so that members which start together share one.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::gather::gather;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::super::controller::{Controller, Ctx};
@@ -29,9 +28,9 @@ pub(super) type MemberId = (Peer, u32);
 #[derive(Debug, Default)]
 pub(in crate::log) struct Group {
     pub(in crate::log) generation: u64,
-    pub(in crate::log) members: BTreeMap<MemberId, Member>,
+    pub(in crate::log) members: SortedMap<MemberId, Member>,
     /// Offset of the next record, by partition.
-    pub(in crate::log) offsets: BTreeMap<u32, u64>,
+    pub(in crate::log) offsets: SortedMap<u32, u64>,
     rebalance: Option<Rebalance>,
 }
 
@@ -69,7 +68,7 @@ impl Group {
                 let member = |(id, partitions)| {
                     (id, Member { seen: now, generation, partitions, ..Member::default() })
                 };
-                self.members = gather(members.into_iter().map(member));
+                self.members = members.into_iter().map(member).collect();
             }
         }
     }

@@ -4,10 +4,11 @@
 //! As in Kafka's consumer, a partition is not asked again before all of its records are taken. The leader holds a
 //! question until it has records, or until the consumer has waited for `fetch_wait` (`fetch.max.wait.ms`).
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::super::Shared;
@@ -24,7 +25,7 @@ pub(in crate::log) struct Fetcher {
     shared: Arc<Shared>,
     metadata: Arc<Metadata>,
     reset: OffsetReset,
-    sources: BTreeMap<u32, Source>,
+    sources: SortedMap<u32, Source>,
     /// The partition whose records were taken last. The others have their turn first.
     latest: u32,
     /// Number of questions for metadata, which go to each broker in turn.
@@ -84,7 +85,7 @@ impl Fetcher {
             shared,
             metadata: Arc::default(),
             reset,
-            sources: BTreeMap::new(),
+            sources: SortedMap::new(),
             latest: 0,
             questions: me.index() as u32,
         }

@@ -1,8 +1,7 @@
 //! What the leader of a partition does for consumers: it hands out committed records.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 
 use super::super::batch::Entry;
 use super::super::broker::{Broker, Ctx};
@@ -14,7 +13,7 @@ use super::message::{Found, GroupMessage};
 const BATCHES: usize = 256;
 
 /// Questions of consumers that wait for records: the offset of each.
-pub(in crate::log) type Pulls = BTreeMap<Peer, u64>;
+pub(in crate::log) type Pulls = SortedMap<Peer, u64>;
 
 impl Broker {
     /// A consumer asks for records. Without new ones it waits, unless it has waited already.

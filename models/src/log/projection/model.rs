@@ -1,7 +1,6 @@
 //! The read model of a projection, and its snapshots on disk.
 
-use std::collections::BTreeMap;
-
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Key, Value};
 
 use crate::wal::bytes::{Reader, Writer};
@@ -11,9 +10,9 @@ use crate::wal::bytes::{Reader, Writer};
 pub(super) struct ReadModel {
     /// Number of rebuilds before it.
     pub(super) version: u64,
-    pub(super) values: BTreeMap<Option<Key>, Value>,
+    pub(super) values: SortedMap<Option<Key>, Value>,
     /// Offset of the next event, by partition.
-    pub(super) positions: BTreeMap<u32, u64>,
+    pub(super) positions: SortedMap<u32, u64>,
 }
 
 impl ReadModel {

@@ -3,10 +3,10 @@
 //! It is a part of the controller, as the coordinator of groups is, so a transaction and the offsets that it commits are
 //! one record on disk. In Kafka the offsets go to the group's coordinator first, and wait there for the marker.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
 
 use super::super::batch::{Batch, Kind, Record, Stamp};
@@ -24,7 +24,7 @@ pub(in crate::log) struct Transaction {
     /// Epoch of its transaction; of the next one while the markers are on their way.
     epoch: u64,
     /// Partitions of the transaction that have no marker yet.
-    partitions: BTreeSet<u32>,
+    partitions: SortedSet<u32>,
     /// Time at which the first of them was added.
     since: Time,
     /// Whether the latest transaction was committed, once it has ended.

@@ -3,10 +3,10 @@
 //! It writes the records of a poll together, and the consumer polls again once all are acknowledged. With transactions,
 //! the records become visible together with the offsets of the poll.
 
-use std::collections::BTreeMap;
 use std::mem;
 use std::sync::Arc;
 
+use sim_core::sorted::SortedMap;
 use sim_core::time::Span;
 
 use super::super::Shared;
@@ -27,13 +27,13 @@ pub(in crate::log) struct Output {
     producer: u64,
     epoch: u64,
     /// Number of records written to each partition in this epoch.
-    sequences: BTreeMap<u32, u64>,
+    sequences: SortedMap<u32, u64>,
     /// Records that wait for the end of the poll's work, by partition.
-    gathered: BTreeMap<u32, Vec<Record>>,
+    gathered: SortedMap<u32, Vec<Record>>,
     /// The work of the poll has ended.
     is_complete: bool,
     /// Batches without an acknowledgement.
-    sending: BTreeMap<u32, Arc<Batch>>,
+    sending: SortedMap<u32, Arc<Batch>>,
     /// Number of its latest requests, which differs from those of its earlier lives.
     requests: u64,
     step: Step,
@@ -76,10 +76,10 @@ impl Output {
             is_transactional,
             producer: number_of(ctx.me()) | u64::from(life),
             epoch: 0,
-            sequences: BTreeMap::new(),
-            gathered: BTreeMap::new(),
+            sequences: SortedMap::new(),
+            gathered: SortedMap::new(),
             is_complete: false,
-            sending: BTreeMap::new(),
+            sending: SortedMap::new(),
             requests: u64::from(ctx.life() - 1) << 32,
             step: if is_transactional { Step::Begin } else { Step::Idle },
         }

@@ -1,6 +1,6 @@
 //! Places by how often they were used, and by their latest use among equals.
 
-use std::collections::BTreeSet;
+use sim_core::sorted::SortedSet;
 
 /// How often, and when for the last time, counted in steps.
 type Rank = (u64, u64);
@@ -9,7 +9,7 @@ type Rank = (u64, u64);
 #[derive(Clone, Debug, Default)]
 pub(in crate::policy) struct Frequency {
     ranks: Vec<Rank>,
-    order: BTreeSet<(Rank, u32)>,
+    order: SortedSet<(Rank, u32)>,
     steps: u64,
 }
 

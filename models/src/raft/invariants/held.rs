@@ -3,10 +3,9 @@
 //! Mostly all logs hold the same: so the digest of whoever held a place first is in a list of its own, and the rest is looked at
 //! only where a log differs. Deliberately absent: the logs themselves; of an entry that is gone its digests remain.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
 use sim_core::room;
+use sim_core::sorted::SortedMap;
 
 use crate::raft::entry::{Index, Position, Term};
 
@@ -19,7 +18,7 @@ pub(super) struct Held {
     /// The rest of it.
     rest: Vec<Rest>,
     /// What others held at such a place in other terms.
-    others: BTreeMap<Index, Vec<(u64, Rest)>>,
+    others: SortedMap<Index, Vec<(u64, Rest)>>,
 }
 
 /// An entry besides the digest of everything up to it.

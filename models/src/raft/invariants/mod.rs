@@ -8,12 +8,12 @@
 mod held;
 mod prefix;
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use sim_core::observer::{Observer, Step};
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use self::held::{Held, Known};
@@ -27,7 +27,7 @@ pub struct Invariants {
     /// Each node as it was after its latest step.
     nodes: Vec<Glance>,
     /// Who was elected in each term.
-    leaders: BTreeMap<Term, Peer>,
+    leaders: SortedMap<Term, Peer>,
     /// The entries that any log has held.
     held: Held,
     /// What has been committed.

@@ -5,6 +5,7 @@
 
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 
 use super::config::Strategy;
@@ -124,7 +125,9 @@ impl Controller {
         let mut old: Vec<(u32, &Machine)> = (0..).zip(&machines).collect();
         old.retain(|(_, machine)| machine.runs && machine.revision != progress.current);
         // Those that are not ready go first, then those that have been ready for the shortest time, as in Kubernetes.
-        old.sort_by_key(|(place, machine)| std::cmp::Reverse((machine.ready.unwrap_or(Time::NEVER), *place)));
+        old.order_by_key(|(place, machine)| {
+            std::cmp::Reverse((machine.ready.unwrap_or(Time::NEVER), *place))
+        });
         old.iter().take(orders.stop as usize).for_each(|(place, _)| of.endpoints.stop(*place));
         of.endpoints.set_progress(progress.clone());
         of.endpoints.start(orders.start, progress.current, now);

@@ -3,10 +3,10 @@
 //! The platform stores this apart from all nodes, as Kubernetes does in its API server, so no crash loses it. It is also what
 //! service discovery answers. Deliberately absent: time that discovery takes, which is the callers' (`ttl`).
 
-use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
 
 use super::config::Autoscale;
@@ -41,7 +41,7 @@ pub struct Member {
     booted: bool,
     /// Calls inside, and calls on their way.
     inside: u32,
-    coming: BTreeSet<CallName>,
+    coming: SortedSet<CallName>,
     /// When it was last given a call or started, as a number that grows.
     used: u64,
 }
@@ -107,7 +107,7 @@ impl Fleet {
             life: 0,
             booted: false,
             inside: 0,
-            coming: BTreeSet::new(),
+            coming: SortedSet::new(),
             used: 0,
         };
         let members = (0..config.max).map(member).collect();

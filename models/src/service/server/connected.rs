@@ -2,9 +2,8 @@
 //!
 //! The caller learns of it by a message. What it sent before that message came is refused: the machine answers with a reset.
 
-use std::collections::BTreeMap;
-
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use super::{Env, Server};
@@ -16,7 +15,7 @@ type Name = (Peer, u16);
 
 /// Those that stand.
 #[derive(Default)]
-pub(super) struct Connections(BTreeMap<Name, Open>);
+pub(super) struct Connections(SortedMap<Name, Open>);
 
 struct Open {
     /// Calls inside.

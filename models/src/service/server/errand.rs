@@ -1,6 +1,6 @@
 //! Work that an instance gives itself: entries of caches that it computes again, and writes that it has put off.
 
-use std::collections::BTreeMap;
+use sim_core::sorted::SortedMap;
 
 use super::{Env, Server};
 use crate::service::job::{Errand, Origin, Tester};
@@ -9,7 +9,7 @@ use crate::service::timers::Wake;
 
 /// Keys whose values are only in memory, by the number of the step that writes them.
 #[derive(Default)]
-pub(in crate::service) struct Unwritten(BTreeMap<(u16, u64), Change>);
+pub(in crate::service) struct Unwritten(SortedMap<(u16, u64), Change>);
 
 /// The latest value of a key.
 struct Change {

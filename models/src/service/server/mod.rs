@@ -10,12 +10,13 @@ mod life;
 mod pod;
 mod scaled;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use sim_core::node::OwnWork;
 use sim_core::peer::Peer;
 use sim_core::record::TraceSpan;
 use sim_core::recording::Glance;
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 use self::connected::Connections;
@@ -73,7 +74,7 @@ pub(super) struct Server {
     pub(super) flights: Vec<Coalesce>,
     unwritten: Unwritten,
     /// Where work is that its caller may take back.
-    index: BTreeMap<Name, u32>,
+    index: SortedMap<Name, u32>,
     /// Copies that were called off before they came.
     off: VecDeque<Name>,
     pub(super) red: Red,
@@ -109,7 +110,7 @@ impl Server {
             caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect(),
             flights: program.caches.iter().map(|_| Coalesce::default()).collect(),
             unwritten: Unwritten::default(),
-            index: BTreeMap::new(),
+            index: SortedMap::new(),
             off: VecDeque::new(),
             red: Red::default(),
             usage: Use::default(),

@@ -1,12 +1,12 @@
 //! Request coalescing ("single flight"): while a call for a key is pending, other calls for the same key wait for its
 //! reply. Numbers identify callers; the first caller for a key is its leader.
 
-use std::collections::BTreeMap;
+use crate::sorted::SortedMap;
 
 /// Pending calls by key.
 #[derive(Clone, Debug, Default)]
 pub struct Coalesce {
-    flights: BTreeMap<u64, Vec<u32>>,
+    flights: SortedMap<u64, Vec<u32>>,
 }
 
 impl Coalesce {

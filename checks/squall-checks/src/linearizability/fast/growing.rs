@@ -5,6 +5,7 @@
 //! Deliberately absent: removing, asking for one element, and adding one twice, for which the search is there.
 
 use indexmap::IndexMap;
+use sim_core::sorted::Order as _;
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::Quick;
@@ -67,8 +68,8 @@ pub(super) fn solve(deeds: &[Deed<'_>]) -> Option<Solved> {
 /// Whether the reads, from the least to the greatest, fit one after another.
 fn chain(mut reads: Vec<Read>, ends: &[u64]) -> bool {
     let mut by_end: Vec<u32> = (0..ends.len() as u32).collect();
-    by_end.sort_by_cached_key(|&element| ends[element as usize]);
-    reads.sort_by_key(|read| read.saw.len());
+    by_end.order_by_key(|&element| ends[element as usize]);
+    reads.order_by_key(|read| read.saw.len());
     // The last read that saw each element, counted from 1.
     let mut seen_by = vec![0usize; ends.len()];
     // The gap of the reads of less, and of those of the same.

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use indexmap::IndexMap;
+use sim_core::sorted::Order as _;
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::Quick;
@@ -69,7 +70,7 @@ impl Lives {
     fn untold(&self) -> Vec<usize> {
         let mut left: Vec<usize> =
             (0..self.lives.len()).filter(|&index| self.lives[index].taken.invoked == self.end).collect();
-        left.sort_by_cached_key(|&index| self.lives[index].added.returned);
+        left.order_by_key(|&index| self.lives[index].added.returned);
         left
     }
 
@@ -93,14 +94,15 @@ impl Lives {
         // Takes by their invocations, latest first: the earliest end among those known so far.
         let mut begun: Vec<u64> = self.lives.iter().map(|life| life.taken.invoked).collect();
         begun.extend(self.empties.iter().map(|empty| empty.invoked));
-        begun.sort_unstable_by(|a, b| b.cmp(a));
+        begun.sort_unstable();
+        begun.reverse();
         let mut ends = EarliestEnds { tree: vec![u64::MAX; begun.len() + 1] };
         let place = |invoked: u64| begun.partition_point(|&other| other > invoked);
         self.empties.iter().for_each(|empty| ends.add(place(empty.invoked), empty.returned));
         let (mut asking, mut lower): (Vec<usize>, Vec<usize>) = ((0..count).collect(), (0..count).collect());
         if in_stack {
-            asking.sort_by_cached_key(|&index| self.lives[index].added.invoked);
-            lower.sort_by_cached_key(|&index| self.lives[index].added.returned);
+            asking.order_by_key(|&index| self.lives[index].added.invoked);
+            lower.order_by_key(|&index| self.lives[index].added.returned);
         } else {
             asking.reverse();
             lower.reverse();
@@ -133,14 +135,14 @@ impl Lives {
             let mut untold = untold;
             if guess != Guess::Oldest {
                 let due = self.due(guess == Guess::DueInStack);
-                untold.sort_by_cached_key(|&index| due[index]);
+                untold.order_by_key(|&index| due[index]);
             }
             untold.into_iter().zip(takes).for_each(|(index, invoked)| guessed.take(index, invoked));
             return guessed;
         }
         // By their additions' invocations; those that may be there, the one wanted first.
         let mut coming = untold;
-        coming.sort_by_key(|&index| Reverse(self.lives[index].added.invoked));
+        coming.order_by_key(|&index| Reverse(self.lives[index].added.invoked));
         let mut there: BinaryHeap<(Reverse<u64>, usize)> = BinaryHeap::new();
         let mut idle = Vec::new();
         for invoked in takes {
@@ -158,7 +160,7 @@ impl Lives {
         }
         let mut left: Vec<usize> =
             coming.into_iter().chain(there.into_iter().map(|(_, index)| index)).collect();
-        left.sort_by_cached_key(|&index| self.lives[index].added.returned);
+        left.order_by_key(|&index| self.lives[index].added.returned);
         left.into_iter().zip(idle).for_each(|(index, invoked)| guessed.take(index, invoked));
         guessed
     }
@@ -230,7 +232,7 @@ pub(super) fn collect(deeds: &[Deed<'_>]) -> Collected {
             (None, None) => {}
         }
     }
-    values.sort_unstable_by(|(one, _), (other, _)| compare(one, other).then_with(|| one.cmp(other)));
+    values.order_by(|(one, _), (other, _)| compare(one, other).then_with(|| one.cmp(other)));
     Collected::Lives(Lives {
         lives: values.into_iter().map(|(_, life)| life).collect(),
         empties,

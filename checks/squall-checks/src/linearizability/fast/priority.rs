@@ -4,7 +4,7 @@
 //!
 //! Deliberately absent: equal priorities.
 
-use std::collections::BTreeMap;
+use sim_core::sorted::SortedMap;
 
 use super::lives::Lives;
 
@@ -12,7 +12,7 @@ use super::lives::Lives;
 #[derive(Default)]
 struct Stretches {
     /// From the first gap of each to the one behind its last.
-    ends: BTreeMap<u64, u64>,
+    ends: SortedMap<u64, u64>,
 }
 
 impl Stretches {

@@ -4,6 +4,8 @@
 //!
 //! Deliberately absent: repeated values.
 
+use sim_core::sorted::Order as _;
+
 use super::lives::{Life, Lives, Span};
 
 /// The position at which a violation is complete, if there is one.
@@ -20,9 +22,9 @@ pub(super) fn certain(life: &Life) -> (u64, u64) {
 fn out_of_order(lives: &Lives) -> Option<u64> {
     let all = &lives.lives;
     let mut by_added: Vec<usize> = (0..all.len()).collect();
-    by_added.sort_by_cached_key(|&index| all[index].added.returned);
+    by_added.order_by_key(|&index| all[index].added.returned);
     let mut by_begun: Vec<usize> = (0..all.len()).collect();
-    by_begun.sort_by_cached_key(|&index| all[index].added.invoked);
+    by_begun.order_by_key(|&index| all[index].added.invoked);
     let mut earlier = by_added.into_iter().peekable();
     let mut latest = 0;
     for index in by_begun {

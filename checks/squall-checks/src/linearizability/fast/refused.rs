@@ -5,6 +5,8 @@
 //! verified against all operations, so that it is a linearization. That there is none is said only of a refusal that no
 //! order at all can explain. Deliberately absent: all orders, for which the search is there.
 
+use sim_core::sorted::Order as _;
+
 use super::chain::{Chain, NONE, Refusal, Zone};
 use super::laying::{Prefer, Step, lay};
 use crate::linearizability::problem::{PENDING, Solved};
@@ -19,7 +21,7 @@ pub(super) fn refused(
     if are_plain(zones, &refusals) {
         return Some(Solved::Yes);
     }
-    refusals.sort_unstable_by_key(|refusal| (refusal.value, refusal.invoked));
+    refusals.order_by_key(|refusal| (refusal.value, refusal.invoked));
     let found = [Prefer::Required, Prefer::Pending].into_iter().any(|prefer| {
         lay(zones, forward, backward, &refusals, prefer).is_some_and(|steps| verify(zones, &refusals, &steps))
     });

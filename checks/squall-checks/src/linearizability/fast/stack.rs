@@ -10,6 +10,8 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use sim_core::sorted::Order as _;
+
 use super::lives::{Life, Lives};
 use super::queue::{certain, never_empty};
 
@@ -21,7 +23,7 @@ pub(super) fn violation(lives: &Lives) -> Option<u64> {
     // Where push and pop can meet in one gap, they can follow each other at once, whatever else is there.
     let mut values: Vec<Life> =
         lives.lives.iter().filter(|life| life.added.returned < life.taken.invoked).copied().collect();
-    values.sort_by_cached_key(|life| life.added.returned);
+    values.order_by_key(|life| life.added.returned);
     let mut peeling = Peeling::new(values);
     peeling.run().then_some(lives.end)
 }

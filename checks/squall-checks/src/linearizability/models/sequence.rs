@@ -5,6 +5,7 @@
 use std::cmp::Ordering;
 
 use indexmap::IndexMap;
+use sim_core::sorted::Order as _;
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::{Interner, Quick};
@@ -70,7 +71,7 @@ impl Sequence {
         let mut initial = if let Value::List(items) = initial { items.clone() } else { Vec::new() };
         if kind == Kind::Priority {
             // Least last, so that taking is popping.
-            initial.sort_by(|a, b| compare(b, a));
+            initial.order_by(|a, b| compare(b, a));
         }
         Sequence {
             kind,
