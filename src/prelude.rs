@@ -4,6 +4,8 @@ pub use scenarios::checks::check::{Check, Finished};
 pub use scenarios::checks::metrics::{About, MetricSet, Metrics, Phases};
 pub use scenarios::checks::verdict::{self, Judged};
 pub use scenarios::models::model::{Cluster, Model, Moment, Words};
+pub use scenarios::sim_core;
+pub use scenarios::sim_core::describe::Describe;
 pub use scenarios::sim_core::disk::{SyncId, SyncResult};
 pub use scenarios::sim_core::history::{Answer, Entry, Outcome, Reason};
 pub use scenarios::sim_core::node::{Context, Node, Reply, Request, RequestId};

@@ -4,8 +4,6 @@ use std::borrow::Cow;
 use std::io::{Error, ErrorKind, Read, Result};
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
-
 use crate::kind;
 
 /// Reads a file as text.
@@ -51,12 +49,12 @@ fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
     if let Some(told) = kind::of(bytes) {
         return Err(unreadable(told.to_owned()));
     }
-    let text = if let Some(encoding) = utf_16(bytes) {
-        let (text, _, is_broken) = encoding.decode(bytes);
-        if is_broken {
-            return Err(unreadable(format!("this {} text is cut off or damaged", encoding.name())));
-        }
-        text
+    let text = if let Some((name, unit)) = utf_16(bytes) {
+        let (pairs, rest) = bytes.as_chunks();
+        let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
+        let text = String::from_utf16(units.strip_prefix(&[0xfeff]).unwrap_or(&units)).ok();
+        let broken = || unreadable(format!("this {name} text is cut off or damaged"));
+        Cow::Owned(text.filter(|_| rest.is_empty()).ok_or_else(broken)?)
     } else {
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         Cow::Borrowed(std::str::from_utf8(bytes).map_err(|error| legacy(bytes, error.valid_up_to()))?)
@@ -64,8 +62,16 @@ fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
     Ok(with_plain_line_ends(text))
 }
 
+/// The name of an order of bytes, and how it makes a unit of two.
+type Utf16 = (&'static str, fn([u8; 2]) -> u16);
+const UTF_16LE: Utf16 = ("UTF-16LE", u16::from_le_bytes);
+const UTF_16BE: Utf16 = ("UTF-16BE", u16::from_be_bytes);
+
+/// The characters of the bytes from 0x80 to 0x9F in Windows-1252. All other bytes are those of Unicode.
+const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
+
 /// The encoding whose mark is there; without a mark, the one that has every second byte of ASCII zero.
-fn utf_16(bytes: &[u8]) -> Option<&'static Encoding> {
+fn utf_16(bytes: &[u8]) -> Option<Utf16> {
     match bytes {
         [0xff, 0xfe, ..] => return Some(UTF_16LE),
         [0xfe, 0xff, ..] => return Some(UTF_16BE),
@@ -86,7 +92,8 @@ fn utf_16(bytes: &[u8]) -> Option<&'static Encoding> {
 fn legacy(bytes: &[u8], at: usize) -> Error {
     let (line, column) = line_and_column(bytes, at);
     let byte = bytes[at];
-    let (character, _, _) = WINDOWS_1252.decode(&bytes[at..=at]);
+    let own = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.chars().nth(index.into()));
+    let character = own.unwrap_or(byte.into());
     unreadable(format!(
         "line {line}, column {column}: byte 0x{byte:02X} is not UTF-8 (in the code page Windows-1252 it is \
          \"{character}\"); save the file as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8"
@@ -138,6 +145,9 @@ mod tests {
     fn a_code_page_is_named_with_its_place() {
         let told = text(b"(\n  about: \"caf\xe9\")").expect_err("no UTF-8").to_string();
         assert!(told.starts_with("line 2, column 14: byte 0xE9") && told.contains("\"é\""), "{told}");
+        for (byte, character) in [(0x80, "\"€\""), (0x93, "\"“\""), (0x9f, "\"Ÿ\""), (0xa3, "\"£\"")] {
+            assert!(text(&[b'a', byte]).is_err_and(|why| why.to_string().contains(character)), "{character}");
+        }
         assert!(text(b"\xff\xfea\0b").is_err(), "half a character");
         let told = text(&[0x1f, 0x8b, 8, 0, 0]).expect_err("half a file").to_string();
         assert!(told.contains("gzip") && told.contains("cut off"), "{told}");

@@ -23,12 +23,8 @@ pub mod raft;
 pub mod replication;
 pub mod service;
 pub mod solo;
-mod sources;
 pub mod survivors;
 pub mod swim;
 pub mod transaction;
 pub mod wal;
 pub mod zab;
-
-#[doc(hidden)]
-pub use sources::SOURCES;

@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use sim_core::client::ClientConfig;
 use sim_core::client::level::Level;
 use sim_core::clock::Clock;
+use sim_core::describe::Describe;
 use sim_core::disk::{Disk, DiskConfig};
 use sim_core::network::NetworkConfig;
 use sim_core::node::Node;
@@ -33,7 +34,9 @@ pub type Loop<M> =
 
 /// A model, as its settings in a scenario file. `Default` is not asked for: a file says what it wants, and a field
 /// may be left out only where its type's own serde default documents what that means.
-pub trait Model: Clone + std::fmt::Debug + Serialize + DeserializeOwned + Send + Sync + 'static {
+pub trait Model:
+    Clone + std::fmt::Debug + Serialize + DeserializeOwned + Describe + Send + Sync + 'static
+{
     /// The node that runs it.
     type Node: Node;
     /// The properties that are watched while it runs; `()` for none.
@@ -43,9 +46,6 @@ pub trait Model: Clone + std::fmt::Debug + Serialize + DeserializeOwned + Send +
     const NAME: &'static str;
     /// One sentence on what it is, with its source.
     const SUMMARY: &'static str;
-    /// The text of the file that declares the settings, whose comments describe them in `squall explain`:
-    /// `include_str!("config.rs")`. Without it, the fields have no descriptions.
-    const SOURCE: &'static str = "";
 
     /// Whether clients may ask for a level with each request ([`sim_core::client::level`]).
     const LEVELS: bool = false;

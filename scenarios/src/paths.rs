@@ -1,14 +1,16 @@
 //! The fields of one scenario by path: what `--set` and `--vary` can reach, with type, value, default and description.
 //!
 //! The paths are read off the scenario as it is written out in full, so each is one that an override takes; types and
-//! descriptions come from the catalogue. Deliberately absent: fields of variants that this scenario does not use; naming
-//! the variant (`clients[0].retry.backoff=Exponential(…)`) brings them in.
+//! descriptions come from the types. A variant that the scenario does not use has no paths; naming it
+//! (`clients[0].retry.backoff=Exponential(…)`) brings them in.
 
-use crate::catalogue::source::{TypeDoc, inner, plain};
-use crate::catalogue::{all_types, first_sentence};
+use sim_core::describe::{Describe as _, Description, Member, Shape};
+
+use crate::catalogue::first_sentence;
 use crate::error::ScenarioError;
 use crate::load::Loaded;
-use crate::text::{Document, Kind, Node, nearest};
+use crate::schema::Scenario;
+use crate::text::{Document, Kind, Name, Node, nearest};
 
 /// A field of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -37,8 +39,8 @@ const VALUE_MAX: usize = 60;
 pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<FieldPath>, ScenarioError> {
     let text = loaded.scenario.to_text();
     let document = Document::parse(&text, &loaded.name, &[])?;
-    let mut walk = Walk { text: &text, types: all_types(), found: Vec::new() };
-    walk.node(document.root(), "", "Scenario", "");
+    let mut walk = Walk { text: &text, found: Vec::new() };
+    walk.field(document.root(), "", Scenario::SHAPE, "", None);
     let mut found: Vec<(FieldPath, Option<Cut>)> = walk.found;
     found.retain(|(field, _)| field.path.starts_with(prefix));
     if defaults {
@@ -53,10 +55,8 @@ pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<
 /// A list's first item stands for all. The value is empty; the default is empty where a field may be left out.
 #[must_use]
 pub fn of_any(prefix: &str) -> Vec<FieldPath> {
-    let types = all_types();
     let mut found = Vec::new();
-    let mut inside = Vec::new();
-    generic(&types, "Scenario", "", &mut inside, &mut found);
+    generic(Scenario::SHAPE, "", &mut Vec::new(), &mut found);
     found.retain(|field| field.path.starts_with(prefix));
     found
 }
@@ -65,29 +65,28 @@ pub fn of_any(prefix: &str) -> Vec<FieldPath> {
 const DEPTH_MAX: usize = 5;
 
 /// The fields of a type; `inside` are the types it lies in, so that one within itself ends.
-fn generic(types: &[TypeDoc], of: &str, path: &str, inside: &mut Vec<String>, found: &mut Vec<FieldPath>) {
-    if inside.iter().any(|outer| outer == of) || inside.len() > DEPTH_MAX {
+fn generic(of: Shape, path: &str, inside: &mut Vec<Description>, found: &mut Vec<FieldPath>) {
+    let Some(own) = of.description() else { return };
+    if inside.iter().any(|outer| outer.is_same(&own)) || inside.len() > DEPTH_MAX {
         return;
     }
-    let Some(own) = types.iter().find(|t| t.name == of) else { return };
-    inside.push(of.to_string());
-    for member in &own.members {
-        let (child, several) = inner(&member.of);
-        let here = joined(path, &format!("{}{}", member.name, if several { "[0]" } else { "" }));
+    let listed = |path: String, field: &Member| FieldPath {
+        path,
+        of: words(field.shape),
+        value: String::new(),
+        default: field.is_optional().then(String::new),
+        about: first_sentence(field.text),
+    };
+    inside.push(own.clone());
+    for member in own.members.iter() {
+        let here =
+            joined(path, &format!("{}{}", member.name, if member.shape.is_list() { "[0]" } else { "" }));
         if !own.is_enum {
-            found.push(FieldPath {
-                path: here.clone(),
-                of: words(types, &member.of),
-                value: String::new(),
-                default: member.optional.then(String::new),
-                about: first_sentence(&member.doc),
-            });
+            found.push(listed(here.clone(), member));
         }
-        generic(types, child, &here, inside, found);
-        for field in &member.members {
-            let path = joined(&here, &field.name);
-            let (of, about) = (words(types, &field.of), first_sentence(&field.doc));
-            found.push(FieldPath { path, of, value: String::new(), default: None, about });
+        generic(member.shape, &here, inside, found);
+        if let Shape::Fields(fields) = member.shape {
+            found.extend(fields.iter().map(|field| listed(joined(&here, field.name), field)));
         }
     }
     inside.pop();
@@ -107,19 +106,18 @@ type Cut = (usize, usize);
 
 struct Walk<'a> {
     text: &'a str,
-    types: Vec<TypeDoc>,
     found: Vec<(FieldPath, Option<Cut>)>,
 }
 
 impl Walk<'_> {
-    fn add(&mut self, node: &Node, path: &str, of: &str, about: &str, cut: Option<Cut>) {
+    fn add(&mut self, node: &Node, path: &str, of: Shape, about: &str, cut: Option<Cut>) {
         let value =
             self.text[node.place.start..node.place.end].split_whitespace().collect::<Vec<_>>().join(" ");
         // A variant called `None` is written so that RON does not take it for an absent value; a file need not.
         let value = value.replace("r#", "");
         let field = FieldPath {
             path: path.to_string(),
-            of: words(&self.types, of),
+            of: words(of),
             value: shortened(&value),
             default: None,
             about: first_sentence(about),
@@ -127,99 +125,76 @@ impl Walk<'_> {
         self.found.push((field, cut));
     }
 
-    /// Lists a node and what is in it. `of` is its type as the source has it.
-    fn node(&mut self, node: &Node, path: &str, of: &str, about: &str) {
-        self.field(node, path, of, about, None);
-    }
-
-    fn field(&mut self, node: &Node, path: &str, of: &str, about: &str, cut: Option<Cut>) {
+    /// Lists a node and what is in it.
+    fn field(&mut self, node: &Node, path: &str, of: Shape, about: &str, cut: Option<Cut>) {
         match &node.kind {
             Kind::Tuple(Some(name), items) if name.text == "Some" && items.len() == 1 => {
-                self.field(&items[0], path, inner(of).0, about, cut);
+                let of = if let Shape::Optional(inner) = of { *inner } else { of };
+                self.field(&items[0], path, of, about, cut);
             }
-            Kind::Record(None, fields) => {
-                for (name, value) in fields {
-                    let member = self.member(inner(of).0, &name.text);
-                    let (of, about) = member.unwrap_or_default();
-                    let cut = Some((name.place.start, value.place.end));
-                    self.field(value, &joined(path, &name.text), &of, &about, cut);
-                }
-            }
+            Kind::Record(None, fields) => self.fields(fields, path, of),
             Kind::Map(entries) => {
-                let of = value_of(of).to_string();
+                let of = if let Shape::Map([_, value]) = of { *value } else { Shape::NOTHING };
                 for (key, value) in entries {
                     let (Kind::Text(key) | Kind::Word(key)) = &key.kind else { continue };
-                    self.field(value, &keyed(path, key), &of, about, None);
+                    self.field(value, &keyed(path, key), of, about, None);
                 }
             }
             _ => {
                 self.add(node, path, of, about, cut);
-                self.inside(node, path, of);
+                self.inside(node, path, of.item());
             }
+        }
+    }
+
+    fn fields(&mut self, fields: &[(Name, Node)], path: &str, of: Shape) {
+        for (name, value) in fields {
+            let (of, about) = member(of, name);
+            self.field(
+                value,
+                &joined(path, &name.text),
+                of,
+                about,
+                Some((name.place.start, value.place.end)),
+            );
+        }
+    }
+
+    fn parts(&mut self, parts: &[Node], path: &str, of: Shape, about: &str) {
+        for (i, part) in parts.iter().enumerate() {
+            let own = if let Shape::Tuple(all) = of { all.get(i).copied() } else { None };
+            self.field(part, &format!("{path}[{i}]"), own.unwrap_or(Shape::NOTHING), about, None);
         }
     }
 
     /// What lies in a list or behind a variant's name.
-    fn inside(&mut self, node: &Node, path: &str, of: &str) {
-        let (own, _) = inner(of);
+    fn inside(&mut self, node: &Node, path: &str, of: Shape) {
         match &node.kind {
             Kind::List(items) => {
                 for (i, item) in items.iter().enumerate() {
-                    self.field(item, &format!("{path}[{i}]"), own, "", None);
+                    self.field(item, &format!("{path}[{i}]"), of, "", None);
                 }
             }
-            Kind::Tuple(None, items) if items.len() > 1 => {
-                for (i, item) in items.iter().enumerate() {
-                    self.field(item, &format!("{path}[{i}]"), "", "", None);
+            Kind::Tuple(None, parts) if parts.len() > 1 => self.parts(parts, path, of, ""),
+            Kind::Tuple(Some(name), parts) => {
+                let ((of, about), path) = (member(of, name), joined(path, &name.text));
+                match parts.as_slice() {
+                    [only] => self.field(only, &path, of, about, None),
+                    _ => self.parts(parts, &path, of, about),
                 }
             }
-            Kind::Tuple(Some(name), items) => {
-                let (of, about) = self.member(own, &name.text).unwrap_or_default();
-                let path = joined(path, &name.text);
-                match items.as_slice() {
-                    [only] => self.field(only, &path, &of, &about, None),
-                    _ => {
-                        for (i, item) in items.iter().enumerate() {
-                            let of = of.split(", ").nth(i).unwrap_or_default().to_string();
-                            self.field(item, &format!("{path}[{i}]"), &of, &about, None);
-                        }
-                    }
-                }
-            }
+            // `Raft(…)` too: the variant holds a struct, whose fields stand in the same brackets.
             Kind::Record(Some(name), fields) => {
-                for (field, value) in fields {
-                    let (of, about) = self.variant_member(own, &name.text, &field.text).unwrap_or_default();
-                    let path = joined(&joined(path, &name.text), &field.text);
-                    let cut = Some((field.place.start, value.place.end));
-                    self.field(value, &path, &of, &about, cut);
-                }
+                self.fields(fields, &joined(path, &name.text), member(of, name).0)
             }
             _ => {}
         }
     }
-
-    /// The type and the comment of a member of a type.
-    fn member(&self, of: &str, name: &str) -> Option<(String, String)> {
-        let of = self.types.iter().find(|t| t.name == of)?;
-        let member = of.members.iter().find(|member| member.name == name)?;
-        Some((member.of.clone(), member.doc.clone()))
-    }
-
-    fn variant_member(&self, of: &str, variant: &str, name: &str) -> Option<(String, String)> {
-        let of = self.types.iter().find(|t| t.name == of)?;
-        let variant = of.members.iter().find(|member| member.name == variant)?;
-        if let Some(member) = variant.members.iter().find(|member| member.name == name) {
-            return Some((member.of.clone(), member.doc.clone()));
-        }
-        // `Raft(Raft)`: the variant holds a struct, whose fields stand in the same brackets.
-        self.member(inner(&variant.of).0, name)
-    }
 }
 
-/// The value type of a map.
-fn value_of(of: &str) -> &str {
-    let inside = of.split_once('<').map_or(of, |(_, rest)| rest.trim_end_matches('>'));
-    inside.split_once(", ").map_or(inside, |(_, value)| value)
+/// The shape and the comment of a field or a variant.
+fn member(of: Shape, name: &Name) -> (Shape, &'static str) {
+    of.member(&name.text).map_or((Shape::NOTHING, ""), |member| (member.shape, member.text))
 }
 
 fn joined(path: &str, name: &str) -> String {
@@ -243,28 +218,18 @@ fn shortened(value: &str) -> String {
 }
 
 /// A type in words, with its units.
-pub(crate) fn words(types: &[TypeDoc], of: &str) -> String {
-    let (own, several) = inner(of);
-    let text = match own {
-        "" => "value".to_string(),
-        "Span" | "Time" => "length of time (ns us ms s min h d)".into(),
-        "Ratio" => "share (10% or 0.1)".into(),
-        "Rate" => "rate (50/s, 3/min)".into(),
-        "Bytes" | "Size" => "size (100B, 1MB)".into(),
-        "bool" => "true or false".into(),
-        "f64" => "number".into(),
-        "String" => "text".into(),
-        "u8" | "u16" | "u32" | "u64" | "usize" => "whole number from 0".into(),
-        "i32" | "i64" => "whole number".into(),
-        _ => match types.iter().find(|t| t.name == own) {
-            Some(t) if t.is_enum => {
-                let names: Vec<&str> = t.members.iter().map(|member| member.name.as_str()).collect();
-                format!("{}: {}", plain(own), names.join(" | "))
-            }
-            _ => plain(own).to_string(),
-        },
+fn words(of: Shape) -> String {
+    let text = match (of.item(), of.description()) {
+        (Shape::Plain(_, words), _) => words.to_string(),
+        (_, Some(own)) if own.is_enum => {
+            let names: Vec<&str> = own.members.iter().map(|member| member.name).collect();
+            format!("{}: {}", own.name, names.join(" | "))
+        }
+        (Shape::Tuple([]), _) => "value".to_string(),
+        (tuple @ Shape::Tuple(_), _) => format!("({tuple})"),
+        (other, _) => other.to_string(),
     };
-    if several { format!("list of {text}") } else { text }
+    if of.is_list() { format!("list of {text}") } else { text }
 }
 
 /// What the field is if its text is cut out; `None` if it cannot be.
@@ -277,8 +242,8 @@ fn default(text: &str, (start, end): Cut, path: &str) -> Option<String> {
     }
     let full = scenario.to_text();
     let document = Document::parse(&full, "", &[]).ok()?;
-    let mut walk = Walk { text: &full, types: Vec::new(), found: Vec::new() };
-    walk.node(document.root(), "", "Scenario", "");
+    let mut walk = Walk { text: &full, found: Vec::new() };
+    walk.field(document.root(), "", Scenario::SHAPE, "", None);
     let found = walk.found.into_iter().find(|(field, _)| field.path == path);
     Some(found.map_or_else(|| "none".to_string(), |(field, _)| field.value))
 }
@@ -306,13 +271,20 @@ mod tests {
     #[test]
     fn a_type_is_that_of_the_scenario_and_not_its_namesake() {
         let reads = &fields("raft/healthy", "model.Raft.reads")[0];
-        assert!(reads.of.contains("ReadIndex") && !reads.of.contains('@'), "{reads:?}");
+        assert!(reads.of.contains("ReadIndex"), "{reads:?}");
         let others = &fields("quorum/strict", "model.Quorum.reads")[0];
         assert!(others.of.contains("Repair"), "{others:?}");
         let any: Vec<String> =
             super::of_any("clients[0].retry").into_iter().map(|field| field.path).collect();
         assert!(any.contains(&"clients[0].retry.guards[0]".to_string()), "{any:?}");
         assert!(!any.iter().any(|path| path.contains("budget")), "{any:?}");
+    }
+
+    #[test]
+    fn a_field_has_the_name_that_files_write() {
+        let all: Vec<String> =
+            super::of_any("model.Raft.admin").into_iter().map(|field| field.path).collect();
+        assert!(all.contains(&"model.Raft.admin[0].do".to_string()), "{all:?}");
     }
 
     /// Every path that is listed can be set: to the value it has, which changes nothing.
@@ -324,6 +296,7 @@ mod tests {
             let loaded = load(name, &[]).expect("sound");
             let all = of_scenario(&loaded, "", false).expect("paths");
             assert!(all.len() > 20, "{name}");
+            assert!(all.iter().all(|field| field.of != "value"), "{name}: a field lacks its type");
             for field in all.iter().filter(|field| !field.value.ends_with('…')) {
                 let set = format!("{}={}", field.path, field.value);
                 let again = load(name, std::slice::from_ref(&set))

@@ -13,6 +13,7 @@ use models::model::Cluster;
 use serde::{Deserialize, Serialize};
 use sim_core::change::Change;
 use sim_core::client::ClientConfig;
+use sim_core::describe::Describe;
 use sim_core::disk::DiskConfig;
 use sim_core::fault::planned::identities;
 use sim_core::fault::{FaultLine, PlannedFault};
@@ -30,7 +31,7 @@ pub use self::model::ModelSpec;
 pub(crate) use self::model::{AnyModel, Facts, Holdings, Wrong};
 
 /// A scenario: system, load, faults and checks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
     /// Purpose of the scenario, in one sentence.
@@ -75,7 +76,7 @@ pub struct Scenario {
 }
 
 /// Machines of the cluster.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ClusterSpec {
     /// Number of nodes. Default: as many as a graph of services needs; other models need the number.
@@ -102,7 +103,7 @@ pub struct ClusterSpec {
 }
 
 /// Prices of a cluster, in any currency. The metric `cost` is their sum over the run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Prices {
     /// Price of a node for an hour, whether it is up or not. Default: 0.
@@ -118,7 +119,7 @@ impl Default for ClusterSpec {
 }
 
 /// Nodes with settings of their own. With `from` and faults that restart nodes, this is a rolling upgrade.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Version {
     /// Names of the nodes.
@@ -131,7 +132,7 @@ pub struct Version {
 }
 
 /// The network between nodes and clients.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkSpec {
     /// Link between any two peers where no topology applies. Default: no latency, no loss.
@@ -146,7 +147,7 @@ pub struct NetworkSpec {
 }
 
 /// Length of a run, as consecutive phases.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct RunSpec {
     /// Length of the fault phase. Clients issue operations and faults strike; at its end all faults heal.
@@ -169,7 +170,7 @@ pub struct RunSpec {
 }
 
 /// Limits on the work of a run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LimitsSpec {
     /// Maximum number of events. Default: 50 million, plus 100 for each node and client.
@@ -181,7 +182,7 @@ pub struct LimitsSpec {
 }
 
 /// Event that ends a run early.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Stop {
     /// A node records this mark.
@@ -195,7 +196,7 @@ pub enum Stop {
 }
 
 /// A check, evaluated during a run or after it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, remote = "Self")]
 pub enum CheckSpec {
     /// Read your writes: within a session, no read is older than the session's own writes.
@@ -322,7 +323,7 @@ pub enum CheckSpec {
 }
 
 /// Expected outcome of the checks.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Expect {
     /// Every check holds on every seed.

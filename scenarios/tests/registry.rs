@@ -15,6 +15,7 @@ use scenarios::run::{RunOptions, run};
 use scenarios::schema::ModelSpec;
 use scenarios::{Scenario, registry};
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::node::{Context, Effect, Node, Reply, Request, Words};
 use sim_core::observer::{Observer, Step};
 use sim_core::peer::Peer;
@@ -23,7 +24,7 @@ use sim_core::value::Value;
 use sim_core::world::NodeGroup;
 
 /// Nodes that answer every request with one number.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 /// Nodes that know the answer.
 pub struct Oracle {
@@ -72,7 +73,6 @@ impl Model for Oracle {
     type Invariants = NoDozen;
     const NAME: &'static str = "Oracle";
     const SUMMARY: &'static str = "nodes that know the answer";
-    const SOURCE: &'static str = include_str!("registry.rs");
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<i64>> {
         cluster.alike(self.answer)
     }
@@ -83,7 +83,7 @@ impl Model for Oracle {
     }
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 /// Clients that want to know.
 pub struct Curious {
@@ -94,7 +94,6 @@ pub struct Curious {
 impl Check for Curious {
     const NAME: &'static str = "Curious";
     const SUMMARY: &'static str = "clients ask enough questions";
-    const SOURCE: &'static str = include_str!("registry.rs");
     fn validate(&self) -> Result<(), String> {
         if self.least > 0 { Ok(()) } else { Err("least: 0 questions are always enough".into()) }
     }
@@ -106,7 +105,7 @@ impl Check for Curious {
 }
 
 /// A check without settings.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 pub struct Silent;
 
 impl Check for Silent {
@@ -257,7 +256,7 @@ fn errors_in_a_check_have_a_place_and_the_nearest_name() {
 #[test]
 #[should_panic(expected = "two checks are called Fresh")]
 fn a_check_cannot_take_the_name_of_a_built_in_one() {
-    #[derive(Clone, Debug, Serialize, Deserialize)]
+    #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
     struct Fresh;
     impl Check for Fresh {
         const NAME: &'static str = "Fresh";

@@ -7,11 +7,12 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::fault::target::{Names, unknown};
 use crate::time::Span;
 
 /// One change to a run. Faults at a fixed time are fault lines, not changes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Change {
     /// Lose one message.
@@ -75,7 +76,7 @@ pub enum Change {
 }
 
 /// An entity with random draws of its own.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Entity {
     /// A node: election timeouts, gossip targets, service times, sync times.

@@ -77,12 +77,16 @@
 //! | what a run leaves | [`record`], [`fingerprint`] |
 //! | a run as data, to step through | [`recording`] |
 
+// The name that `#[derive(Describe)]` uses.
+extern crate self as sim_core;
+
 pub mod any;
 pub mod carried;
 pub mod change;
 pub mod client;
 pub mod clock;
 mod context;
+pub mod describe;
 pub mod disk;
 pub mod fault;
 mod fifo;
@@ -112,7 +116,6 @@ mod request;
 pub mod room;
 mod slab;
 pub mod sorted;
-mod sources;
 pub mod time;
 pub mod trace;
 mod under_way;
@@ -120,6 +123,3 @@ pub mod units;
 pub mod value;
 pub mod words;
 pub mod world;
-
-#[doc(hidden)]
-pub use sources::SOURCES;

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::machine::Machine;
 use crate::node::Work;
 use crate::peer::Peer;
@@ -17,7 +18,7 @@ use crate::time::{Span, Time};
 use crate::under_way::UnderWay;
 
 /// Processing cost on a node. By default all work is free.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct ProcessorConfig {
     /// Number of tasks that the node serves in parallel. Default: 1.
@@ -40,7 +41,7 @@ pub struct ProcessorConfig {
 }
 
 /// Treatment of a request that finds the inbox full.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Overflow {
     /// The request is dropped; the client waits for its timeout.
     #[default]

@@ -7,6 +7,7 @@ use std::str::FromStr;
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::describe::plain;
 use crate::time::Span;
 
 /// Reads a quantity from a string by its `FromStr`, or from a bare number by the same rule.
@@ -91,6 +92,8 @@ impl Serialize for Ratio {
     }
 }
 
+plain!(Ratio: "share (10% or 0.1)");
+
 impl<'de> Deserialize<'de> for Ratio {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Ratio, D::Error> {
         from_text(deserializer, "a probability such as \"10%\" or 0.1")
@@ -147,6 +150,8 @@ impl Serialize for Rate {
         serializer.collect_str(self)
     }
 }
+
+plain!(Rate: "rate (50/s, 3/min)");
 
 impl<'de> Deserialize<'de> for Rate {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Rate, D::Error> {
@@ -207,6 +212,8 @@ impl Serialize for Bytes {
     }
 }
 
+plain!(Bytes: "size (100B, 1MB)");
+
 impl<'de> Deserialize<'de> for Bytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
         from_text(deserializer, "a size such as \"64KiB\"")
@@ -260,6 +267,8 @@ impl Serialize for Bandwidth {
         serializer.collect_str(self)
     }
 }
+
+plain!(Bandwidth: "bandwidth (10MB/s)");
 
 impl<'de> Deserialize<'de> for Bandwidth {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Bandwidth, D::Error> {

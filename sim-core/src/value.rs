@@ -9,8 +9,10 @@ use std::mem;
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
+
 /// A value that an operation writes, reads or carries. Ordered, so that canonical forms are easy.
-#[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Describe)]
 pub enum Value {
     /// Nothing: an absent key, an empty queue.
     #[default]
@@ -117,12 +119,14 @@ impl Value {
 }
 
 /// The name of a register, of a row, of one object among many. Foreign histories with textual keys number them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Describe,
+)]
 #[serde(transparent)]
 pub struct Key(pub u64);
 
 /// What an operation asks of the object it names.
-#[derive(Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 pub enum Call {
     /// Register, map, counter, set, log: the present value. Answers it.
     Read,
@@ -198,7 +202,7 @@ impl Clone for Call {
 }
 
 /// One step of a transaction, in Elle's words.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 pub enum Micro {
     /// `[:append k v]`: add an element at the end of the list.
     Append(Key, Value),
@@ -209,7 +213,7 @@ pub enum Micro {
 }
 
 /// One operation: a call, and the object it is for. The key is absent where the system is one object.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 pub struct Operation {
     /// Which object; `None` for the only one, and for a transaction, whose steps name their own.
     pub key: Option<Key>,

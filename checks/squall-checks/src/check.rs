@@ -6,21 +6,19 @@ use std::fmt::Debug;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sim_core::describe::Describe;
 use sim_core::record::Record;
 
 use crate::metrics::{Metrics, Phases};
 use crate::verdict::Judged;
 
 /// A check, as its settings in a scenario file: `checks: [Decided(within: "2s")]`.
-pub trait Check: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static {
+pub trait Check: Clone + Debug + Serialize + DeserializeOwned + Describe + Send + Sync + 'static {
     /// The name in scenario files and listings, that of the settings' type. Results print it in words: `EveryVote` is "every
     /// vote".
     const NAME: &'static str;
     /// The property in one sentence, without a full stop.
     const SUMMARY: &'static str;
-    /// The text of the file that declares the settings, whose comments describe them in `squall explain`:
-    /// `include_str!("checks.rs")`. Without it, the settings have no descriptions.
-    const SOURCE: &'static str = "";
     /// Whether the property must hold whatever faults strike. `squall hunt` evaluates only such checks. Set it to false for
     /// availability and speed.
     const SAFETY: bool = true;

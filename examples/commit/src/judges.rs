@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
 /// Participants learn each decision in time.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Decided {
     /// Longest time from the start of a transaction until a participant knows the decision.
@@ -15,7 +15,6 @@ pub struct Decided {
 impl Check for Decided {
     const NAME: &'static str = "Decided";
     const SUMMARY: &'static str = "participants learn each decision in time";
-    const SOURCE: &'static str = include_str!("judges.rs");
     // Faults may delay a decision for as long as they last.
     const SAFETY: bool = false;
 

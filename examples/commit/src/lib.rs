@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
 /// Two-phase commit between a coordinator and all other nodes.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Commit {
     /// Time after which the coordinator aborts, and a participant in doubt asks.
@@ -159,7 +159,6 @@ impl Model for Commit {
 
     const NAME: &'static str = "Commit";
     const SUMMARY: &'static str = "two-phase commit between a coordinator and all other nodes";
-    const SOURCE: &'static str = include_str!("lib.rs");
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<(u32, Commit)>> {
         cluster.alike((cluster.nodes, self.clone()))

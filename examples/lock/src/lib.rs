@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
 /// A lock service, a storage, and workers on all other nodes.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Lock {
     /// Time after which the lock service takes the lock back.
@@ -178,7 +178,6 @@ impl Model for Lock {
 
     const NAME: &'static str = "Lock";
     const SUMMARY: &'static str = "a lock with a lease and fencing tokens, and workers that add to a counter";
-    const SOURCE: &'static str = include_str!("lib.rs");
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MachineConfig>> {
         vec![

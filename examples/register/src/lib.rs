@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
 /// A register that every node copies.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Register {
     /// Time between a write and its copies to the other nodes.
@@ -57,7 +57,6 @@ impl Model for Register {
 
     const NAME: &'static str = "Register";
     const SUMMARY: &'static str = "a register that every node copies";
-    const SOURCE: &'static str = include_str!("lib.rs");
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<(u32, Span)>> {
         cluster.alike((cluster.nodes, self.delay))

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
 /// A store on two replicas, with a monitor that appoints the primary.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Store {
     /// Time for which a primary may serve clients after it asked the monitor.
@@ -198,7 +198,6 @@ impl Model for Store {
 
     const NAME: &'static str = "Store";
     const SUMMARY: &'static str = "a primary-backup store with leases";
-    const SOURCE: &'static str = include_str!("lib.rs");
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Store>> {
         cluster.alike(self.clone())

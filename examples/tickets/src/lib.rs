@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
 /// A ticket machine (n0) and its backup (n1).
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Tickets {
     /// Silence after which the backup takes over.
@@ -73,7 +73,6 @@ impl Model for Tickets {
 
     const NAME: &'static str = "Tickets";
     const SUMMARY: &'static str = "a ticket machine and its backup";
-    const SOURCE: &'static str = include_str!("lib.rs");
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Span>> {
         cluster.alike(self.patience)

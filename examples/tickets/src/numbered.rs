@@ -5,7 +5,7 @@ use squall::checks::linearizability::{Object, Options, check_object};
 use squall::prelude::*;
 
 /// Tickets have the numbers 1, 2, 3 … in the order in which they are given out.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 pub struct Numbered;
 
 impl Object for Numbered {
@@ -25,7 +25,6 @@ impl Object for Numbered {
 impl Check for Numbered {
     const NAME: &'static str = "Numbered";
     const SUMMARY: &'static str = "tickets have the numbers 1, 2, 3 … in order";
-    const SOURCE: &'static str = include_str!("numbered.rs");
 
     fn judge(&self, run: &Finished<'_>) -> Judged {
         let verdict = check_object(&run.record.history, self, &Options::default());

@@ -1,12 +1,13 @@
 //! Settings of chain replication, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// A chain of servers. The head takes updates and each server passes them on to the next; the tail replies to the clients, and
 /// answers queries. The last node of the cluster is the master, which removes servers that fail and appends others at the
 /// tail. All other nodes are servers.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Chain {
     /// Number of servers in the chain, the paper's t. Further servers replace those that fail. Default: 3.

@@ -51,7 +51,6 @@ impl Model for Chain {
     type Invariants = ();
 
     const NAME: &'static str = "Chain";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "chain replication: updates at the head, queries at the tail (van Renesse & Schneider 2004)";
 

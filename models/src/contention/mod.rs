@@ -7,6 +7,7 @@
 //! without clients.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -17,7 +18,7 @@ use crate::model::{Cluster, Model, Words};
 use crate::policy::Backoff;
 
 /// Contention for one row under optimistic concurrency.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Contention {
     /// Backoff after a rejected write.
@@ -96,7 +97,6 @@ impl Model for Contention {
     type Invariants = ();
 
     const NAME: &'static str = "Contention";
-    const SOURCE: &'static str = include_str!("mod.rs");
     const SUMMARY: &'static str = "many writers of one row under optimistic concurrency, with a backoff";
 
     const WORDS: Option<Words> = Some(Words {

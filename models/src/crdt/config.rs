@@ -1,6 +1,7 @@
 //! Settings of replicated data types in scenario files.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 use crate::gossip::anti_entropy::Compare;
@@ -10,7 +11,7 @@ use crate::gossip::rumor::Interest;
 /// Conflict-free replicated data types (CRDTs) under keys, with a full copy at every node. A node replies to clients
 /// from its own copy, and gossip carries the changes to the others. A node applies a retried update once. Another node
 /// cannot recognise the retry, so an addition or insertion that reaches two nodes counts twice.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Crdt {
     /// Type of every object.
@@ -32,7 +33,7 @@ pub struct Crdt {
 }
 
 /// Replicated data type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Kind {
     /// Grow-only counter.
@@ -54,7 +55,7 @@ pub enum Kind {
 }
 
 /// Content of the messages between nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Sends {
     /// The whole state.
@@ -64,7 +65,7 @@ pub enum Sends {
 }
 
 /// Route by which updates spread.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Via {
     /// Each node sends to random nodes until they have acknowledged the update.

@@ -56,7 +56,6 @@ impl Model for Crdt {
     type Invariants = ();
 
     const NAME: &'static str = "Crdt";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str = "conflict-free replicated objects: every node answers from its own copy, and copies are merged (SSS'11)";
 
     const WORDS: Option<Words> = Some(Words {

@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -18,7 +19,7 @@ use crate::detector::{Detector, Watch};
 use crate::model::{Cluster, Model, Words};
 
 /// A ring of heartbeats that measures failure detectors.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Detectors {
     /// Interval between a node's heartbeats, which it sends at multiples of this on its own clock.
@@ -154,7 +155,6 @@ impl Model for Detectors {
     type Invariants = ();
 
     const NAME: &'static str = "Detectors";
-    const SOURCE: &'static str = include_str!("measured.rs");
     const SUMMARY: &'static str =
         "a ring of heartbeats to measure failure detectors by: timeout, phi accrual, NFD-S, NFD-E";
 

@@ -13,13 +13,14 @@ pub mod products;
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::{Span, Time};
 
 use self::phi::{Intervals, Phi};
 use self::products::{Akka, Cassandra};
 
 /// Which detector, and its settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Detector {
     /// Suspects when this long has passed since the latest heartbeat.

@@ -7,12 +7,13 @@
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 use super::products::{Akka, Cassandra};
 
 /// The settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Phi {
     /// The φ from which on it suspects: at 1 one suspicion in ten is wrong, at 3 one in a thousand, if the law holds.
@@ -36,7 +37,7 @@ pub struct Phi {
 }
 
 /// The law of the gaps between heartbeats.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Law {
     /// Normal, as in the paper.

@@ -5,10 +5,11 @@
 //! from, each by a rule of its own. A watch begins at a node's boot here, as if a first heartbeat had come then.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// Akka's detector, which Pekko has too; the defaults are those of a cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Akka {
     /// The φ from which on it suspects. Default: 8.
@@ -36,7 +37,7 @@ impl Default for Akka {
 }
 
 /// Cassandra's detector, without its guard against pauses of the watcher itself.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Cassandra {
     /// The φ from which on it suspects. Default: 8.

@@ -9,6 +9,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::fingerprint::content;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
@@ -25,7 +26,7 @@ use crate::life::{Heard, first_number};
 use crate::model::{Cluster, Model, Words};
 
 /// Anti-entropy: nodes reconcile their databases with random others.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct AntiEntropy {
     /// Interval between a node's comparisons. The first comes at a random instant of the first interval.
@@ -46,7 +47,7 @@ pub struct AntiEntropy {
 }
 
 /// Method of comparison.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Compare {
     /// Exchange of the full databases.
@@ -334,7 +335,6 @@ impl Model for AntiEntropy {
     type Invariants = ();
 
     const NAME: &'static str = "AntiEntropy";
-    const SOURCE: &'static str = include_str!("anti_entropy.rs");
     const SUMMARY: &'static str = "databases compared with random others: in full, by checksums or Merkle trees (Demers et al., PODC'87)";
 
     const WORDS: Option<Words> =

@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -18,7 +19,7 @@ use crate::gossip::someone_else;
 use crate::model::{Cluster, Model, Words};
 
 /// Push-sum: the average of all nodes' values by gossip.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct PushSum {
     /// Length of a round.
@@ -37,7 +38,7 @@ fn every_round() -> u32 {
 }
 
 /// Initial values of the nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Values {
     /// Each node's index plus one.
@@ -136,7 +137,6 @@ impl Model for PushSum {
     type Invariants = ();
 
     const NAME: &'static str = "PushSum";
-    const SOURCE: &'static str = include_str!("push_sum.rs");
     const SUMMARY: &'static str = "the average of all nodes' values by gossip (Kempe et al., FOCS'03)";
 
     const WORDS: Option<Words> =

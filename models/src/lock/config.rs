@@ -1,12 +1,13 @@
 //! Settings of a lock service with workers, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// Workers that share one lock, and a storage that it protects. A worker with the lock reads a record from the storage,
 /// changes it for a client, and writes it back. The last node of the cluster is the lock service, the one before it the
 /// storage, and all others are workers. With several lock servers, they are the last nodes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct LockService {
     /// Purpose of the lock. Default: `Leadership`.
@@ -34,7 +35,7 @@ pub struct LockService {
 }
 
 /// Purpose of the lock.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Purpose {
     /// Leader election: a worker keeps the lock as long as it can, and serves all clients. The others redirect clients to it.

@@ -71,7 +71,6 @@ impl Model for LockService {
     type Invariants = ();
 
     const NAME: &'static str = "LockService";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "a lock under a lease with fencing tokens, workers that share it, and a storage";
 

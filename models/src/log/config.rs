@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::client::{ClientConfig, Routing};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Rate;
 
@@ -14,7 +15,7 @@ use super::projection::config::Projection;
 /// members of consumer groups and the nodes of a projection are before them. The controller is the node before these, and
 /// all others are brokers. An append sends a record with a key. A read returns the records of a key, in the order in which a consumer
 /// receives them.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct PartitionedLog {
     /// Number of partitions of each topic. Default: 1.
@@ -80,7 +81,7 @@ pub struct PartitionedLog {
 }
 
 /// Replicas that must have a record before its producer receives the acknowledgement.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Acks {
     /// None: the producer does not wait (`acks=0`).
@@ -93,7 +94,7 @@ pub enum Acks {
 }
 
 /// Part of its log that a replica discards when it follows a new leader.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Truncation {
     /// Records that the leader does not have, by comparing leader epochs (KIP-101, KIP-279).
@@ -104,7 +105,7 @@ pub enum Truncation {
 }
 
 /// Choice of the partition for a record.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Partitioner {
     /// By the key. Records without a key go to each partition in turn, `batch_size` at a time.

@@ -142,7 +142,6 @@ impl Model for PartitionedLog {
     type Invariants = ();
 
     const NAME: &'static str = "PartitionedLog";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "a topic with partitions: leaders, in-sync replicas, acknowledgements, idempotent producers (Kafka)";
 

@@ -1,12 +1,13 @@
 //! Settings of Multi-Paxos, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
 /// Servers that choose one command after another for a replicated key-value store. Each is proposer, acceptor and learner. §
 /// refers to Lamport, "Paxos Made Simple" (2001).
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Paxos {
     /// Servers that propose commands. Default: `Leader`.
@@ -29,7 +30,7 @@ pub struct Paxos {
 }
 
 /// Servers that propose commands.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Proposers {
     /// A leader, to which the others redirect clients: the distinguished proposer of §2.4 and §3.
@@ -41,7 +42,7 @@ pub enum Proposers {
 }
 
 /// Handling of reads.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// As a command of the log, like a write.
@@ -52,7 +53,7 @@ pub enum Reads {
 }
 
 /// A deliberate bug, and the rule that it breaks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Bug {
     /// A new leader proposes new commands where acceptors have accepted others (against P2c, §2.2).

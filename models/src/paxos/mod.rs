@@ -41,7 +41,6 @@ impl Model for Paxos {
     type Invariants = Invariants;
 
     const NAME: &'static str = "Paxos";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str = "Multi-Paxos under a replicated key-value store (Lamport 1998, 2001)";
 
     const WORDS: Option<Words> = Some(Words {

@@ -1,12 +1,13 @@
 //! Settings of PBFT, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// Replicas of a key-value store that agree although some of them lie. The first 3f + 1 nodes are the replicas. Each further node
 /// is the library of a client, which compares the replicas' answers. § refers to Castro and Liskov, "Practical Byzantine Fault
 /// Tolerance" (1999).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Pbft {
     /// Number of liars that the replicas withstand, the paper's f. Default: 1, so nodes 0 to 3 are replicas.
@@ -25,7 +26,7 @@ pub struct Pbft {
 }
 
 /// A replica that lies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Liar {
     /// Index of the replica.
@@ -35,7 +36,7 @@ pub struct Liar {
 }
 
 /// A kind of lie. Apart from it, a liar follows the protocol.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Lie {
     /// Sends nothing.

@@ -58,7 +58,6 @@ impl Model for Pbft {
     type Invariants = Invariants;
 
     const NAME: &'static str = "Pbft";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "a replicated key-value store whose replicas may lie (Castro & Liskov 1999)";
 

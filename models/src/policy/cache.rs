@@ -3,6 +3,7 @@
 //! and Lowenstein, "Optimal Probabilistic Cache Stampede Prevention", VLDB 2015, §3).
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::Rng;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
@@ -13,7 +14,7 @@ use super::eviction::Order;
 use crate::hash::unit;
 
 /// Cache settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct CacheConfig {
     /// Maximum number of entries, at least 1.

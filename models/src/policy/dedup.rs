@@ -4,13 +4,14 @@
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::Outcome;
 
 /// Deduplication settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct DedupConfig {
     /// Time to live of a stored reply.

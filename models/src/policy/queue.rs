@@ -8,11 +8,12 @@
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 /// Queue discipline: the order in which waiting work is served, and the work that is dropped.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Discipline {
     /// First in, first out.

@@ -1,13 +1,14 @@
 //! Load shedding: a server rejects work on arrival, before it costs anything. [`super::queue`] drops work later.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::{Span, Time};
 
 use super::concurrency::{Limit, LimitConfig};
 use super::concurrency_limits::ConcurrencyLimits;
 
 /// Condition under which a server rejects work on arrival.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum ShedConfig {
     /// Queue length: this many requests wait already.

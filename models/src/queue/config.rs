@@ -1,6 +1,7 @@
 //! Settings of a task queue, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
@@ -11,7 +12,7 @@ use crate::policy::retry::RetryConfig;
 /// A queue of tasks, as in RabbitMQ and Amazon SQS. Clients enqueue tasks at the brokers, workers carry them out, and write
 /// the results to a store. A read returns the results in the store. The last node of the cluster is the store, the
 /// workers are before it, and all others are brokers.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct TaskQueue {
     /// Copies of the queue at the brokers. Default: `Quorum`.
@@ -63,7 +64,7 @@ pub struct TaskQueue {
 }
 
 /// Copies of the queue at the brokers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Queue {
     /// Quorum queue: a majority of the brokers agrees on each change, by Raft.
@@ -85,7 +86,7 @@ pub enum Queue {
 }
 
 /// Mirrors that may take over from the leader.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Promote {
     /// The best one there is, even if it lacks tasks.
@@ -96,7 +97,7 @@ pub enum Promote {
 }
 
 /// Moment at which the queue forgets a task.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Acknowledge {
     /// When the worker acknowledges it, after its work.

@@ -112,7 +112,6 @@ impl Model for TaskQueue {
     type Invariants = ();
 
     const NAME: &'static str = "TaskQueue";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str = "a queue of tasks with workers: acknowledgements, prefetch, visibility timeouts, mirrors or a quorum (RabbitMQ, SQS)";
 
     const WORDS: Option<Words> = Some(Words { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });

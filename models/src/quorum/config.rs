@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::client::level::Level;
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 use super::versions::Versions;
@@ -9,7 +10,7 @@ use crate::detector::Detector;
 
 /// A replicated key-value store after Dynamo (DeCandia et al., SOSP'07; § refers to that paper). Any node coordinates
 /// the requests that it receives. The first N nodes on the ring after a key's position store the key.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Quorum {
     /// Number of replicas of each key (N).
@@ -84,7 +85,7 @@ pub struct Quorum {
 }
 
 /// Nodes that store a key's replicas.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Placement {
     /// The first nodes on the ring after the key's position.
@@ -101,7 +102,7 @@ pub enum Placement {
 }
 
 /// Coordinator that measures when a write becomes visible.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Probe {
     /// No measurement.
@@ -115,7 +116,7 @@ pub enum Probe {
 }
 
 /// Treatment of stale replicas by a read.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// None.
@@ -129,7 +130,7 @@ pub enum Reads {
 }
 
 /// Replicas that receive a request.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Contact {
     /// All replicas; the fastest replies count.
@@ -140,7 +141,7 @@ pub enum Contact {
 }
 
 /// Source of a write's causal context.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Context {
     /// The versions that the client's session has read and written; the client sends them with the request (§4.4).
@@ -151,7 +152,7 @@ pub enum Context {
 }
 
 /// Sloppy quorum settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Sloppy {
     /// Time without a reply after which another node stands in for a replica.
@@ -165,7 +166,7 @@ pub struct Sloppy {
 }
 
 /// Failure detection by heartbeats.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Liveness {
     /// Interval at which each node with data sends heartbeats to all others, at multiples of its clock.
@@ -175,7 +176,7 @@ pub struct Liveness {
 }
 
 /// Anti-entropy settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct AntiEntropy {
     /// Interval at which each node compares its data with another node.
@@ -186,7 +187,7 @@ pub struct AntiEntropy {
 }
 
 /// Durability of a version before a replica acknowledges it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Persistence {
     /// Synced to disk first; one sync covers all writes since the previous one.
@@ -199,7 +200,7 @@ pub enum Persistence {
 }
 
 /// An administrative command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Admin {
     /// Earliest time, on the clock of the node that executes the command. It also waits for the previous command to
@@ -211,7 +212,7 @@ pub struct Admin {
 }
 
 /// Change of the ring's membership; nodes are indexes. Data moves while clients read and write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Action {
     /// This node joins the ring.

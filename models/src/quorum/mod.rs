@@ -76,7 +76,6 @@ impl Model for Quorum {
     type Invariants = ();
 
     const NAME: &'static str = "Quorum";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "a key-value store with N replicas, R of which answer a read and W a write (Dynamo, SOSP'07)";
 

@@ -8,6 +8,7 @@
 use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::peer::Peer;
 use sim_core::sorted::{Order as _, SortedMap, SortedSet};
 use sim_core::value::{Key, Value};
@@ -16,7 +17,7 @@ use sim_core::value::{Key, Value};
 pub type Object = Option<Key>;
 
 /// Which of two versions of a key survives.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Versions {
     /// The later by the wall clock of the coordinator that wrote it; clocks that differ lose writes.

@@ -5,10 +5,11 @@
 //! How many lines are done is part of the membership in the log, so a new leader goes on where the old one stopped.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// One line of the plan. Lines are carried out in their order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Admin {
     /// Not before this, on the leader's own clock.
@@ -23,7 +24,7 @@ pub struct Admin {
 }
 
 /// What an administrator asks. Nodes are named by their index.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Action {
     /// A node that gets the log but does not vote (D 4.2.1).
@@ -41,7 +42,7 @@ pub enum Action {
 }
 
 /// How membership changes are made.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Scheme {
     /// One server at a time (D 4.1), each change after an entry of the leader's term is committed (Ongaro's note to

@@ -4,6 +4,7 @@
 //! stickiness are on.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
@@ -11,7 +12,7 @@ use super::admin::{Action, Admin, Scheme};
 
 /// Settings of a Raft cluster. § refers to the paper (Ongaro & Ousterhout, USENIX ATC'14), D to Ongaro's dissertation
 /// (2014).
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Raft {
     /// Election timeout: the time without a leader after which a follower starts an election. Drawn anew at each reset
@@ -76,7 +77,7 @@ pub struct Raft {
 }
 
 /// Handling of reads.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// As a log entry, like a write (§8).
@@ -100,7 +101,7 @@ pub enum Reads {
 }
 
 /// Durability of terms, votes and entries before a server acknowledges them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Persistence {
     /// Synced to disk first; one sync covers all writes since the previous one.
@@ -113,7 +114,7 @@ pub enum Persistence {
 }
 
 /// Log compaction and transfer of snapshots (§7).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Snapshots {
     /// Number of applied entries between snapshots, at least 1.
@@ -128,7 +129,7 @@ pub struct Snapshots {
 
 /// Quorum sizes (Howard, Malkhi & Spiegelman, OPODIS'16). Any two election quorums must intersect, and any election
 /// quorum must intersect any commit quorum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Quorums {
     /// Number of servers that elect a leader.
@@ -138,7 +139,7 @@ pub struct Quorums {
 }
 
 /// A deliberate bug, and the property that it breaks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Bug {
     /// Commits entries of earlier terms by counting replicas (figure 8). Breaks leader completeness.

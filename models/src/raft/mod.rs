@@ -116,7 +116,6 @@ impl Model for Raft {
     type Invariants = Invariants;
 
     const NAME: &'static str = "Raft";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "Raft consensus under a replicated key-value store (Ongaro & Ousterhout 2014)";
     const FAST: Option<Loop<Raft>> = Some(go_on);

@@ -1,12 +1,13 @@
 //! Settings of a primary and its replicas, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// A database with one primary, which writes, and replicas, which copy its log. The primary holds a lock under a lease, as
 /// under Patroni; when the lease ends, a replica takes over. The last node of the cluster is the lock service, and all
 /// others are databases.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Replication {
     /// Replicas that must confirm a write before the client gets its reply. Default: `Asynchronous`.
@@ -42,7 +43,7 @@ pub struct Replication {
 }
 
 /// Replicas that must confirm a write before the client gets its reply.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Commit {
     /// None. A failover loses the writes that no replica has yet.
@@ -71,7 +72,7 @@ pub enum Commit {
 
 /// Moment at which other clients see a write that waits for replicas, by the names of MySQL's
 /// `rpl_semi_sync_source_wait_point`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum WaitPoint {
     /// Once replicas have confirmed it.
@@ -82,7 +83,7 @@ pub enum WaitPoint {
 }
 
 /// State of a write at a replica when the replica confirms it, as PostgreSQL's `synchronous_commit`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Confirm {
     /// In memory (`remote_write`). A power failure can lose it.
@@ -96,7 +97,7 @@ pub enum Confirm {
 
 /// Databases that answer reads. Writes always go to the primary. A replica shows a write as soon as it has replayed it, which
 /// may be before the client of the write gets its reply.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// The primary alone; replicas redirect clients to it.
@@ -110,7 +111,7 @@ pub enum Reads {
 }
 
 /// What keeps a primary from serving clients after the end of its lease.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Fencing {
     /// A watchdog, which stops the primary `safety_margin` before the end of its lease, whatever the primary does.

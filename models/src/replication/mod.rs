@@ -65,7 +65,6 @@ impl Model for Replication {
     type Invariants = ();
 
     const NAME: &'static str = "Replication";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "a primary database with replicas, and failover by a lease (PostgreSQL under Patroni, MySQL)";
 

@@ -1,13 +1,14 @@
 //! Settings of load balancers in scenario files. [`super::balance`] runs them.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
 use crate::policy::BreakerConfig;
 
 /// Load balancer settings.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct BalancerConfig {
     /// Choice among the available instances. Default: `RoundRobin`.
@@ -38,7 +39,7 @@ pub struct BalancerConfig {
 }
 
 /// Choice among the available instances.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Choice {
     /// A random instance.
@@ -79,7 +80,7 @@ impl Choice {
 }
 
 /// Destination of retries and hedged copies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Retries {
     /// The instance that `choose` selects, as for a first attempt. This is the default of Envoy and gRPC.
@@ -108,7 +109,7 @@ impl Default for BalancerConfig {
 
 /// Outlier ejection with Envoy's rules. One difference: an instance returns when its ejection ends, not at the end of
 /// the interval. `outlier_detection` follows Envoy there too.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Outliers {
     /// Number of consecutive failures that ejects an instance.
@@ -143,7 +144,7 @@ fn one() -> u32 {
 /// Envoy's outlier detection, with Envoy's names and defaults. Percentages are shares: write 10% for Envoy's 10. By
 /// default at most 10% of the hosts are ejected, so none of fewer than ten. Rules that Envoy does not enforce by
 /// default are missing.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct OutlierDetection {
     /// Number of consecutive failures that ejects a host: 5xx responses, timeouts and refused connections. Default: 5.
@@ -186,7 +187,7 @@ impl Default for OutlierDetection {
 }
 
 /// Ejection by success rate, with Envoy's rules.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct RateOutliers {
     /// Interval between comparisons of the success rates. Envoy uses 10 s.
@@ -202,7 +203,7 @@ pub struct RateOutliers {
 }
 
 /// Active health checks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct HealthCheck {
     /// Interval between the checks of an instance, at least 1 ms.

@@ -3,13 +3,14 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::{Span, Time};
 
 use super::paid::{DAY, Paid, Tariff};
 use super::plan::{Part, PartKind, Plan};
 
 /// Prices of a service, topic or database, in any currency. The metric `cost` is their sum over the run.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Price {
     /// Price of an instance for an hour. An autoscaled instance costs from its start until it has stopped; with `OnDemand`, it

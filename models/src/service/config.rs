@@ -5,6 +5,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
@@ -21,7 +22,7 @@ use crate::policy::queue::Discipline;
 use crate::policy::shed::ShedConfig;
 
 /// A graph of services under load: users, services and topics.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Service {
     /// Users, which call from outside. Their nodes are the first of the cluster.
@@ -47,7 +48,7 @@ pub struct Service {
 }
 
 /// Users that call from outside. Each operation of a client becomes one call.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Users {
     /// Number of nodes on the users' side. Each has its own policies and balancer. Clients reach node i with the
@@ -62,7 +63,7 @@ pub struct Users {
 }
 
 /// A service.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ServiceSpec {
     /// Number of instances; with `autoscale`, the number at the start. Default: 1.
@@ -190,7 +191,7 @@ impl ServiceSpec {
 }
 
 /// Whether work keeps its worker while it waits for a reply.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Threads {
     /// It does: one thread per request.
@@ -202,7 +203,7 @@ pub enum Threads {
 
 /// Treatment of work whose caller has cancelled it, or whose deadline has passed. After its deadline, work makes no
 /// further calls in any case.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Abandoned {
     /// The instance completes the work.
@@ -216,7 +217,7 @@ pub enum Abandoned {
 
 /// A topic. It delivers each published message to all subscriptions, later. It keeps messages in memory: a crash of its process
 /// loses them.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct TopicSpec {
     /// Subscriptions that receive each message.
@@ -231,7 +232,7 @@ pub struct TopicSpec {
 
 /// A database that services call. A call writes under the key of the request, or reads with `route: Some("read")`. A node that is
 /// not responsible passes the call on to the one that is.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct StoreSpec {
     /// Number of nodes.
@@ -244,7 +245,7 @@ pub struct StoreSpec {
 }
 
 /// A subscription to a topic.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Subscription {
     /// Call that delivers a message.
@@ -264,7 +265,7 @@ pub struct Subscription {
 }
 
 /// Processor sharing: if more workers have work than there are cores, each gets an equal part of them.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Cores {
     /// Number of cores, at least 1.
@@ -281,7 +282,7 @@ pub struct Cores {
 
 /// Load-dependent slowdown, as of a heap that fills up. With n requests in the instance, work takes 1 / (1 − n/full) times
 /// as long, but at most 50 times.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Strain {
     /// Number of requests in an instance at which it is full, at least 1.
@@ -290,7 +291,7 @@ pub struct Strain {
 
 /// Gunther's universal scalability law: n instances do n / (1 + contention·(n−1) + coherence·n·(n−1)) times the work of
 /// one.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Scaling {
     /// Cost of waiting for shared resources.
@@ -301,7 +302,7 @@ pub struct Scaling {
 
 /// Random pauses of an instance. While paused, it receives messages but does no work. It still accepts connections, and
 /// so passes liveness checks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Pauses {
     /// Time between pauses.
@@ -311,7 +312,7 @@ pub struct Pauses {
 }
 
 /// Handling of health checks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Probe {
     /// Immediate reply by whatever accepts connections. It shows that the process lives, even if it is paused or cannot
@@ -323,7 +324,7 @@ pub enum Probe {
 }
 
 /// Rolling deployment at fixed times: instances are replaced one after another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Deploy {
     /// Time at which the first instance is replaced.

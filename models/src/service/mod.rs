@@ -64,7 +64,6 @@ impl Model for Service {
 
     const NAME: &'static str = "Service";
     const VALUES: bool = false;
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "a graph of services with queues, policies and balancers; RED, USE and traces are measured";
     const WORDS: Option<Words> = Some(words::WORDS);

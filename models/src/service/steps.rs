@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
@@ -14,7 +15,7 @@ use crate::policy::cache::CacheConfig;
 pub(super) type Routes = IndexMap<String, Vec<Step>>;
 
 /// A step of a service's work.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Step {
     /// Work that takes a worker this long.
@@ -83,7 +84,7 @@ pub enum Step {
 }
 
 /// A call from a node to a service or a topic.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Edge {
     /// Name of the service, database or topic.

@@ -9,6 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
 use sim_core::carried::Carried;
+use sim_core::describe::Describe;
 use sim_core::disk::{DiskConfig, SyncId, SyncResult};
 use sim_core::node::{Context, Effect, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
@@ -27,7 +28,7 @@ use crate::survivors::{Acknowledged, Survivors};
 macro_rules! stores {
     ($($(#[$doc:meta])* $name:ident($model:ty)),+ $(,)?) => {
         /// A database behind services, with its settings.
-        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
         #[serde(deny_unknown_fields)]
         pub enum Store { $($(#[$doc])* $name($model)),+ }
 

@@ -4,6 +4,7 @@
 //! There is no replication. When the server is down, so is the service.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::history::Answer;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
@@ -18,7 +19,7 @@ use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
 /// One server without replication.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Solo {
     /// Whether the server replies to a write only once it is on disk. If not, a restart loses all data, which a
@@ -150,7 +151,6 @@ impl Model for Solo {
     type Invariants = ();
 
     const NAME: &'static str = "Solo";
-    const SOURCE: &'static str = include_str!("mod.rs");
     const SUMMARY: &'static str = "one server with a map, the other nodes point to it; no replication";
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Solo>> {

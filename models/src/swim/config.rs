@@ -1,13 +1,14 @@
 //! Settings of SWIM and Lifeguard, and their validation. The defaults of memberlist are in `memberlist.rs`.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 use crate::model::Cluster;
 use crate::swim::formulas;
 
 /// Settings of SWIM.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Swim {
     /// Protocol period. Each node probes one member per period.
@@ -46,7 +47,7 @@ pub struct Swim {
 }
 
 /// Start of protocol periods.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Phases {
     /// Synchronised: all nodes start at multiples of the period.
@@ -56,7 +57,7 @@ pub enum Phases {
 }
 
 /// Choice of the next member to probe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Choice {
     /// A random member; all are equally likely (SWIM §3.1).
@@ -66,7 +67,7 @@ pub enum Choice {
 }
 
 /// Time that a suspect has to refute the suspicion.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Suspicion {
     /// None: a member that does not reply is declared dead at once (SWIM §3).
@@ -85,7 +86,7 @@ pub enum Suspicion {
 }
 
 /// Messages that carry only updates.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Gossip {
     /// Interval between these messages, while there are updates to send.
@@ -95,7 +96,7 @@ pub struct Gossip {
 }
 
 /// Lifeguard extensions (Dadgar et al., DSN'18, §IV).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Lifeguard {
     /// Self-awareness: a node with signs of being slow itself probes less often and waits longer.

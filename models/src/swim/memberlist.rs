@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::time::{Span, Time};
@@ -21,7 +22,7 @@ use crate::swim::node::{Shared, SwimNode};
 const PIGGYBACK: u32 = 20;
 
 /// SWIM membership with memberlist's names and defaults.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Memberlist {
     /// Interval between a node's probes. Default: 1 s.
@@ -117,7 +118,6 @@ impl Model for Memberlist {
     type Invariants = ();
 
     const NAME: &'static str = "Memberlist";
-    const SOURCE: &'static str = include_str!("memberlist.rs");
     const SUMMARY: &'static str =
         "SWIM membership as HashiCorp's memberlist has it, with its names and defaults";
 

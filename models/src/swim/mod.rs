@@ -32,7 +32,6 @@ impl Model for Swim {
     type Invariants = ();
 
     const NAME: &'static str = "Swim";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "SWIM membership with Lifeguard's additions by memberlist's formulas (DSN'02, DSN'18)";
 

@@ -1,6 +1,7 @@
 //! Settings of transactions over several services, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
@@ -8,7 +9,7 @@ use sim_core::units::Ratio;
 /// order, the second takes the payment, the third takes the goods from stock. The last three nodes of the cluster are these
 /// services, and all others are coordinators. An append places an order at a coordinator. A read of key k returns the
 /// orders in the database of service k, from 0 to 2.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Transactions {
     /// What makes the services agree. Default: `TwoPhase`.
@@ -33,7 +34,7 @@ pub struct Transactions {
 }
 
 /// What makes the services agree.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Protocol {
     /// Two-phase commit with presumed abort. Services lock the key of an order from their vote until the decision, and vote
@@ -56,7 +57,7 @@ pub enum Protocol {
 }
 
 /// How a service publishes an event about a change of its database.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Publish {
     /// Transactional outbox: the event is in the same transaction as the change. A worker sends it once that is on disk, and
@@ -68,7 +69,7 @@ pub enum Publish {
 }
 
 /// Moment at which a client receives its reply.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Answers {
     /// When all services have done their part, or one has refused.
@@ -79,7 +80,7 @@ pub enum Answers {
 }
 
 /// Idempotency keys: a client sends the same key with each attempt at an order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct IdempotencyKeys {
     /// Time after which the coordinator forgets a key. Default: 24 h.
@@ -91,7 +92,7 @@ pub struct IdempotencyKeys {
 }
 
 /// Moment at which a key is stored.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Stored {
     /// In one record with the order that it is for. If the order fails, the key is free again.

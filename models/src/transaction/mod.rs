@@ -109,7 +109,6 @@ impl Model for Transactions {
     type Invariants = Invariants;
 
     const NAME: &'static str = "Transactions";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "orders that several services carry out together: two-phase commit, sagas, outbox, idempotency keys";
 

@@ -1,11 +1,12 @@
 //! Settings of Zab, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 
 /// Servers of a key-value store that copy the transactions of one leader after another, as ZooKeeper's do. Clients may ask any of
 /// them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Zab {
     /// Handling of reads. Default: `Local`.
@@ -21,7 +22,7 @@ pub struct Zab {
 }
 
 /// Handling of reads.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// By the server that the client asks. What it returns may be stale, but never older than what the session has seen

@@ -40,7 +40,6 @@ impl Model for Zab {
     type Invariants = Invariants;
 
     const NAME: &'static str = "Zab";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "ZooKeeper's atomic broadcast under a replicated key-value store (Junqueira, Reed & Serafini 2011)";
 

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use checks::check::{Check, Finished};
 use checks::verdict::Judged;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use sim_core::describe::{Describe, Shape};
 
+use super::registry::Entry;
 use super::{CheckSpec, registry};
 use crate::text::{Node, Problem, raise, read_by, tree_of, variants};
 
@@ -127,6 +129,14 @@ impl Serialize for CheckSpec {
             built_in => CheckSpec::serialize(built_in, serializer),
         }
     }
+}
+
+impl Describe for CheckSpec {
+    const SHAPE: Shape = Shape::Named(|| {
+        let mut all = CheckSpec::DERIVED.description().expect("an enum");
+        all.members.to_mut().extend(registry::own_checks().entries.iter().map(Entry::variant));
+        all
+    });
 }
 
 impl<'de> Deserialize<'de> for CheckSpec {

@@ -14,6 +14,7 @@ use serde_json::Value;
 use sim_core::any::{AnyConfig, AnyNode};
 use sim_core::client::ClientConfig;
 use sim_core::client::level::Level;
+use sim_core::describe::{Describe, Description, Shape};
 use sim_core::disk::Disk;
 use sim_core::network::NetworkConfig;
 use sim_core::observer::Watcher;
@@ -25,7 +26,7 @@ use sim_core::world::limits::Pulse;
 use sim_core::world::{ConfigError, NodeGroup, States};
 
 use super::Scenario;
-use super::registry;
+use super::registry::{self, Entry};
 use crate::text::{raise, tree_of};
 
 /// The model and its settings.
@@ -174,6 +175,13 @@ impl Serialize for ModelSpec {
         let position = registry::models().names().iter().position(|name| *name == self.name);
         serializer.serialize_newtype_variant(ENUM, position.unwrap_or(0) as u32, self.name, &*self.model)
     }
+}
+
+impl Describe for ModelSpec {
+    const SHAPE: Shape = Shape::Named(|| Description {
+        members: registry::models().entries.iter().map(Entry::variant).collect(),
+        ..Description::new(ENUM, "The model and its settings.", true, &[])
+    });
 }
 
 impl<'de> Deserialize<'de> for ModelSpec {

@@ -30,6 +30,7 @@ use models::solo::Solo;
 use models::swim::{Memberlist, Swim};
 use models::transaction::Transactions;
 use models::zab::Zab;
+use sim_core::describe::{Member, Shape};
 
 use super::CheckSpec;
 use super::check::OwnCheck;
@@ -84,12 +85,19 @@ pub(crate) struct Entry {
     /// Its name in scenario files.
     pub(crate) name: &'static str,
     pub(crate) summary: &'static str,
-    /// The source of its settings, whose comments document them.
-    pub(crate) source: &'static str,
+    /// How files write its settings.
+    pub(crate) shape: Shape,
     /// Name of the settings' type, with its path.
     pub(crate) settings: &'static str,
     /// The words of a model's nodes, if they are known beforehand.
     pub(crate) words: Option<Words>,
+}
+
+impl Entry {
+    /// The entry as files write it: a variant that holds the settings.
+    pub(crate) fn variant(&self) -> Member {
+        Member { name: self.name, text: self.summary, shape: self.shape, has_default: false }
+    }
 }
 
 impl<T> Registry<T> {
@@ -154,13 +162,13 @@ impl<T> Register<T> {
 
 fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
     let (settings, words) = (type_name::<M>(), M::WORDS);
-    let entry = Entry { name: M::NAME, summary: M::SUMMARY, source: M::SOURCE, settings, words };
+    let entry = Entry { name: M::NAME, summary: M::SUMMARY, shape: M::SHAPE, settings, words };
     (entry, |text| read_variant::<M>(&text.with_brackets(), M::NAME).map(ModelSpec::new))
 }
 
 fn check<C: Check>() -> (Entry, Reader<OwnCheck>) {
     let (settings, words) = (type_name::<C>(), None);
-    let entry = Entry { name: C::NAME, summary: C::SUMMARY, source: C::SOURCE, settings, words };
+    let entry = Entry { name: C::NAME, summary: C::SUMMARY, shape: C::SHAPE, settings, words };
     (entry, |text| read_variant::<C>(&text.with_brackets(), C::NAME).map(OwnCheck::new))
 }
 

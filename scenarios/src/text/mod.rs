@@ -22,7 +22,7 @@ pub(crate) use brief::brief;
 pub(crate) use de::{raise, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
 pub(crate) use problem::{Problem, nearest};
-pub(crate) use tree::{Kind, Node, Place, Source};
+pub(crate) use tree::{Kind, Name, Node, Place, Source};
 pub(crate) use variants::variants;
 
 use serde::de::DeserializeOwned;

@@ -5,11 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::random::Rng;
 use crate::value::Call;
 
 /// Consistency level: the replicas that must respond to an operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Level {
     /// One replica.
@@ -29,7 +30,7 @@ pub enum Level {
 }
 
 /// Consistency levels of a client group, with weights. An empty list selects the model's own level.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Levels {
     /// Levels of read-only operations: (level, weight).

@@ -4,13 +4,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::client::script::Scripted;
+use crate::describe::Describe;
 use crate::random::Rng;
 use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::units::Rate;
 
 /// Arrival pattern of operations.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Load {
     /// Closed loop: one operation at a time, with a think time after each.
@@ -49,7 +50,7 @@ pub enum Load {
 }
 
 /// Spacing of arrivals in an open loop.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Arrivals {
     /// Poisson process: exponential gaps.

@@ -29,10 +29,11 @@ use crate::client::policy::Layer;
 use crate::client::policy::layer::validate_for_clients;
 use crate::client::retry::RetryConfig;
 use crate::client::workload::Mix;
+use crate::describe::Describe;
 use crate::time::Span;
 
 /// A group of equal clients.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ClientConfig {
     /// Number of clients.
@@ -114,7 +115,7 @@ impl ClientConfig {
 }
 
 /// Node that receives a client's requests.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Routing {
     /// The node that last replied, or that a redirect named. After a failed attempt, another random node.

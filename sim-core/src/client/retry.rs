@@ -3,11 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use crate::client::policy::Guard;
+use crate::describe::Describe;
 use crate::random::Rng;
 use crate::time::Span;
 
 /// Timeout and retries of a client.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct RetryConfig {
     /// Timeout of each attempt, above 0.
@@ -24,7 +25,7 @@ pub struct RetryConfig {
 }
 
 /// Wait before a retry.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Backoff {
     /// No wait.
@@ -45,7 +46,7 @@ pub enum Backoff {
 }
 
 /// Randomisation of a wait w (Brooker, "Exponential Backoff And Jitter", AWS 2015).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Jitter {
     /// No jitter.

@@ -3,11 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use crate::client::workload::Ask;
+use crate::describe::Describe;
 use crate::time::Span;
 use crate::value::{Call, Key, Operation, Value};
 
 /// One operation of a scripted client. What it leaves out comes from `mix`, by the client's own random draws.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Scripted {
     /// Time of the operation, since the start of the clients.

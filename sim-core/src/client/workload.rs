@@ -6,13 +6,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::client::skew::Wanted;
+use crate::describe::Describe;
 use crate::random::Rng;
 use crate::random::zipf::Zipf;
 use crate::value::{Call, Key, Micro, Operation, Value};
 use crate::words::in_words;
 
 /// Workload of a client group: weighted kinds of operations on a set of keys.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Mix {
     /// Kinds of operations: (kind, weight).
@@ -31,7 +32,7 @@ pub struct Mix {
 }
 
 /// Kind of operation in a workload. `values` determines the values that it writes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Ask {
     /// Read a register.
@@ -134,7 +135,7 @@ impl Ask {
 }
 
 /// Values that operations write.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Values {
     /// Unique values. A compare-and-set expects the value that this client last saw under the key.
@@ -148,7 +149,7 @@ pub enum Values {
 }
 
 /// Key distribution: how often operations use each key.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Popularity {
     /// Uniform: all keys are equally likely.

@@ -18,6 +18,7 @@ use self::damage::Remembered;
 use self::file::{Change, Durable, File, size};
 pub use self::seen::Owed;
 use self::seen::Seen;
+use crate::describe::Describe;
 use crate::fifo::Fifo;
 use crate::random::Rng;
 use crate::random::distribution::Distribution;
@@ -45,7 +46,7 @@ pub enum SyncResult {
 }
 
 /// Speed of a disk.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct DiskConfig {
     /// Duration of a sync, without the time to transfer its bytes.

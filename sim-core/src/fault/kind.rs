@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::fault::target::{Names, unknown};
 use crate::network::link::GilbertElliott;
 use crate::random::distribution::Distribution;
@@ -9,7 +10,7 @@ use crate::time::Span;
 use crate::units::{Bandwidth, Bytes, Ratio};
 
 /// Effect on the targets while the fault lasts.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Fault {
     /// The process stops, and boots again when the fault ends.
@@ -114,7 +115,7 @@ pub enum Fault {
 }
 
 /// How a node lies to others, in any protocol.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Lie {
     /// One of its last 64 messages, to whomever it went, in place of the true one.
@@ -126,7 +127,7 @@ pub enum Lie {
 }
 
 /// Effect of a crash on the disk.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Crash {
     /// Power loss: synced data survives, the rest is lost. The address of the machine still refuses new requests, as it
@@ -144,7 +145,7 @@ pub enum Crash {
 }
 
 /// Shape of a partition.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Shape {
     /// The targets, as one group, are cut off from all other nodes.

@@ -2,13 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::fault::{Event, Fault, FaultLine, Target, Trigger, always};
 use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::units::Ratio;
 
 /// One line of a fault plan, with an identity for its random draws.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct PlannedFault {
     /// Time or event at which the fault strikes.

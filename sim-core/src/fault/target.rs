@@ -2,11 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::peer::Peer;
 use crate::random::Rng;
 
 /// Targets of a fault line. Each strike draws random targets anew, from the line's own stream.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Target {
     /// One random node.

@@ -2,12 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::units::{Rate, Ratio};
 
 /// Time or event at which a fault strikes. Times count from the start of the run.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Trigger {
     /// Once, at this time.
@@ -80,7 +81,7 @@ pub enum Trigger {
 }
 
 /// An event at a node or a client.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Event {
     /// A node takes this role: `Becomes("leader")`.

@@ -2,12 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::random::distribution::Distribution;
 use crate::time::{Span, Time};
 use crate::units::{Bandwidth, Bytes, Ratio};
 
 /// Latency, losses and limits of a directed link.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LinkConfig {
     /// One-way latency. Each message draws its own, so messages overtake each other unless `in_order` is set.
@@ -50,7 +51,7 @@ pub struct LinkConfig {
 
 /// Burst losses by the two-state model of Gilbert (1960) and Elliott (1963). Each message advances the model by one
 /// step.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct GilbertElliott {
     /// Probability of a change from the good state to the bad one.

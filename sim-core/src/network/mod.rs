@@ -16,6 +16,7 @@ mod touched;
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::network::counters::Counters;
 use crate::network::cut::Cuts;
 use crate::network::impaired::Late;
@@ -31,7 +32,7 @@ use crate::record::NetworkCounts;
 use crate::time::{Span, Time};
 
 /// Random stream that decides the fate of each message.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Draws {
     /// One stream per directed link. The n-th message from a to b has the same fate, whatever else a sends. Costs one
     /// counter for each link in use.

@@ -7,13 +7,14 @@ use indexmap::IndexMap;
 use petgraph::graphmap::DiGraphMap;
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::network::NetworkConfig;
 use crate::network::link::LinkConfig;
 use crate::peer::Peer;
 use crate::time::Span;
 
 /// Regions, their zones, and the distances between them.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Topology {
     /// Regions by name, each with its zones. `[]` declares a region with one zone, which has the region's name.

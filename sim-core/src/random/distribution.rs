@@ -6,11 +6,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Rng, normal, quick};
+use crate::describe::Describe;
 use crate::time::Span;
 use crate::units::Ratio;
 
 /// A distribution of durations. Samples below zero count as zero.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Distribution {
     /// Constant duration.

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::client::load::Load;
 use crate::client::workload::{Ask, Mix};
 use crate::client::{ClientConfig, Routing};
+use crate::describe::Describe;
 use crate::disk::DiskConfig;
 use crate::fault::FaultLine;
 use crate::fault::target::Names;
@@ -36,7 +37,7 @@ pub struct WorldConfig<C> {
 }
 
 /// Schedule of a run, in three parts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub struct Schedule {
     /// End of the faults. All faults heal, and none strikes later.
     pub heal_at: Span,
@@ -66,7 +67,7 @@ pub struct NodeGroup<C> {
 }
 
 /// Bounds of the clock error. Each node draws its own error uniformly within them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct ClockConfig {
     /// Maximum initial error of the wall clock, in either direction. Default: 0.

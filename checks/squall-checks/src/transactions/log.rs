@@ -126,7 +126,10 @@ pub(crate) trait Keyed {
 
 impl<'h> Log<'h> {
     pub fn new(named: impl Into<Named<'h>>) -> Log<'h> {
-        let named = named.into();
+        Self::of(named.into())
+    }
+
+    fn of(named: Named<'h>) -> Log<'h> {
         let history = named.history;
         let mut keys = Keys::default();
         let mut txns = Vec::with_capacity(history.entries.len());

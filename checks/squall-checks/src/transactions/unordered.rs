@@ -58,6 +58,10 @@ pub fn check<'h>(
     respect: Respect,
     initial: &Value,
 ) -> Verdict {
+    judge(history.into(), isolation, respect, initial)
+}
+
+fn judge(history: Named<'_>, isolation: Isolation, respect: Respect, initial: &Value) -> Verdict {
     let seen = match Seen::new(history, initial) {
         Ok(seen) => seen,
         Err(verdict) => return verdict,

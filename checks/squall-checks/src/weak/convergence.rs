@@ -17,6 +17,10 @@ use crate::verdict::{Verdict, Witness};
 /// ended must agree.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span) -> Verdict {
+    judge(history.into(), settle)
+}
+
+fn judge(history: Named<'_>, settle: Span) -> Verdict {
     let log = Log::new(history);
     let history = log.history;
     let mut quiet: Vec<Time> = vec![Time::ZERO; log.keys.len()];

@@ -57,6 +57,10 @@ fn hidden(record: &Record) -> Option<Verdict> {
 /// if there are none.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, initial: &Value) -> Verdict {
+    judge(history.into(), settle, initial)
+}
+
+fn judge(history: Named<'_>, settle: Span, initial: &Value) -> Verdict {
     let log = Log::new(history);
     let mut judged = match elements::check(log.history, settle) {
         Err(witness) => return Verdict::Fail(witness),

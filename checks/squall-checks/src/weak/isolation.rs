@@ -41,6 +41,10 @@ struct Forced {
 /// Judges a history. A read of `initial` that nobody wrote saw the initial state.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, level: Level, initial: &Value) -> Verdict {
+    judge(history.into(), level, initial)
+}
+
+fn judge(history: Named<'_>, level: Level, initial: &Value) -> Verdict {
     let seen = match Seen::new(history, initial) {
         Ok(seen) => seen,
         Err(verdict) => return verdict,

@@ -47,6 +47,10 @@ impl<'h> Seen<'h> {
     /// The sessions of a history, or at once a verdict: a read that no order can explain, or a history that cannot be
     /// judged because a value does not say who wrote it.
     pub fn new(history: impl Into<Named<'h>>, initial: &Value) -> Result<Seen<'h>, Verdict> {
+        Self::of(history.into(), initial)
+    }
+
+    fn of(history: Named<'h>, initial: &Value) -> Result<Seen<'h>, Verdict> {
         let log = Log::new(history);
         let (history, named) = (log.history, log.named);
         let writers = Writers::new(&log)?;

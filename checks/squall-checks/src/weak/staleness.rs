@@ -59,6 +59,10 @@ struct Query {
 /// # Errors
 /// A verdict, where a read has no explanation at all or one value was written twice.
 pub fn measure<'h>(history: impl Into<Named<'h>>, initial: &Value) -> Result<Vec<Age>, Verdict> {
+    ages(history.into(), initial)
+}
+
+fn ages(history: Named<'_>, initial: &Value) -> Result<Vec<Age>, Verdict> {
     let seen = Seen::new(history, initial)?;
     let history = seen.log.history;
     let keys = seen.log.keys.len();
@@ -133,7 +137,10 @@ fn of_key(seen: &Seen<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec
 /// Judges a history by the oldest answer in it.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, bound: Bound, initial: &Value) -> Verdict {
-    let named = history.into();
+    judge(history.into(), bound, initial)
+}
+
+fn judge(named: Named<'_>, bound: Bound, initial: &Value) -> Verdict {
     let history = named.history;
     let ages = match measure(named, initial) {
         Ok(ages) => ages,

@@ -18,6 +18,10 @@ use crate::verdict::{Verdict, Witness};
 /// Judges a history: reads that began later than `settle` after the last write of a key ended show what remained.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, initial: &Value) -> Verdict {
+    judge(history.into(), settle, initial)
+}
+
+fn judge(history: Named<'_>, settle: Span, initial: &Value) -> Verdict {
     let log = Log::new(history);
     let known = match Known::new(&log, initial) {
         Ok(known) => known,

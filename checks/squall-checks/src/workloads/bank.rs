@@ -89,7 +89,10 @@ fn is_foreign(balance: &Value) -> bool {
 /// list of all balances, or a map of them.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, bank: &Bank) -> Verdict {
-    let named = history.into();
+    judge(history.into(), bank)
+}
+
+fn judge(named: Named<'_>, bank: &Bank) -> Verdict {
     let history = named.history;
     let all = history.entries.iter().filter_map(|entry| balances(entry, bank, &named)).flatten();
     if let Some((account, balance)) = all.into_iter().find(|(_, balance)| is_foreign(balance)) {

@@ -50,7 +50,10 @@ pub(super) fn after_faults(verdict: Verdict, record: &Record, settle: Span) -> V
 /// be in the order in which it sent them, acknowledged or not.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, clients: Option<u32>) -> Verdict {
-    let named: Named<'h> = history.into();
+    judge_named(history.into(), settle, clients)
+}
+
+fn judge_named(named: Named<'_>, settle: Span, clients: Option<u32>) -> Verdict {
     let history = named.history;
     let logs = match logs(history) {
         Ok(logs) => logs,

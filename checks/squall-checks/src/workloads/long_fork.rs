@@ -15,6 +15,10 @@ use crate::verdict::{Verdict, Witness};
 /// Judges all transactions that read two keys or more.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>) -> Verdict {
+    judge(history.into())
+}
+
+fn judge(history: Named<'_>) -> Verdict {
     let log = Log::new(history);
     let mut written: Vec<Option<&Value>> = vec![None; log.keys.len()];
     for (i, _) in log.numbered() {

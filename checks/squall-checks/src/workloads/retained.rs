@@ -41,7 +41,10 @@ pub fn check<'h>(
     clients: Option<u32>,
     keeps: &[Keeps],
 ) -> Verdict {
-    let named: Named<'h> = history.into();
+    judge_named(history.into(), settle, clients, keeps)
+}
+
+fn judge_named(named: Named<'_>, settle: Span, clients: Option<u32>, keeps: &[Keeps]) -> Verdict {
     let history = named.history;
     let logs = match logs(history) {
         Ok(logs) => logs,

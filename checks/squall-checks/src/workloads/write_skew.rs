@@ -29,6 +29,10 @@ impl External<'_> {
 /// Judges all transactions.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>) -> Verdict {
+    judge(history.into())
+}
+
+fn judge(history: Named<'_>) -> Verdict {
     let log = Log::new(history);
     let all: Vec<External<'_>> = (0..log.txns.len() as u32).map(|txn| external(&log, txn)).collect();
     let mut writers: Vec<Vec<u32>> = vec![Vec::new(); log.keys.len()];

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::{Span, Time};
 use sim_core::units::Bytes;
 
@@ -12,7 +13,7 @@ use super::node::Shared;
 use crate::detector::Detector;
 
 /// Broadcasts along a tree that gossip repairs.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Plumtree {
     /// Broadcast tree.
@@ -64,7 +65,7 @@ impl Plumtree {
 }
 
 /// Broadcast tree over the partial views of HyParView.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Tree {
     /// Size of the active view, at least 1.

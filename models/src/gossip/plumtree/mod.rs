@@ -29,7 +29,6 @@ impl Model for Plumtree {
     type Invariants = ();
 
     const NAME: &'static str = "Plumtree";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "broadcast along a tree that gossip repairs, over HyParView's partial views (SRDS'07, DSN'07)";
 

@@ -1,6 +1,7 @@
 //! Settings of rumor mongering in scenario files: the variants of Demers et al., §1.4.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::network::NetworkConfig;
 use sim_core::random::Rng;
 use sim_core::random::distribution::Distribution;
@@ -8,7 +9,7 @@ use sim_core::time::Span;
 use sim_core::units::Bytes;
 
 /// Rumor mongering: one rumor spreads by random calls between nodes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rumor {
     /// Direction in which a call passes the rumor.
@@ -38,7 +39,7 @@ pub struct Rumor {
 }
 
 /// Direction in which a call passes the rumor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Exchange {
     /// Push: the caller passes the rumor on. Only nodes that are spreading it call.
@@ -50,7 +51,7 @@ pub enum Exchange {
 }
 
 /// Times of the calls.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Pace {
     /// Synchronous cycles: each node calls at every multiple of this length on its own clock. At least 1 µs.
@@ -60,7 +61,7 @@ pub enum Pace {
 }
 
 /// Events that reduce a node's interest in the rumor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Feedback {
     /// Blind: every cycle (or gap) of spreading counts, whatever the other nodes knew.
@@ -73,7 +74,7 @@ pub enum Feedback {
 }
 
 /// Condition under which a node stops spreading a rumor.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Interest {
     /// Never.

@@ -31,7 +31,6 @@ impl Model for Rumor {
     type Invariants = ();
 
     const NAME: &'static str = "Rumor";
-    const SOURCE: &'static str = include_str!("config.rs");
     const SUMMARY: &'static str =
         "rumor mongering in all variants of Demers et al. (PODC'87): one rumor, random calls";
 

@@ -1,12 +1,13 @@
 //! Settings for the removal of old records, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
 /// Removal of old records from topic 0. Brokers remove them a segment at a time. Producers append to the last segment, which
 /// stays until all its records are too old; even then, the last batch stays.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Cleanup {
     /// Time for which brokers keep records (`retention.ms`). It is the time in which consumers must read them. Default: no
@@ -25,7 +26,7 @@ pub struct Cleanup {
 }
 
 /// Compaction of a log.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Compaction {
     /// Time for which a deletion stays after the first compaction that meets it (`delete.retention.ms`). A consumer that takes

@@ -1,6 +1,7 @@
 //! Settings of consumer groups, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::peer::Peer;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -10,7 +11,7 @@ use super::super::config::{Acks, PartitionedLog};
 /// A consumer group. Its members are nodes of the cluster and have the group's name: `billing0`, `billing1` and so on.
 /// Each partition belongs to one member at a time. A member polls for records, works on them one after another, and
 /// polls again.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct ConsumerGroup {
     /// Name of the group (`group.id`). Default: `consumers`.
@@ -51,7 +52,7 @@ pub struct ConsumerGroup {
 }
 
 /// Time at which consumers commit their offsets.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Commit {
     /// In a poll, if the last commit was at least `auto_commit_interval` ago, and before a rebalance
@@ -67,7 +68,7 @@ pub enum Commit {
 }
 
 /// Records of transactions that consumers receive.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Isolation {
     /// All, even if their transaction is open or aborted.
@@ -78,7 +79,7 @@ pub enum Isolation {
 }
 
 /// Choice of the partitions for each member.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Assignor {
     /// Consecutive partitions (`RangeAssignor`). Rebalances are eager: all members stop and give up all partitions
@@ -91,7 +92,7 @@ pub enum Assignor {
 }
 
 /// Start of a partition for which a group has committed no offset.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum OffsetReset {
     /// The end of the partition. The group never sees the records before it.

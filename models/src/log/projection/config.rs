@@ -1,12 +1,13 @@
 //! Settings of a projection, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
 /// A read model (CQRS). Clients write events to topic 0, and the nodes of the projection apply them one after another: the
 /// latest event of a key is its state. Reads ask one of these nodes. Its nodes are called `view0`, `view1` and so on.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Projection {
     /// Number of nodes, each with the whole read model. A client stays with one while that answers. Default: 1.
@@ -25,7 +26,7 @@ pub struct Projection {
 }
 
 /// State from which the nodes of a projection answer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// The present state. It may lack the client's own write.
@@ -37,7 +38,7 @@ pub enum Reads {
 }
 
 /// A new version of a read model.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rebuild {
     /// Time at which the first node begins.

@@ -6,13 +6,14 @@ mod frequency;
 mod line;
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::Rng;
 
 use self::frequency::Frequency;
 use self::line::Line;
 
 /// Which entry makes room.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Evict {
     /// The least recently used.

@@ -1,12 +1,13 @@
 //! Settings of probes, and of the start and the end of instances, with the rules, names and defaults of Kubernetes.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
 /// A probe of Kubernetes: the kubelet tests each instance at intervals, on the instance's own machine. A `Pause` of the node stops
 /// the kubelet too; `pauses` of the service do not.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ContainerProbe {
     /// Test that the probe makes.
@@ -32,7 +33,7 @@ pub struct ContainerProbe {
 }
 
 /// Test that a probe makes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Check {
     /// An open port, as `tcpSocket` tests it. A busy or paused process passes.
@@ -48,7 +49,7 @@ pub enum Check {
 }
 
 /// Start and end of an instance's process.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Lifecycle {
     /// Time from the start of the process until it accepts connections. At the start of the run, all instances are ready.

@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use sim_core::describe::{Describe, Shape};
 use sim_core::units::Ratio;
 
 /// A number of instances, or a share of them.
@@ -72,6 +73,10 @@ impl Serialize for Amount {
             Amount::Share(share) => share.serialize(serializer),
         }
     }
+}
+
+impl Describe for Amount {
+    const SHAPE: Shape = Shape::Plain("Amount", "number of instances, or a share of them (25%)");
 }
 
 impl<'de> Deserialize<'de> for Amount {

@@ -5,6 +5,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
@@ -13,7 +14,7 @@ use crate::service::steps::Step;
 
 /// Rollouts: new instances with a new version replace all instances. The cluster has twice as many nodes as the service has
 /// instances, so that old and new ones can run side by side.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rollout {
     /// Time at which the first rollout begins.
@@ -37,7 +38,7 @@ pub struct Rollout {
 }
 
 /// Order in which a rollout starts new instances and stops old ones.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Strategy {
     /// A few at a time: Kubernetes' `RollingUpdate`. One of the two limits must be above 0.
@@ -77,7 +78,7 @@ impl Default for Strategy {
 }
 
 /// Differences between a new version and the old one.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Version {
     /// Probability that a rollout brings this version. Otherwise, its version behaves like the old one. Default: 100%.
@@ -95,7 +96,7 @@ pub struct Version {
 }
 
 /// Automatic rollback: during a rollout, the requests to new instances are compared with an objective.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rollback {
     /// Minimum share of requests that succeed in time.
@@ -117,7 +118,7 @@ pub struct Rollback {
 
 /// Number of instances that must stay when machines are drained. It limits neither rollouts nor failures, but counts what they
 /// take away.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum DisruptionBudget {
     /// Minimum number of ready instances, rounded up.

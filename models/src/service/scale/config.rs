@@ -1,13 +1,14 @@
 //! Settings of autoscaling in scenario files. `scaler` decides by them.
 
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 use sim_core::units::{Rate, Ratio};
 
 /// Autoscaling: the number of a service's instances follows its load. All `max` instances are nodes of the cluster. Those that
 /// do not run take no calls, and service discovery knows only the ready ones.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Autoscale {
     /// Minimum number of instances. 0 requires the rule `OnDemand`. Default: 1.
@@ -43,7 +44,7 @@ pub struct Autoscale {
 }
 
 /// Rule that determines the number of instances.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum ScaleRule {
     /// Target tracking, with the algorithm of Kubernetes' HorizontalPodAutoscaler: the ready instances times the ratio of their
@@ -67,7 +68,7 @@ pub enum ScaleRule {
 }
 
 /// Load of an instance. Decisions use the mean of all instances.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Level {
     /// Share of the processor cores in use. Work that waits for a reply uses none.
@@ -81,7 +82,7 @@ pub enum Level {
 }
 
 /// Pace of changes in one direction.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Pace {
     /// Stabilisation window: the service grows to the least, and shrinks to the greatest number that a decision in this time
@@ -97,7 +98,7 @@ pub struct Pace {
 }
 
 /// Limit on the change of the number of instances.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum PaceLimit {
     /// At most this many instances within this time.

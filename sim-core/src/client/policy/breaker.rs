@@ -12,11 +12,12 @@ use std::collections::VecDeque;
 use serde::{Deserialize, Serialize};
 
 use super::resilience4j::{Resilience4j, SlidingWindowType};
+use crate::describe::Describe;
 use crate::time::{Span, Time};
 use crate::units::Ratio;
 
 /// Circuit breaker settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct BreakerConfig {
     /// Condition that opens the breaker.
@@ -29,7 +30,7 @@ pub struct BreakerConfig {
 }
 
 /// Condition that opens a breaker.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Trip {
     /// This many consecutive failures.

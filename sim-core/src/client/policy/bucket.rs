@@ -3,11 +3,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::time::{Span, Time};
 use crate::units::Rate;
 
 /// Token bucket settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct TokenBucketConfig {
     /// Fill rate.
@@ -17,7 +18,7 @@ pub struct TokenBucketConfig {
 }
 
 /// Leaky bucket settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LeakyBucketConfig {
     /// Rate at which calls leave the bucket, evenly spaced.

@@ -9,10 +9,11 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::time::{Span, Time};
 
 /// Retry budget: a limit on retries across all calls.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum BudgetConfig {
     /// Token budget: each success adds tokens, and each retry takes one. A retry needs more than one token in the

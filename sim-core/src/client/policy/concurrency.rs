@@ -5,11 +5,12 @@
 //! concurrency-limits; see [`super::concurrency_limits`]. Calls above the limit are rejected, not queued.
 
 use super::concurrency_limits::{Bound, ConcurrencyLimits, Gradient2, Vegas};
+use crate::describe::Describe;
 use crate::time::Span;
 use serde::{Deserialize, Serialize};
 
 /// Settings of an adaptive concurrency limit.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LimitConfig {
     /// Rule that adjusts the limit.
@@ -24,7 +25,7 @@ pub struct LimitConfig {
 }
 
 /// Rule that adjusts a concurrency limit.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Rule {
     /// Additive increase, multiplicative decrease (AIMD). The limit grows by 1 per window of successes, and shrinks

@@ -6,11 +6,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::random::Rng;
 
 /// Concurrency limit from Netflix's library concurrency-limits, with the library's names and defaults. One difference:
 /// the library uses the number of calls in flight when a call begins, Squall the number when it ends.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 #[expect(non_snake_case, reason = "a scenario names the fields as the library does")]
 pub enum ConcurrencyLimits {

@@ -3,12 +3,13 @@
 //! client's routing, chooses the other instance.
 
 use super::window::Window;
+use crate::describe::Describe;
 use crate::time::Span;
 use crate::units::Ratio;
 use serde::{Deserialize, Serialize};
 
 /// Settings of hedged requests.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct HedgeConfig {
     /// Delay before each further copy.
@@ -23,7 +24,7 @@ pub struct HedgeConfig {
 }
 
 /// Delay before a hedged copy.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum After {
     /// Constant delay; 0 sends the copy at once.

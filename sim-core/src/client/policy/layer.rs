@@ -14,11 +14,12 @@ use super::hedge::HedgeConfig;
 use super::resilience4j::Resilience4j;
 use super::retry::RetryConfig;
 use super::throttle::ThrottleConfig;
+use crate::describe::Describe;
 use crate::time::Span;
 
 /// One resilience policy of a caller; lists start with the outermost. A `Timeout` before a `Retry` limits the whole
 /// call, one after it each attempt. A `Breaker` before a `Retry` counts calls, one after it attempts.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Layer {
     /// Time limit for everything inside this layer.

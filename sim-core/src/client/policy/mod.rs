@@ -37,11 +37,12 @@ use self::bucket::{TokenBucket, TokenBucketConfig};
 use self::budget::{BudgetConfig, RetryBudget};
 use self::hedge::{Hedge, HedgeConfig};
 use self::throttle::{Throttle, ThrottleConfig};
+use crate::describe::Describe;
 use crate::random::Rng;
 use crate::time::{Span, Time};
 
 /// A policy that each attempt of a client must pass.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Guard {
     /// Retry budget. First attempts always pass.

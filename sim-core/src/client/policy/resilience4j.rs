@@ -2,13 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::time::Span;
 use crate::units::Ratio;
 
 /// Circuit breaker of Resilience4j, with the library's names and defaults. Rates are shares: write 50% for the
 /// library's 50. As in the library, a reply to a call from before the breaker opened counts if it arrives while the
 /// breaker is half-open.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[expect(non_snake_case, reason = "a scenario names the fields as the library does")]
 pub struct Resilience4j {
@@ -31,7 +32,7 @@ pub struct Resilience4j {
 }
 
 /// Type of a breaker's window.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 #[expect(non_camel_case_types, reason = "a scenario names them as the library does")]
 pub enum SlidingWindowType {

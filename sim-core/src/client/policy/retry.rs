@@ -3,11 +3,12 @@
 
 use crate::client::policy::budget::BudgetConfig;
 use crate::client::retry::Backoff;
+use crate::describe::Describe;
 use crate::time::Span;
 use serde::{Deserialize, Serialize};
 
 /// Retries of failed calls.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct RetryConfig {
     /// Maximum number of attempts, including the first. From 1 to 1,000,000, or to 10,000 without a backoff.

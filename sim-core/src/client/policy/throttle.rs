@@ -5,10 +5,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::describe::Describe;
 use crate::time::{Span, Time};
 
 /// Adaptive throttling settings.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ThrottleConfig {
     /// Ratio of requests to accepted requests above which the client throttles (K); at least 1. With 2, the client

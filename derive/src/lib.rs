@@ -1,0 +1,136 @@
+//! `#[derive(Describe)]`: a type's members and their comments as constant data. `sim_core::describe` has the trait and the tests.
+//!
+//! A JSON schema would hold the same, but `schemars` builds it with code for every member, and cannot tell a RON variant from
+//! a field.
+
+use proc_macro2::TokenStream;
+use quote::quote;
+use syn::ext::IdentExt as _;
+use syn::punctuated::Punctuated;
+use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit, Meta, Result, Token};
+
+/// Describes settings by their comments, under the names that serde reads.
+///
+/// It follows serde's `rename`, `default` and `skip`. With `remote = "Self"` it leaves the trait to you, as serde does, and
+/// supplies the constant `DERIVED`. The name `sim_core` must be in scope; `squall::prelude` has it.
+#[proc_macro_derive(Describe, attributes(serde))]
+pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    syn::parse(input)
+        .and_then(|input| implementation(&input))
+        .unwrap_or_else(Error::into_compile_error)
+        .into()
+}
+
+fn implementation(input: &DeriveInput) -> Result<TokenStream> {
+    let own = Notes::of(&input.ident, &input.attrs)?;
+    let shape = match &input.data {
+        Data::Struct(data) if matches!(data.fields, Fields::Unnamed(_)) => unnamed(&data.fields),
+        Data::Struct(data) => named(&own, false, &fields(&data.fields, own.has_default)?),
+        Data::Enum(data) => {
+            let mut variants = Vec::new();
+            for variant in &data.variants {
+                let notes = Notes::of(&variant.ident, &variant.attrs)?;
+                let shape = match variant.fields {
+                    Fields::Named(_) => {
+                        let fields = fields(&variant.fields, false)?;
+                        quote!(sim_core::describe::Shape::Fields(&[#(#fields),*]))
+                    }
+                    _ => unnamed(&variant.fields),
+                };
+                variants.extend(notes.member(&shape, false));
+            }
+            named(&own, true, &variants)
+        }
+        Data::Union(_) => return Err(Error::new_spanned(&input.ident, "a union cannot be described")),
+    };
+    let name = &input.ident;
+    let (parameters, arguments, bounds) = input.generics.split_for_impl();
+    let (of_trait, constant) = if own.is_remote {
+        (quote!(), quote!(DERIVED))
+    } else {
+        (quote!(sim_core::describe::Describe for), quote!(SHAPE))
+    };
+    Ok(quote! {
+        impl #parameters #of_trait #name #arguments #bounds {
+            const #constant: sim_core::describe::Shape = #shape;
+        }
+    })
+}
+
+/// The shape of a struct or an enum. A function makes it, because a type may contain itself.
+fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
+    quote! {
+        sim_core::describe::Shape::Named(|| const { sim_core::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
+    }
+}
+
+/// The shape of values without names: one value stands for itself.
+fn unnamed(fields: &Fields) -> TokenStream {
+    let shape = |of: &syn::Type| quote!(<#of as sim_core::describe::Describe>::SHAPE);
+    match fields.iter().map(|field| shape(&field.ty)).collect::<Vec<_>>().as_slice() {
+        [only] => only.clone(),
+        all => quote!(sim_core::describe::Shape::Tuple(&[#(#all),*])),
+    }
+}
+
+fn fields(fields: &Fields, have_defaults: bool) -> Result<Vec<TokenStream>> {
+    let mut members = Vec::new();
+    for field in fields {
+        let (Some(name), of) = (&field.ident, &field.ty) else { continue };
+        let shape = quote!(<#of as sim_core::describe::Describe>::SHAPE);
+        members.extend(Notes::of(name, &field.attrs)?.member(&shape, have_defaults));
+    }
+    Ok(members)
+}
+
+/// The content of an item's attributes.
+struct Notes {
+    name: String,
+    text: String,
+    has_default: bool,
+    is_skipped: bool,
+    is_remote: bool,
+}
+
+impl Notes {
+    fn of(name: &Ident, attributes: &[Attribute]) -> Result<Notes> {
+        let (mut name, mut lines) = (name.unraw().to_string(), Vec::new());
+        let (mut has_default, mut is_skipped, mut is_remote) = (false, false, false);
+        for attribute in attributes {
+            if attribute.path().is_ident("doc") {
+                lines.extend(text_of(&attribute.meta).map(|line| line.trim().to_string()));
+            } else if attribute.path().is_ident("serde") {
+                for meta in attribute.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated)? {
+                    match meta.path().get_ident().map(Ident::to_string).as_deref() {
+                        Some("default") => has_default = true,
+                        Some("skip" | "skip_deserializing") => is_skipped = true,
+                        Some("remote") => is_remote = true,
+                        Some("rename") => name = text_of(&meta).unwrap_or(name),
+                        Some("rename_all" | "rename_all_fields" | "flatten") => {
+                            let why =
+                                "`Describe` does not follow this attribute; name each member with `rename`";
+                            return Err(Error::new_spanned(meta, why));
+                        }
+                        _ => {}
+                    }
+                }
+            }
+        }
+        lines.retain(|line| !line.is_empty());
+        Ok(Notes { name, text: lines.join(" "), has_default, is_skipped, is_remote })
+    }
+
+    fn member(&self, shape: &TokenStream, has_default: bool) -> Option<TokenStream> {
+        let (name, text, has_default) = (&self.name, &self.text, has_default || self.has_default);
+        let member = quote!(sim_core::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
+        (!self.is_skipped).then_some(member)
+    }
+}
+
+/// The text in `name = "text"`.
+fn text_of(meta: &Meta) -> Option<String> {
+    match &meta.require_name_value().ok()?.value {
+        Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
+        _ => None,
+    }
+}

@@ -1,0 +1,177 @@
+//! The answer of `squall explain`: all that bears a name, of whatever kind.
+
+use checks::foreign::CATALOGUE;
+use checks::{anomalies, metrics};
+use indexmap::IndexSet;
+use sim_core::describe::{Describe as _, Description, Shape};
+use sim_core::sorted::SortedSet;
+
+use super::spoken::said_by_nodes;
+use super::types::{self, describe, describe_member, field_line};
+use super::{Item, Kind, item, list, models};
+use crate::opening::Opening;
+use crate::schema::{Scenario, registry};
+use crate::text::nearest;
+use crate::{library, presets};
+
+/// What there is to say about a thing, of whatever kind.
+///
+/// # Errors
+/// The names nearest to it, if there is none of that name.
+pub fn explain(name: &str) -> Result<String, Vec<String>> {
+    // As overrides write a model's path.
+    let name = name.strip_prefix("model.").unwrap_or(name);
+    let types = types::all();
+    let mut said: Vec<String> = Vec::new();
+    if library::text(name).is_some() {
+        let comment = library::comment(name).unwrap_or_default();
+        said.push(format!("scenario {name}\n\n{comment}\n\nsquall run {name}\nsquall show {name}"));
+    }
+    if library::comparison(name).is_some() {
+        let comment = library::comment(name).unwrap_or_default();
+        said.push(format!("comparison {name}\n\n{comment}\n\nsquall compare {name}\nsquall show {name}"));
+    }
+    for model in models().iter().filter(|model| model.name.eq_ignore_ascii_case(name)) {
+        let settings = model.shape.description().as_ref().map(describe);
+        said.push(format!("model {}: {}\n\n{}", model.name, model.summary, settings.unwrap_or_default()));
+    }
+    said.extend(listed(name));
+    said.extend(at_path(Scenario::SHAPE, "", name));
+    if let Some((model, path)) =
+        name.split_once('.').and_then(|(own, path)| Some((registry::models().find(own)?, path)))
+    {
+        said.extend(at_path(model.shape, &format!("model.{}.", model.name), path));
+    }
+    said.extend(variants_called(&types, name));
+    if models().iter().all(|model| model.name != name) {
+        said.extend(types.iter().filter(|own| own.name == name).map(describe));
+    }
+    if said.is_empty() {
+        said = fields_called(&types, name);
+    }
+    // A type may be reached by its own name and by that of a variant.
+    let said: Vec<String> = said.into_iter().collect::<IndexSet<String>>().into_iter().collect();
+    if !said.is_empty() {
+        return Ok(said.join("\n\n"));
+    }
+    let (near, mentioning) = (near(name), mentioning(&types, name));
+    if let Some(meant) = near.iter().find(|own| *own != name && letters(own) == letters(name)) {
+        return explain(meant);
+    }
+    if !near.is_empty() || mentioning.is_empty() {
+        return Err(near);
+    }
+    Ok(format!("Nothing has the name {name}. It is mentioned by{}", lines(&mentioning)))
+}
+
+/// What the lists of metrics, violations, models of histories and fault plans say of a name.
+fn listed(name: &str) -> Vec<String> {
+    let mut said = Vec::new();
+    if let Some(metric) = metrics::about(name) {
+        said.push(format!("metric {}: {}", metric.name, metric.text));
+    }
+    if let Some(about) = anomalies::about(name) {
+        said.push(format!("violation \"{name}\": {about}."));
+    }
+    if let Some((model, about)) = CATALOGUE.iter().find(|(model, _)| *model == name) {
+        said.push(format!(
+            "what a history can be asked: {model}\n\n{about}.\n\nsquall check HISTORY --model {model}"
+        ));
+    }
+    if let Some(preset) = presets::find(name) {
+        let lines = preset.lines.replace("), (when", "),\n  (when");
+        said.push(format!(
+            "fault plan {name}: {}\n\nfaults: [\n  {lines},\n]\n\nsquall run SCENARIO --set faults={name}",
+            preset.about
+        ));
+    }
+    said.extend(said_by_nodes(name));
+    said
+}
+
+/// A line for each item.
+fn lines(items: &[Item]) -> String {
+    items.iter().map(|item| format!("\n  {}: {}", item.name, item.about)).collect()
+}
+
+/// A name without what differs in verdicts, which have small letters and spaces: `read your writes`.
+fn letters(name: &str) -> String {
+    name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+/// The field at a path below a type, then the type that it holds. `prefix` is the path of the first type.
+fn at_path(of: Shape, prefix: &str, path: &str) -> Vec<String> {
+    let bare = |path: &str| path.replace("[]", "");
+    let Some((path, field)) = types::fields(of).into_iter().find(|(own, _)| bare(own) == bare(path)) else {
+        return Vec::new();
+    };
+    let line = field_line(&format!("{prefix}{path}"), &field);
+    [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect()
+}
+
+/// The variants of this name in all types but the list of models, each with its settings.
+fn variants_called(types: &[Description], name: &str) -> Vec<String> {
+    let mut said = Vec::new();
+    for own in types.iter().filter(|own| own.is_enum && !types::is_models(own)) {
+        for variant in own.members.iter().filter(|variant| variant.name == name) {
+            let kind = own.name.trim_end_matches("Spec").to_lowercase();
+            said.push(format!("{kind} {}", describe_member(variant, true)));
+            said.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
+        }
+    }
+    said
+}
+
+/// The fields of this name in all types, then the types that they hold.
+fn fields_called(types: &[Description], name: &str) -> Vec<String> {
+    let (mut said, mut held) = (Vec::new(), Vec::new());
+    for own in types.iter().filter(|own| !own.is_enum) {
+        for field in own.members.iter().filter(|field| field.name == name) {
+            said.push(field_line(&format!("{name} of {}", own.name), field));
+            held.extend(field.shape.description().as_ref().map(describe));
+        }
+    }
+    said.extend(held);
+    said
+}
+
+/// What mentions a word, such as the name of a product: types, their variants and scenarios, each with the sentence.
+fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
+    let word = word.to_lowercase();
+    let has_word = |sentence: &str| {
+        let text = sentence.to_lowercase();
+        text.split(|c: char| !c.is_alphanumeric()).any(|own| own == word)
+    };
+    let found = |name: &str, text: &str| {
+        let sentence = text.split_inclusive(". ").find(|sentence| has_word(sentence))?;
+        Some(item(name, sentence.split_whitespace().collect::<Vec<_>>().join(" ")))
+    };
+    let mut all: Vec<Item> = Vec::new();
+    for own in types.iter().filter(|own| !types::is_models(own)) {
+        all.extend(found(own.name, own.text));
+        for member in own.members.iter() {
+            let name = if own.is_enum { member.name } else { own.name };
+            all.extend(found(name, member.text));
+            all.extend(types::fields_of(member).iter().filter_map(|field| found(name, field.text)));
+        }
+    }
+    for name in library::names() {
+        all.extend(Opening::of_library(name).story.iter().filter_map(|paragraph| found(name, paragraph)));
+    }
+    let mut named = SortedSet::new();
+    all.retain(|item| named.insert(item.name.clone()));
+    all
+}
+
+/// The names like this one, nearest first.
+fn near(name: &str) -> Vec<String> {
+    let mut names: Vec<String> = Kind::ALL.into_iter().flat_map(list).map(|item| item.name).collect();
+    let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_string();
+    let mut found: Vec<String> = names.iter().filter(|own| last(own) == name).cloned().collect();
+    while found.len() < 5 {
+        let Some(best) = nearest(name, names.iter().map(String::as_str)).map(str::to_string) else { break };
+        names.retain(|own| *own != best);
+        found.push(best);
+    }
+    found
+}

@@ -1,0 +1,87 @@
+//! The types of scenario files: which there are, the paths of their fields, and their descriptions as text.
+
+use sim_core::describe::{Describe as _, Description, Member, Shape};
+
+use crate::schema::{ModelSpec, Scenario};
+
+/// All structs and enums that a scenario can hold, outer ones first.
+pub(super) fn all() -> Vec<Description> {
+    let mut found = Vec::new();
+    reach(Scenario::SHAPE, &mut found);
+    found
+}
+
+fn reach(shape: Shape, found: &mut Vec<Description>) {
+    match shape {
+        Shape::Plain(..) => {}
+        Shape::Optional(inner) | Shape::List(inner) => reach(*inner, found),
+        Shape::Map([_, value]) => reach(*value, found),
+        Shape::Tuple(parts) => parts.iter().for_each(|part| reach(*part, found)),
+        Shape::Fields(fields) => fields.iter().for_each(|field| reach(field.shape, found)),
+        Shape::Named(description) => {
+            let own = description();
+            if !found.iter().any(|known| known.is_same(&own)) {
+                found.push(own.clone());
+                own.members.iter().for_each(|member| reach(member.shape, found));
+            }
+        }
+    }
+}
+
+/// Whether a type is the list of models.
+pub(super) fn is_models(own: &Description) -> bool {
+    ModelSpec::SHAPE.description().is_some_and(|models| models.is_same(own))
+}
+
+/// The fields of a struct and of the structs in it, by path.
+pub(super) fn fields(of: Shape) -> Vec<(String, Member)> {
+    let mut found = Vec::new();
+    fields_below(of, "", &mut found);
+    found
+}
+
+fn fields_below(of: Shape, path: &str, found: &mut Vec<(String, Member)>) {
+    // A type within itself would go on for ever; no scenario type is that deep.
+    if path.matches('.').count() > 6 {
+        return;
+    }
+    let Some(structure) = of.description().filter(|own| !own.is_enum) else { return };
+    for field in structure.members.iter() {
+        let here = format!("{path}{}{}", field.name, if field.shape.is_list() { "[]" } else { "" });
+        found.push((here.clone(), *field));
+        fields_below(field.shape, &format!("{here}."), found);
+    }
+}
+
+/// The fields that stand in a variant's own brackets.
+pub(super) fn fields_of(variant: &Member) -> &'static [Member] {
+    if let Shape::Fields(fields) = variant.shape { fields } else { &[] }
+}
+
+/// A field in one line, under this name.
+pub(super) fn field_line(name: &str, field: &Member) -> String {
+    let optional = if field.is_optional() { "may be left out" } else { "required" };
+    format!("field {name} ({}, {optional}): {}", field.shape, field.text)
+}
+
+/// A type: its comment and its members.
+pub(super) fn describe(own: &Description) -> String {
+    let mut text = format!("{}: {}", own.name, own.text);
+    for member in own.members.iter() {
+        text.push_str(&format!("\n  {}", describe_member(member, own.is_enum).replace('\n', "\n  ")));
+    }
+    text
+}
+
+pub(super) fn describe_member(member: &Member, is_variant: bool) -> String {
+    let of = match member.shape.to_string() {
+        of if !is_variant => format!(": {of}"),
+        of if of.is_empty() => of,
+        of => format!("({of})"),
+    };
+    let mut text = format!("{}{of} — {}", member.name, member.text);
+    for field in fields_of(member) {
+        text.push_str(&format!("\n  {}", describe_member(field, false)));
+    }
+    text
+}

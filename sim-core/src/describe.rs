@@ -1,0 +1,262 @@
+//! Descriptions of settings, derived from their types. A field's comment is its only description: `squall explain`, completion
+//! and the book's tables all print it.
+//!
+//! ```
+//! use sim_core::describe::Describe;
+//! use sim_core::time::Span;
+//!
+//! #[derive(serde::Deserialize, Describe)]
+//! struct Beacon {
+//!     /// Time between two signals.
+//!     #[serde(rename = "every")]
+//!     period: Option<Span>,
+//! }
+//!
+//! let field = Beacon::SHAPE.member("every").expect("a field");
+//! assert_eq!((field.text, field.shape.to_string().as_str()), ("Time between two signals.", "Option<Span>"));
+//! ```
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+pub use squall_derive::Describe;
+
+/// A type that scenario files can hold.
+#[diagnostic::on_unimplemented(note = "add `Describe` to the type's `#[derive(…)]`, beside `Deserialize`")]
+pub trait Describe {
+    /// How a file writes a value of the type.
+    const SHAPE: Shape;
+}
+
+/// How a file writes a value.
+#[derive(Clone, Copy, Debug)]
+pub enum Shape {
+    /// A value without parts: the type's name, and what to write, with its units.
+    Plain(&'static str, &'static str),
+    /// A value that may be absent.
+    Optional(&'static Shape),
+    /// Any number of values.
+    List(&'static Shape),
+    /// Keys and their values.
+    Map(&'static [Shape; 2]),
+    /// Values without names; none for a variant without content.
+    Tuple(&'static [Shape]),
+    /// The fields of a variant.
+    Fields(&'static [Member]),
+    /// A struct or an enum.
+    Named(fn() -> Description),
+}
+
+/// A struct or an enum.
+#[derive(Clone, Debug)]
+pub struct Description {
+    /// The type's name.
+    pub name: &'static str,
+    /// Its comment.
+    pub text: &'static str,
+    /// Whether its members are variants rather than fields.
+    pub is_enum: bool,
+    /// Its fields or variants.
+    pub members: Cow<'static, [Member]>,
+}
+
+/// A field or a variant.
+#[derive(Clone, Copy, Debug)]
+pub struct Member {
+    /// Its name in files.
+    pub name: &'static str,
+    /// Its comment.
+    pub text: &'static str,
+    /// The value of a field, or the content of a variant.
+    pub shape: Shape,
+    /// Whether a field has a default.
+    pub has_default: bool,
+}
+
+impl Description {
+    /// A type whose members are known beforehand.
+    #[must_use]
+    pub const fn new(
+        name: &'static str,
+        text: &'static str,
+        is_enum: bool,
+        members: &'static [Member],
+    ) -> Self {
+        Description { name, text, is_enum, members: Cow::Borrowed(members) }
+    }
+
+    /// Whether both describe one type. The name alone does not tell: several models have a type `Reads`.
+    #[must_use]
+    pub fn is_same(&self, other: &Description) -> bool {
+        let names = |own: &Description| own.members.iter().map(|member| member.name).collect::<Vec<_>>();
+        (self.name, self.text) == (other.name, other.text) && names(self) == names(other)
+    }
+}
+
+impl Member {
+    /// Whether a file may leave the field out.
+    #[must_use]
+    pub fn is_optional(&self) -> bool {
+        self.has_default || matches!(self.shape, Shape::Optional(_))
+    }
+}
+
+impl Shape {
+    /// No value.
+    pub const NOTHING: Shape = Shape::Tuple(&[]);
+
+    /// The shape inside all options and lists.
+    #[must_use]
+    pub fn item(self) -> Shape {
+        match self {
+            Shape::Optional(inner) | Shape::List(inner) => inner.item(),
+            _ => self,
+        }
+    }
+
+    /// Whether it is a list, optional or not.
+    #[must_use]
+    pub fn is_list(self) -> bool {
+        match self {
+            Shape::Optional(inner) => inner.is_list(),
+            _ => matches!(self, Shape::List(_)),
+        }
+    }
+
+    /// The struct or enum inside all options and lists.
+    #[must_use]
+    pub fn description(self) -> Option<Description> {
+        if let Shape::Named(describe) = self.item() { Some(describe()) } else { None }
+    }
+
+    /// The fields or variants inside all options and lists.
+    #[must_use]
+    pub fn members(self) -> Cow<'static, [Member]> {
+        match self.item() {
+            Shape::Fields(fields) => Cow::Borrowed(fields),
+            other => other.description().map(|own| own.members).unwrap_or_default(),
+        }
+    }
+
+    /// The field or variant of this name.
+    #[must_use]
+    pub fn member(self, name: &str) -> Option<Member> {
+        self.members().iter().find(|member| member.name == name).copied()
+    }
+}
+
+/// As Rust writes the type; the values of a variant have no brackets.
+impl fmt::Display for Shape {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let inner = |shape: &Shape| match shape {
+            Shape::Tuple(_) => format!("({shape})"),
+            _ => shape.to_string(),
+        };
+        match self {
+            Shape::Plain(name, _) => f.write_str(name),
+            Shape::Optional(value) => write!(f, "Option<{}>", inner(value)),
+            Shape::List(item) => write!(f, "Vec<{}>", inner(item)),
+            Shape::Map([key, value]) => write!(f, "Map<{}, {}>", inner(key), inner(value)),
+            Shape::Tuple(all) => f.write_str(&all.iter().map(inner).collect::<Vec<_>>().join(", ")),
+            Shape::Fields(_) => Ok(()),
+            Shape::Named(describe) => f.write_str(describe().name),
+        }
+    }
+}
+
+/// Implements [`Describe`] for types without parts.
+macro_rules! plain {
+    ($($name:ident)+: $words:expr) => {
+        $(impl $crate::describe::Describe for $name {
+            const SHAPE: $crate::describe::Shape = $crate::describe::Shape::Plain(stringify!($name), $words);
+        })+
+    };
+}
+pub(crate) use plain;
+
+plain!(bool: "true or false");
+plain!(f32 f64: "number");
+plain!(char str String: "text");
+plain!(u8 u16 u32 u64 usize: "whole number from 0");
+plain!(i8 i16 i32 i64: "whole number");
+
+impl<T: Describe + ?Sized> Describe for Box<T> {
+    const SHAPE: Shape = T::SHAPE;
+}
+
+impl<T: Describe + ?Sized> Describe for Arc<T> {
+    const SHAPE: Shape = T::SHAPE;
+}
+
+/// Implements [`Describe`] for types that hold others.
+macro_rules! holders {
+    ($(<$($inner:ident),*> $holder:ty => $shape:expr;)+) => {
+        $(impl<$($inner: Describe),*> Describe for $holder {
+            const SHAPE: Shape = $shape;
+        })+
+    };
+}
+
+holders! {
+    <T> Option<T> => Shape::Optional(&T::SHAPE);
+    <T> Vec<T> => Shape::List(&T::SHAPE);
+    <T> BTreeSet<T> => Shape::List(&T::SHAPE);
+    <K, V> BTreeMap<K, V> => Shape::Map(&[K::SHAPE, V::SHAPE]);
+    <K, V> IndexMap<K, V> => Shape::Map(&[K::SHAPE, V::SHAPE]);
+    <A, B> (A, B) => Shape::Tuple(&[A::SHAPE, B::SHAPE]);
+    <A, B, C> (A, B, C) => Shape::Tuple(&[A::SHAPE, B::SHAPE, C::SHAPE]);
+    <A, B, C, D> (A, B, C, D) => Shape::Tuple(&[A::SHAPE, B::SHAPE, C::SHAPE, D::SHAPE]);
+}
+
+#[cfg(test)]
+#[expect(dead_code, reason = "the types are described, never read")]
+mod tests {
+    use serde::Deserialize;
+
+    use super::Describe;
+
+    /// A plan,
+    /// in steps.
+    #[derive(Deserialize, Describe)]
+    struct Plan {
+        /// The first step.
+        #[serde(rename = "do")]
+        first: Step,
+        #[serde(default)]
+        more: Vec<(u32, Step)>,
+        r#type: Option<bool>,
+        #[serde(skip)]
+        cache: (),
+    }
+
+    #[derive(Deserialize, Describe)]
+    enum Step {
+        Rest,
+        Pair(u8, String),
+        Repeat {
+            /// The repeated step.
+            step: Box<Step>,
+        },
+    }
+
+    #[test]
+    fn fields_have_the_names_that_serde_reads() {
+        let plan = Plan::SHAPE.description().expect("a struct");
+        assert_eq!((plan.name, plan.text, plan.is_enum), ("Plan", "A plan, in steps.", false));
+        let line = |field: &super::Member| format!("{}: {} {}", field.name, field.shape, field.is_optional());
+        let lines: Vec<String> = plan.members.iter().map(line).collect();
+        assert_eq!(lines, ["do: Step false", "more: Vec<(u32, Step)> true", "type: Option<bool> true"]);
+    }
+
+    #[test]
+    fn a_type_may_contain_itself() {
+        let contents: Vec<String> = Step::SHAPE.members().iter().map(|own| own.shape.to_string()).collect();
+        assert_eq!(contents, ["", "u8, String", ""]);
+        let inner = Step::SHAPE.member("Repeat").and_then(|own| own.shape.member("step")).expect("a field");
+        assert_eq!(inner.text, "The repeated step.");
+        assert!(inner.shape.member("Repeat").is_some());
+    }
+}
