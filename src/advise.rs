@@ -9,6 +9,7 @@ use scenarios::advise::words::{amount, consistency, time};
 use scenarios::advise::{Advice, Needs, STARTER, Study};
 use scenarios::campaign::Campaign;
 use scenarios::plain::file_argument;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{ScenarioError, program};
 
 use crate::arguments::{Seeds, seeds};
@@ -115,7 +116,7 @@ fn summary(study: &Study, advice: &Advice, out: Option<&Path>) -> String {
     text.push_str(&table(advice));
     let unfit = advice.unfit(study);
     if !unfit.is_empty() {
-        let lines: Vec<String> = unfit.iter().map(|line| output::wrapped(line, "  ")).collect();
+        let lines: Vec<String> = unfit.iter().map(|line| output::wrapped(line, "  ")).collect_vec();
         let _ = writeln!(text, "\nRequirements that are not met:\n{}", lines.join("\n"));
     }
     if !advice.changes.is_empty() {

@@ -7,6 +7,7 @@ use scenarios::checks::bounds::{Stretch, in_days};
 use scenarios::checks::budget::Cause;
 use scenarios::objectives::{Objective, objectives};
 use scenarios::run::Outcome;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::time::Time;
 use scenarios::units::Ratio;
 use scenarios::{Loaded, checks};
@@ -79,7 +80,7 @@ fn told(cause: &Cause, at: &dyn Fn(Time) -> String) -> String {
     };
     let why = cause.why.iter().take(REASONS).map(|(why, count)| format!("{} {count}", why.words()));
     let operations = if cause.missed == 1 { "operation" } else { "operations" };
-    format!("{name}: {} {operations} ({})", cause.missed, why.collect::<Vec<_>>().join(", "))
+    format!("{name}: {} {operations} ({})", cause.missed, why.collect_vec().join(", "))
 }
 
 /// The burn rate over time, a mark a stretch: a low one for what the budget allows, then one for each doubling.

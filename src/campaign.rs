@@ -11,6 +11,7 @@ use scenarios::campaign::part::Part;
 use scenarios::campaign::{Campaign, Candidate, WorldKey, Worlds};
 use scenarios::plain::quoted;
 use scenarios::replay::command;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{Loaded, program};
 
 use crate::output::{self, Trouble, cannot};
@@ -70,7 +71,7 @@ pub fn open<'a>(
 /// How many runs these candidates have with these seeds, and their hashes.
 pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>) {
     let runs = (seeds.end - seeds.start).saturating_mul(candidates.len() as u64);
-    (runs, candidates.iter().map(|own| own.loaded.hash.clone()).collect())
+    (runs, candidates.iter().map(|own| own.loaded.hash.clone()).collect_vec())
 }
 
 /// The command that was typed, without the options that change no result.

@@ -11,6 +11,7 @@ use scenarios::compare::size::MARGIN;
 use scenarios::compare::{Candidate, Comparison, Metric, Plan, Worlds, candidates, refuse_equal};
 use scenarios::options::metric::word;
 use scenarios::shard::{MANIFEST, Manifest};
+use scenarios::sim_core::lists::CollectVec as _;
 
 use crate::cli::CompareArgs;
 use crate::output::{self, Trouble, cannot};
@@ -22,7 +23,7 @@ use crate::{campaign, junit, pictures};
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, Trouble> {
     let plan = plan(args)?;
     quietly(|| plan.check_metrics())?;
-    let labels: Vec<&str> = plan.candidates.iter().map(|candidate| candidate.label.as_str()).collect();
+    let labels: Vec<&str> = plan.candidates.iter().map(|candidate| candidate.label.as_str()).collect_vec();
     let until = plan.precision.map_or(String::new(), |share| format!(" and more, until ±{}%", 100.0 * share));
     say!(
         "squall: {} candidates with seeds {} to {}{until}: {}",
@@ -184,7 +185,7 @@ fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, Trou
     match name.parse::<usize>() {
         Ok(place) if (1..=candidates.len()).contains(&place) => Ok(place - 1),
         _ => {
-            let labels: Vec<&str> = candidates.iter().map(|candidate| candidate.label.as_str()).collect();
+            let labels: Vec<&str> = candidates.iter().map(|candidate| candidate.label.as_str()).collect_vec();
             Err(cannot(format!(
                 "no candidate is called \"{name}\"; use one of \"{}\"",
                 labels.join("\", \"")

@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, PathCompleter, ValueCompleter};
 use scenarios::catalogue::{self, Kind};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{Loaded, library, load, paths};
 
 /// Completes the name of a library scenario, or a file.
@@ -13,7 +14,7 @@ pub fn scenarios() -> ArgValueCompleter {
 
 /// Completes the name of a library scenario or comparison, or a file.
 pub fn comparisons() -> ArgValueCompleter {
-    let all: Vec<&str> = library::names().into_iter().chain(library::comparisons()).collect();
+    let all: Vec<&str> = library::names().into_iter().chain(library::comparisons()).collect_vec();
     ArgValueCompleter::new(move |current: &OsStr| named(current, &all))
 }
 
@@ -22,7 +23,7 @@ fn named(current: &OsStr, names: &[&str]) -> Vec<CompletionCandidate> {
     let fitting = names.iter().filter(|name| name.starts_with(typed.as_ref()));
     let about = |name: &str| library::about(name).unwrap_or_default();
     let mut found: Vec<CompletionCandidate> =
-        fitting.map(|name| CompletionCandidate::new(name).help(Some(about(name).into()))).collect();
+        fitting.map(|name| CompletionCandidate::new(name).help(Some(about(name).into()))).collect_vec();
     found.extend(PathCompleter::any().complete(current));
     found
 }
@@ -32,7 +33,7 @@ pub fn tags() -> ArgValueCompleter {
     ArgValueCompleter::new(|current: &OsStr| {
         let typed = current.to_string_lossy();
         let fitting = library::all_tags().into_iter().filter(|tag| tag.starts_with(typed.as_ref()));
-        fitting.map(CompletionCandidate::new).collect()
+        fitting.map(CompletionCandidate::new).collect_vec()
     })
 }
 
@@ -49,7 +50,7 @@ pub fn metrics() -> ArgValueCompleter {
                 CompletionCandidate::new(format!("{before}{comma}{}", item.name))
                     .help(Some(item.about.into()))
             })
-            .collect()
+            .collect_vec()
     })
 }
 
@@ -70,7 +71,10 @@ pub fn paths() -> ArgValueCompleter {
         let found = field_candidates(&current.to_string_lossy(), std::env::args());
         let bare =
             |own: &CompletionCandidate| own.get_value().to_string_lossy().trim_end_matches('=').to_string();
-        found.iter().map(|own| CompletionCandidate::new(bare(own)).help(own.get_help().cloned())).collect()
+        found
+            .iter()
+            .map(|own| CompletionCandidate::new(bare(own)).help(own.get_help().cloned()))
+            .collect_vec()
     })
 }
 
@@ -91,13 +95,13 @@ fn value_candidates(
         return Vec::new();
     };
     let names: Vec<&str> = match field.of.split_once(": ") {
-        Some((_, variants)) => variants.split(" | ").collect(),
+        Some((_, variants)) => variants.split(" | ").collect_vec(),
         None if field.of == "true or false" => vec!["true", "false"],
         None => Vec::new(),
     };
     let (kept, last) = values.split_at(values.rfind(',').map_or(0, |comma| comma + 1));
     let fitting = names.into_iter().filter(|name| name.starts_with(last));
-    fitting.map(|name| CompletionCandidate::new(format!("{path}={kept}{name}"))).collect()
+    fitting.map(|name| CompletionCandidate::new(format!("{path}={kept}{name}"))).collect_vec()
 }
 
 /// The fields that begin so.
@@ -107,17 +111,17 @@ fn field_candidates(typed: &str, line: impl Iterator<Item = String>) -> Vec<Comp
         Some(fields) => fields
             .into_iter()
             .map(|field| (field.path, format!("{} · {} · now {}", field.about, field.of, field.value)))
-            .collect(),
+            .collect_vec(),
         None => catalogue::list(Kind::Fields)
             .into_iter()
             .map(|item| (item.name.replace("[]", "[0]"), item.about))
             .filter(|(path, _)| path.starts_with(typed))
-            .collect(),
+            .collect_vec(),
     };
     pairs
         .into_iter()
         .map(|(path, about)| CompletionCandidate::new(format!("{path}=")).help(Some(about.into())))
-        .collect()
+        .collect_vec()
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use scenarios::diagnose::{Diagnosis, FUTURES, FUTURES_EACH, Part, diagnose};
 use scenarios::plain::visible;
 use scenarios::replay::{command, numbered};
 use scenarios::run::CheckResult;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::story::Story;
 use scenarios::time::Time;
 
@@ -204,7 +205,7 @@ fn document(found: &Diagnosis) -> serde_json::Value {
             "closed_ns": decided.closed.0,
             "fails_from_open": decided.shares.0,
             "fails_from_closed": decided.shares.1,
-            "by": by.collect::<Vec<_>>(),
+            "by": by.collect_vec(),
         })
     });
     let faults = found.faults.iter().map(|(line, part)| match part {
@@ -222,7 +223,7 @@ fn document(found: &Diagnosis) -> serde_json::Value {
         "past": found.story.lines,
         "fails_on_other_seeds": found.chance,
         "decided": decided,
-        "faults": faults.collect::<Vec<_>>(),
+        "faults": faults.collect_vec(),
         "passes_with": found.passing.as_ref().map(|passing| &passing.change),
     })
 }

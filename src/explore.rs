@@ -12,7 +12,8 @@ use scenarios::checks::metrics::of_one_client;
 use scenarios::explore::{Exploration, SeedRun};
 use scenarios::limits::CHECK;
 use scenarios::shard::{MANIFEST, Manifest};
-use scenarios::sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use scenarios::sim_core::lists::{CollectVec as _, Order as _};
+use scenarios::sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::cli::ExploreArgs;
 use crate::output::{self, Trouble};
@@ -85,7 +86,7 @@ fn shown(found: &Exploration) -> Vec<&SeedRun> {
         };
         if is_first { first.push(run) } else { others.push(run) }
     }
-    let mut shown: Vec<&SeedRun> = first.into_iter().chain(others).take(FAILURES_SHOWN).collect();
+    let mut shown: Vec<&SeedRun> = first.into_iter().chain(others).take(FAILURES_SHOWN).collect_vec();
     shown.order_by_key(|run| run.seed);
     shown
 }
@@ -137,7 +138,7 @@ fn summary(loaded: &Loaded, found: &Exploration, out: Option<&Path>) -> String {
             Err(panic) => vec![format!("panic: {panic}")],
             Ok(summary) => {
                 let failed = summary.failed.iter().filter(|check| check.is_fail());
-                failed.map(|check| format!("{}: {}", check.name, check.detail)).collect()
+                failed.map(|check| format!("{}: {}", check.name, check.detail)).collect_vec()
             }
         };
         let _ = writeln!(
@@ -158,7 +159,7 @@ fn summary(loaded: &Loaded, found: &Exploration, out: Option<&Path>) -> String {
     }
     text.push_str(&undecided(found));
     text.push_str(&table(found));
-    let marks: Vec<String> = found.marks.iter().map(|(name, count)| format!("{name} {count}")).collect();
+    let marks: Vec<String> = found.marks.iter().map(|(name, count)| format!("{name} {count}")).collect_vec();
     if !marks.is_empty() {
         let (behaviours, chance) = found.behaviours();
         let _ = writeln!(text, "\nmarks  {}", marks.join(", "));
@@ -176,7 +177,7 @@ fn at_limits(found: &Exploration) -> String {
         let checks = &run.result.as_ref().ok()?.failed;
         checks.iter().find(|check| check.name == CHECK).map(|limit| (run.seed, &limit.detail))
     });
-    let ended: Vec<_> = ended.collect();
+    let ended = ended.collect_vec();
     let line = |(seed, why): &(u64, &String)| format!("  seed {seed}: UNKNOWN, {why}\n");
     let more = ended.len().saturating_sub(FAILURES_SHOWN);
     let more = if more > 0 { format!("  … and {more} more stopped at a limit\n") } else { String::new() };

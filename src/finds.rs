@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use scenarios::hunt::Bug;
+use scenarios::sim_core::lists::CollectVec as _;
 
 use crate::output::{self, Trouble, cannot};
 
@@ -42,7 +43,7 @@ impl<'a> Finds<'a> {
 
     /// Where the files are, as one writes it on a command line.
     pub fn names(&self) -> Vec<String> {
-        self.files.iter().map(|path| path.display().to_string()).collect()
+        self.files.iter().map(|path| path.display().to_string()).collect_vec()
     }
 
     /// Writes a capsule into `own`, or else into a new file, unless the folder has this capsule already.

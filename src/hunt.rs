@@ -20,6 +20,7 @@ use scenarios::program;
 use scenarios::regressions::{Failing, Regressions, Repeated};
 use scenarios::schema::Expect;
 use scenarios::shard::{MANIFEST, Manifest};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::time::Span;
 
 use crate::arguments::ScenarioArgs;
@@ -369,8 +370,8 @@ impl Told<'_> {
             "scenario": scenario,
             "seed": found.seed,
             "runs": found.runs,
-            "failures": found.bugs.iter().enumerate().map(bug).collect::<Vec<_>>(),
-            "kept": failing.iter().map(kept).collect::<Vec<_>>(),
+            "failures": found.bugs.iter().enumerate().map(bug).collect_vec(),
+            "kept": failing.iter().map(kept).collect_vec(),
             "behaviours": found.behaviours,
             "chance_of_new": found.chance_of_new,
         });

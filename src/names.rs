@@ -6,6 +6,7 @@ use clap::CommandFactory;
 use scenarios::catalogue::{self, Item, Kind};
 use scenarios::opening::Opening;
 use scenarios::plain::file_argument;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{ScenarioError, library, program};
 
 use crate::cli::{Cli, CompletionsArgs, ExplainArgs, ListArgs, Listing, NewArgs, ShowArgs};
@@ -51,10 +52,11 @@ fn print(
     document: impl Fn(&Item) -> serde_json::Value,
 ) -> Result<ExitCode, Trouble> {
     if as_json {
-        let items: Vec<serde_json::Value> = items.iter().map(document).collect();
+        let items: Vec<serde_json::Value> = items.iter().map(document).collect_vec();
         output::print_json(&serde_json::json!({ "schema": 1, "items": items }))?;
     } else {
-        let pairs: Vec<(String, String)> = items.into_iter().map(|item| (item.name, item.about)).collect();
+        let pairs: Vec<(String, String)> =
+            items.into_iter().map(|item| (item.name, item.about)).collect_vec();
         output::print(&output::rows("", &pairs))?;
     }
     Ok(ExitCode::SUCCESS)

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use scenarios::campaign::disk;
 use scenarios::plain::{escaped_json, visible};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{ScenarioError, program};
 
 /// Why a command ends without a result.
@@ -188,7 +189,7 @@ pub fn left_out(folded: usize, zero: usize, clients: usize) -> String {
     let folded = (folded > 0).then(|| format!("{folded} more with --metrics"));
     let zero = (zero > 0).then(|| format!("{zero} more are 0"));
     let clients = (clients > 0).then(|| format!("{clients} more per client in --json"));
-    let parts: Vec<String> = folded.into_iter().chain(zero).chain(clients).collect();
+    let parts: Vec<String> = folded.into_iter().chain(zero).chain(clients).collect_vec();
     if parts.is_empty() { String::new() } else { format!("  ({})\n", parts.join("; ")) }
 }
 

@@ -8,7 +8,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use reports::{PAGE, is_picture};
-use scenarios::sim_core::sorted::Order as _;
+use scenarios::sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::pictures::{HISTORY_EDN, HISTORY_JSON, RECORD};
 
@@ -17,7 +17,8 @@ const HEAD: u64 = 1 << 16;
 
 /// A file in this folder that squall did not write and would replace or remove.
 pub fn foreign(dir: &Path) -> Option<PathBuf> {
-    let mut paths: Vec<PathBuf> = std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path()).collect();
+    let mut paths: Vec<PathBuf> =
+        std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path()).collect_vec();
     paths.order();
     paths.into_iter().find(|path| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use reports::plots::phases::{Mean, Measure, PhaseTable, Unit};
 use scenarios::compare::Comparison;
+use scenarios::sim_core::lists::CollectVec as _;
 
 /// What is measured in each phase: the metric, its name on the page, its unit.
 const BY_PHASE: [(&str, &str, Unit); 6] = [
@@ -48,17 +49,18 @@ pub fn table(found: &Comparison) -> Option<PhaseTable> {
     };
     let measure = |(metric, name, unit): &(&str, &str, Unit)| {
         let systems = 0..found.labels.len();
-        let values = systems.map(|system| phases.iter().map(|phase| value(metric, phase, system)).collect());
-        Measure { name: (*name).to_string(), unit: *unit, values: values.collect() }
+        let values =
+            systems.map(|system| phases.iter().map(|phase| value(metric, phase, system)).collect_vec());
+        Measure { name: (*name).to_string(), unit: *unit, values: values.collect_vec() }
     };
     Some(PhaseTable {
         systems: found.labels.clone(),
-        phases: phases.iter().map(|phase| (*phase).to_string()).collect(),
+        phases: phases.iter().map(|phase| (*phase).to_string()).collect_vec(),
         measures: measures
             .iter()
             .map(measure)
             .filter(|own| own.values.iter().flatten().any(Option::is_some))
-            .collect(),
+            .collect_vec(),
         seeds: found.seeds.len(),
     })
 }
@@ -82,7 +84,7 @@ pub fn trade_off(table: &PhaseTable) -> String {
         };
         Some(format!("{name} {cost}, and {} of its reads are stale", shown("stale reads", place)?))
     };
-    let systems: Vec<String> = table.systems.iter().enumerate().filter_map(system).collect();
+    let systems: Vec<String> = table.systems.iter().enumerate().filter_map(system).collect_vec();
     format!("{}: {}.", if faulty { "During the fault" } else { "Without a fault" }, systems.join("; "))
 }
 

@@ -17,6 +17,7 @@ use scenarios::plain::{file_argument, quoted};
 use scenarios::recording::{self, Recording};
 use scenarios::replay::command;
 use scenarios::run::{History, Outcome, Part, Record, RunOptions, run};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::time::Time;
 use scenarios::{Loaded, program, registry};
 use serde::{Deserialize, Serialize};
@@ -84,8 +85,10 @@ fn write_recorded(
     let checks = outcome.checks.into_iter();
     let kept = Kept {
         schema: 1,
-        checks: checks.map(|c| KeptCheck { name: c.name, verdict: c.verdict, detail: c.detail }).collect(),
-        metrics: outcome.metrics.into_iter().collect(),
+        checks: checks
+            .map(|c| KeptCheck { name: c.name, verdict: c.verdict, detail: c.detail })
+            .collect_vec(),
+        metrics: outcome.metrics.into_iter().collect_vec(),
         replay,
         about: loaded.scenario.about.trim().to_string(),
         as_expected,
@@ -189,7 +192,7 @@ pub fn write_slides(dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
 fn findings(checks: Vec<KeptCheck>) -> Vec<Finding> {
     let finding =
         |check: KeptCheck| Finding { check: check.name, verdict: check.verdict, detail: check.detail };
-    checks.into_iter().map(finding).collect()
+    checks.into_iter().map(finding).collect_vec()
 }
 
 fn show(kept: Kept, recorded: Option<(&Recording, &Loaded)>, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
@@ -226,12 +229,11 @@ fn show(kept: Kept, recorded: Option<(&Recording, &Loaded)>, dir: &Path) -> Resu
 
 /// Writes an exploration's pictures into a directory.
 pub fn write_exploration(loaded: &Loaded, found: &Exploration, dir: &Path) -> Result<(), Trouble> {
-    let finished: Vec<_> =
-        found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect();
+    let finished = found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect_vec();
     let metric = |name: &String| {
         let values =
             finished.iter().map(|(_, summary)| summary.metrics.get(name).copied().unwrap_or(f64::NAN));
-        MetricOverSeeds { name: name.clone(), values: values.collect() }
+        MetricOverSeeds { name: name.clone(), values: values.collect_vec() }
     };
     let mut failures = Vec::new();
     for (place, (run, summary)) in finished.iter().enumerate() {
@@ -249,10 +251,10 @@ pub fn write_exploration(loaded: &Loaded, found: &Exploration, dir: &Path) -> Re
     let seeds = bounds.map_or_else(String::new, |(first, last)| format!("{}..{}", first.seed, last.seed + 1));
     let distributions = Distributions {
         scenario: found.scenario.clone(),
-        seeds: finished.iter().map(|(run, _)| run.seed).collect(),
+        seeds: finished.iter().map(|(run, _)| run.seed).collect_vec(),
         failures,
-        metrics: found.metrics.keys().map(metric).collect(),
-        curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
+        metrics: found.metrics.keys().map(metric).collect_vec(),
+        curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect_vec(),
         replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
     };
     reports::write_exploration(&distributions, dir).context("cannot write the pictures")?;
@@ -262,7 +264,7 @@ pub fn write_exploration(loaded: &Loaded, found: &Exploration, dir: &Path) -> Re
 /// The sentences with the last, which is the answer, first.
 fn answer_first(conclusions: &[String]) -> Vec<String> {
     let (others, answer) = conclusions.split_at(conclusions.len().saturating_sub(1));
-    answer.iter().chain(others).cloned().collect()
+    answer.iter().chain(others).cloned().collect_vec()
 }
 
 /// What a page was made from: the seeds, and the version of the program.
@@ -292,7 +294,7 @@ pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<
         ComparedMetric {
             name: name.clone(),
             better: metric.better,
-            policies: (0..found.labels.len()).map(policy).collect(),
+            policies: (0..found.labels.len()).map(policy).collect_vec(),
         }
     };
     let input = reports::Comparison {
@@ -300,7 +302,7 @@ pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<
         labels: found.labels.clone(),
         baseline: found.baseline,
         worlds: found.seeds.len() as u64,
-        metrics: found.metrics.iter().map(metric).collect(),
+        metrics: found.metrics.iter().map(metric).collect_vec(),
         conclusions: match &phases {
             Some(table) => vec![crate::phases::trade_off(table)],
             None => answer_first(&found.conclusions),

@@ -11,6 +11,7 @@ use reports::number::short;
 use scenarios::Loaded;
 use scenarios::campaign::Progress;
 use scenarios::limits::Pulse;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::time::Time;
 
 use crate::estimate::Estimate;
@@ -95,7 +96,7 @@ impl Meter {
     fn running(&self) -> Vec<(Time, Arc<Pulse>)> {
         let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
         running.retain(|own| own.pulse.strong_count() > 0);
-        running.iter().filter_map(|own| Some((own.end, own.pulse.upgrade()?))).collect()
+        running.iter().filter_map(|own| Some((own.end, own.pulse.upgrade()?))).collect_vec()
     }
 
     /// Ends the run that takes most memory, unless one is ending already.

@@ -2,6 +2,8 @@
 
 use std::process::ExitCode;
 
+use scenarios::sim_core::lists::CollectVec as _;
+
 use crate::cli::ReportArgs;
 use crate::output::{self, Trouble};
 use crate::{campaign, pictures};
@@ -14,7 +16,7 @@ pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {
     if args.slides {
         written.extend(pictures::write_slides(&args.dir)?);
     }
-    let names: Vec<String> = written.iter().map(|path| format!("{}\n", path.display())).collect();
+    let names: Vec<String> = written.iter().map(|path| format!("{}\n", path.display())).collect_vec();
     output::print(&names.concat())?;
     Ok(ExitCode::SUCCESS)
 }

@@ -5,6 +5,8 @@
 
 use std::fs::read_to_string;
 
+use scenarios::sim_core::lists::CollectVec as _;
+
 use crate::meter::{clear, size};
 
 /// How much is left.
@@ -51,7 +53,7 @@ impl Gauge {
         let bounds =
             [("VmSize:", addresses, ADDRESSES), ("VmRSS:", machine, MEMORY), ("VmRSS:", group, MEMORY)];
         let bound = |(field, most, shares)| Some(Bound { field, most: most?, shares, seen: 0.0 });
-        Gauge(bounds.into_iter().filter_map(bound).collect())
+        Gauge(bounds.into_iter().filter_map(bound).collect_vec())
     }
 
     /// How much is left. Memory that was freed often stays with the process, so only one that still grows is short of it.

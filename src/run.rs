@@ -8,6 +8,7 @@ use reports::PAGE;
 use scenarios::objectives::{Objective, objectives};
 use scenarios::replay::{Form, TellOptions, tell};
 use scenarios::run::{Outcome, Part, RunOptions, run_in_part};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{Loaded, determinism};
 
 use crate::cli::RunArgs;
@@ -125,7 +126,7 @@ fn reached(part: &Part, out: Option<&Path>) -> String {
 
 /// The names of the files that were written, the page last.
 fn pictures_line(written: &[PathBuf], dir: &Path) -> String {
-    let names: Vec<String> = written.iter().skip(1).map(|path| path.display().to_string()).collect();
+    let names: Vec<String> = written.iter().skip(1).map(|path| path.display().to_string()).collect_vec();
     let page = dir.join(PAGE);
     format!("pictures     {}\n             report page: {}\n", names.join(", "), page.display())
 }

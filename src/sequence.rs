@@ -3,6 +3,7 @@
 //! Deliberately absent: documents, for which `squall export --format mermaid` is there.
 
 use scenarios::plain::{shortened, visible};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sim_core::trace::Line;
 
 /// More columns are no diagram that a person reads.
@@ -52,7 +53,7 @@ pub fn diagram(lines: &[Line]) -> Option<String> {
             let who = if line.who.is_empty() { client() } else { line.who.as_str() };
             Some(Event { line, row: row(line, who)?, who })
         })
-        .collect();
+        .collect_vec();
     let mut names: Vec<&str> = Vec::new();
     for Event { line, row, who } in &events {
         let peer = if matches!(row, Row::Message { .. }) { line.peer.as_str() } else { "" };
@@ -94,7 +95,7 @@ fn lanes(count: usize, width: usize, sign: impl Fn(usize) -> char) -> String {
 
 /// A row with an arrow from one column to another. A lost message ends before its receiver.
 fn arrow((from, to): (usize, usize), lost: bool, count: usize, width: usize) -> String {
-    let mut signs: Vec<char> = lanes(count, width, |_| '│').chars().collect();
+    let mut signs: Vec<char> = lanes(count, width, |_| '│').chars().collect_vec();
     let (first, last) = (from.min(to) * width, from.max(to) * width);
     signs[first..=last].fill('─');
     (signs[first], signs[last]) = if from < to { ('├', '│') } else { ('│', '┤') };

@@ -7,6 +7,7 @@ use scenarios::Loaded;
 use scenarios::checks::services::{Figures, OF_EDGES, OWN, figures, tables};
 use scenarios::objectives::goals;
 use scenarios::run::{Outcome, Record};
+use scenarios::sim_core::lists::CollectVec as _;
 
 use crate::output::{self, Trouble, number};
 
@@ -100,7 +101,7 @@ fn path(figures: &Figures) -> String {
         return String::new();
     }
     let shown = figures.path.iter().take(PARTS_SHOWN);
-    let parts: Vec<String> = shown.map(|(name, share)| format!("{name} {:.1}%", share * 100.0)).collect();
+    let parts: Vec<String> = shown.map(|(name, share)| format!("{name} {:.1}%", share * 100.0)).collect_vec();
     let traces = number(figures.traces as f64);
     format!("\ncritical path of {traces} traces: {}\n", parts.join(", "))
 }
@@ -109,7 +110,7 @@ fn path(figures: &Figures) -> String {
 fn table(rows: &[Vec<String>]) -> String {
     let columns = rows.first().map_or(0, Vec::len);
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..columns).map(width).collect();
+    let widths: Vec<usize> = (0..columns).map(width).collect_vec();
     let line = |row: &Vec<String>| {
         let mut text = format!("  {:<width$}", row[0], width = widths[0]);
         for (cell, width) in row.iter().zip(&widths).skip(1) {

@@ -11,6 +11,7 @@ use scenarios::client::load::Load;
 use scenarios::plain::{file_argument, visible};
 use scenarios::program;
 use scenarios::shrink::{LATENCIES, News, STEPS, Shrunk, Size, shrink};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::verdict::Verdict;
 
 use crate::arguments::ScenarioArgs;
@@ -151,7 +152,7 @@ fn document(shrunk: &Shrunk, text: &str) -> serde_json::Value {
 fn test(shrunk: &Shrunk, capsule: &str) -> String {
     let detail = shrunk.outcome.checks.iter().find(|check| check.name == shrunk.check);
     let detail =
-        detail.map_or(String::new(), |check| check.detail.split_whitespace().collect::<Vec<_>>().join(" "));
+        detail.map_or(String::new(), |check| check.detail.split_whitespace().collect_vec().join(" "));
     let name: String = shrunk
         .check
         .to_lowercase()

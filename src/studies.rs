@@ -7,6 +7,7 @@ use reports::Tipping;
 use scenarios::metastable::setup::Setup;
 use scenarios::metastable::{Map, Region, Threshold};
 use scenarios::options::parameter::Values;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sweep::{Plan, Sweep};
 
 use crate::metastable::region_word;
@@ -22,7 +23,7 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), Trouble
         means: metrics
             .iter()
             .map(|name| own.metrics.get(name).map_or((f64::NAN, f64::NAN), |m| (m.mean, m.ci95)))
-            .collect(),
+            .collect_vec(),
         keeps: own.breaks.is_empty(),
         worlds: own.worlds,
     };
@@ -36,9 +37,9 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), Trouble
                 path: parameter.path.clone(),
                 log: matches!(&parameter.values, Values::Range(range) if range.log),
             })
-            .collect(),
+            .collect_vec(),
         grid: plan.spec.latin.is_none(),
-        points: found.points.iter().map(point).collect(),
+        points: found.points.iter().map(point).collect_vec(),
         best: found.best,
         pareto: plan
             .pareto
@@ -51,9 +52,14 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), Trouble
             .map(|(metric, own)| reports::Sensitivity {
                 metric: metric.clone(),
                 r_squared: own.r_squared,
-                parameters: own.coefficients.iter().copied().zip(own.first_order.iter().copied()).collect(),
+                parameters: own
+                    .coefficients
+                    .iter()
+                    .copied()
+                    .zip(own.first_order.iter().copied())
+                    .collect_vec(),
             })
-            .collect(),
+            .collect_vec(),
         conclusions: found.conclusions.clone(),
         metrics,
     };
@@ -82,9 +88,10 @@ pub fn write_metastable(setup: &Setup, found: &Map, dir: &Path) -> Result<(), Tr
             .iter()
             .filter(|column| column.load == *load)
             .map(|column| tipping(&column.threshold))
-            .collect(),
+            .collect_vec(),
     };
-    let sizes = setup.size.as_ref().map(|(_, values)| values.iter().map(|(_, text)| text.clone()).collect());
+    let sizes =
+        setup.size.as_ref().map(|(_, values)| values.iter().map(|(_, text)| text.clone()).collect_vec());
     let size = setup
         .size
         .as_ref()
@@ -97,7 +104,7 @@ pub fn write_metastable(setup: &Setup, found: &Map, dir: &Path) -> Result<(), Tr
         shortest_ns: setup.duration.low,
         longest_ns: setup.duration.high,
         sizes: sizes.unwrap_or_default(),
-        loads: found.regions.iter().map(load).collect(),
+        loads: found.regions.iter().map(load).collect_vec(),
         conclusions: found.conclusions.clone(),
     };
     reports::write_stability(&input, dir).context("cannot write the pictures")?;

@@ -13,6 +13,7 @@ use scenarios::opening::Opening;
 use scenarios::replay::command;
 use scenarios::run::{CheckResult, Injection, Outcome, WITHOUT_TARGET};
 use scenarios::schema::CheckSpec;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::time::Time;
 use scenarios::verdict::{Verdict, Witness};
 
@@ -54,7 +55,7 @@ pub fn summary(loaded: &Loaded, outcome: &Outcome, told: &Told) -> String {
         let word = output::verdict_word(check.verdict.word(), colour);
         (check.name.clone(), format!("{word:<7}  {}", check.detail))
     };
-    text.push_str(&rows("  ", &outcome.checks.iter().map(check).collect::<Vec<_>>()));
+    text.push_str(&rows("  ", &outcome.checks.iter().map(check).collect_vec()));
     for check in &outcome.checks {
         if let Verdict::Fail(witness) = &check.verdict {
             text.push_str(&violation(witness));
@@ -69,7 +70,7 @@ pub fn summary(loaded: &Loaded, outcome: &Outcome, told: &Told) -> String {
     text.push_str(&metrics(outcome, |name| told.all_metrics || is_told(name, loaded, &opening)));
     text.push_str(&steady(outcome));
     let marks: Vec<String> =
-        outcome.record.marks.iter().map(|(name, count)| format!("{name} {count}")).collect();
+        outcome.record.marks.iter().map(|(name, count)| format!("{name} {count}")).collect_vec();
     if !marks.is_empty() {
         let _ = writeln!(text, "\nmarks        {}", marks.join(", "));
     }
@@ -96,9 +97,9 @@ fn happened(outcome: &Outcome) -> String {
         verdict: check.verdict.clone(),
         detail: check.detail.clone(),
     };
-    let findings: Vec<Finding> = outcome.checks.iter().map(finding).collect();
+    let findings: Vec<Finding> = outcome.checks.iter().map(finding).collect_vec();
     let metrics: Vec<(String, f64)> =
-        outcome.metrics.iter().map(|(name, value)| (name.clone(), *value)).collect();
+        outcome.metrics.iter().map(|(name, value)| (name.clone(), *value)).collect_vec();
     let run = Run { findings: &findings, metrics: &metrics, ..Run::of(&outcome.record) };
     let story = story(&run, None);
     let width = story.moments.iter().map(|moment| seconds(moment.at, outcome).len()).max().unwrap_or(0);
@@ -156,7 +157,7 @@ fn faults(outcome: &Outcome) -> String {
         };
         (format!("{}{until}", seconds(fault.at, outcome)), format!("{} {}", fault.fault, fault.detail))
     };
-    let listed: Vec<(String, String)> = all.iter().take(FAULTS_SHOWN).map(row).collect();
+    let listed: Vec<(String, String)> = all.iter().take(FAULTS_SHOWN).map(row).collect_vec();
     let more = all.len().saturating_sub(FAULTS_SHOWN);
     let more =
         if more > 0 { format!("  … and {more} more; in all {}\n", by_kind(all)) } else { String::new() };
@@ -190,7 +191,7 @@ fn by_kind(faults: &[Injection]) -> String {
     let mut kinds: IndexMap<&str, usize> = IndexMap::new();
     faults.iter().for_each(|fault| *kinds.entry(&fault.fault).or_default() += 1);
     kinds.sort_by(|_, one, _, other| other.cmp(one));
-    kinds.iter().map(|(kind, count)| format!("{kind} {count}")).collect::<Vec<_>>().join(", ")
+    kinds.iter().map(|(kind, count)| format!("{kind} {count}")).collect_vec().join(", ")
 }
 
 /// The figures that every reader wants.
@@ -228,12 +229,12 @@ fn metrics(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     let (zero, other): (Vec<_>, Vec<_>) =
         listed.partition(|(name, value)| **value == 0.0 && !name.starts_with("availability"));
     let (clients, own): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| of_one_client(name));
-    let mut shown: Vec<_> = own.iter().filter(|(name, _)| is_told(name)).collect();
+    let mut shown = own.iter().filter(|(name, _)| is_told(name)).collect_vec();
     if shown.len() < FEW {
-        shown = own.iter().take(FIRST).collect();
+        shown = own.iter().take(FIRST).collect_vec();
     }
     let lines: Vec<(String, String)> =
-        shown.iter().map(|(name, value)| ((*name).clone(), output::number(**value))).collect();
+        shown.iter().map(|(name, value)| ((*name).clone(), output::number(**value))).collect_vec();
     let left = output::left_out(own.len() - shown.len(), zero.len(), clients.len());
     format!("\nmetrics\n{}{left}", rows("  ", &lines))
 }

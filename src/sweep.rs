@@ -12,6 +12,7 @@ use scenarios::campaign::part::Part;
 use scenarios::options::goal::{Objective, Requirement};
 use scenarios::options::parameter::Parameter;
 use scenarios::shard::{MANIFEST, Manifest};
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sweep::{Plan, Spec, Sweep};
 
 use crate::arguments::{ScenarioArgs, Seeds, seeds};
@@ -160,12 +161,12 @@ fn plan(args: &SweepArgs) -> Result<Plan, Trouble> {
         _ => return Err(cannot("--pareto requires two metrics, as in --pareto latency_ms_p99,messages")),
     };
     let spec = Spec {
-        parameters: args.vary.iter().map(|parameter| parameter.text.clone()).collect(),
+        parameters: args.vary.iter().map(|parameter| parameter.text.clone()).collect_vec(),
         latin: args.latin.map(|count| count as usize),
         design_seed: args.design_seed,
-        metrics: args.metric.iter().map(|text| directed(text).0.to_string()).collect(),
+        metrics: args.metric.iter().map(|text| directed(text).0.to_string()).collect_vec(),
         objective: objective(args)?,
-        requirements: args.require.iter().map(|requirement| requirement.text.clone()).collect(),
+        requirements: args.require.iter().map(|requirement| requirement.text.clone()).collect_vec(),
         pareto,
     };
     if (args.halving || args.confirm > 0) && spec.objective.is_none() {
@@ -253,7 +254,7 @@ fn summary(plan: &Plan, found: &Sweep) -> String {
                 let share = share.map_or("–".to_string(), |share| format!("{share:.3}"));
                 (p.path.clone(), format!("{:>8}  {share:>6}", number(line)))
             })
-            .collect();
+            .collect_vec();
         text.push_str(&output::rows("  ", &rows));
     }
     if found.stopped {

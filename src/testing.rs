@@ -22,6 +22,7 @@ use scenarios::regressions::{Failing, Failure, Regressions};
 use scenarios::replay::{self, command};
 use scenarios::run::{CheckResult, Outcome, RunOptions, run};
 use scenarios::schema::Expect;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::verdict::Verdict;
 use scenarios::{Loaded, Scenario, registry};
 
@@ -39,7 +40,7 @@ const SEED: &str = "SQUALL_SEED";
 /// The file cannot be read, a kept run still fails, or the results are not those that the scenario expects.
 pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Exploration {
     registry::add::<M>();
-    let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
+    let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect_vec();
     let loaded = scenarios::load(scenario, &overrides).unwrap_or_else(|why| panic!("{why}"));
     // Who asks for one seed wants no other run.
     let kept = if only_seed().is_some() { Ok(None) } else { Regressions::beside(&loaded) };
@@ -147,7 +148,7 @@ fn report(loaded: &Loaded, found: &Exploration) -> String {
     let strange = |run: &&SeedRun| {
         run.result.as_ref().map_or(true, |summary| !summary.as_expected || found.runs.len() == 1)
     };
-    let strange: Vec<&SeedRun> = found.runs.iter().filter(strange).collect();
+    let strange: Vec<&SeedRun> = found.runs.iter().filter(strange).collect_vec();
     let mut text = format!("{}\n", loaded.name);
     for why in &found.unexpected {
         // Writing to a string does not fail.
@@ -155,7 +156,8 @@ fn report(loaded: &Loaded, found: &Exploration) -> String {
     }
     let Some(first) = strange.first() else { return text };
     if strange.len() > 1 {
-        let seeds: Vec<String> = strange.iter().take(SEEDS_SHOWN).map(|run| run.seed.to_string()).collect();
+        let seeds: Vec<String> =
+            strange.iter().take(SEEDS_SHOWN).map(|run| run.seed.to_string()).collect_vec();
         let more = if strange.len() > SEEDS_SHOWN { ", …" } else { "" };
         let _ = writeln!(text, "  seeds {}{more}", seeds.join(", "));
     }

@@ -2,6 +2,8 @@
 //!
 //! Deliberately absent: the choice of a route around obstacles, which is the picture's.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::style::{BLUE, Color, GREEN, INK, MUTED, VERMILLION};
 
@@ -33,7 +35,8 @@ impl Arrow {
                 between(between(ab, bc, t), between(bc, cd, t), t)
             }
             Arrow::Bent(points) => {
-                let lengths: Vec<f64> = points.windows(2).map(|pair| distance(pair[0], pair[1])).collect();
+                let lengths: Vec<f64> =
+                    points.windows(2).map(|pair| distance(pair[0], pair[1])).collect_vec();
                 let mut left = lengths.iter().sum::<f64>() * t;
                 for (pair, length) in points.windows(2).zip(lengths) {
                     if left <= length && length > 0.0 {

@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, Ranged, ValueFormatter};
+use sim_core::lists::CollectVec as _;
 
 use crate::number::{fixed, short};
 
@@ -55,7 +56,7 @@ impl Axis {
         let end = end_ns.max(1) as f64;
         let (step, decimals) = step(end / size, wanted);
         let ticks = multiples(0.0, end / size, step);
-        let ticks = ticks.map(|tick| (tick * size, fixed(tick, decimals))).collect();
+        let ticks = ticks.map(|tick| (tick * size, fixed(tick, decimals))).collect_vec();
         Axis { scale: Scale::Linear, from: 0.0, to: end, ticks, title: format!("simulated time ({unit})") }
     }
 
@@ -65,7 +66,7 @@ impl Axis {
         let greatest = if greatest.is_finite() && greatest > LEAST { greatest.min(GREATEST) } else { 1.0 };
         let (step, decimals) = step(greatest, wanted);
         let to = (greatest / step - 1e-9).ceil() * step;
-        let ticks = multiples(0.0, to, step).map(|tick| (tick, fixed(tick, decimals))).collect();
+        let ticks = multiples(0.0, to, step).map(|tick| (tick, fixed(tick, decimals))).collect_vec();
         Axis { scale: Scale::Linear, from: 0.0, to, ticks, title: title.to_string() }
     }
 
@@ -84,7 +85,7 @@ impl Axis {
         }
         let (step, decimals) = step(greatest - least, wanted);
         let (from, to) = ((least / step + 1e-9).floor() * step, (greatest / step - 1e-9).ceil() * step);
-        let ticks = multiples(from, to, step).map(|tick| (tick, fixed(tick, decimals))).collect();
+        let ticks = multiples(from, to, step).map(|tick| (tick, fixed(tick, decimals))).collect_vec();
         Axis { scale: Scale::Linear, from, to, ticks, title: title.to_string() }
     }
 
@@ -110,7 +111,7 @@ impl Axis {
         let to = candidates.iter().find(|c| **c >= greatest * 0.999_999).copied().unwrap_or(greatest);
         let to = if to <= from { from * 2.0 } else { to };
         let inside = candidates.into_iter().filter(|c| (from..=to).contains(c));
-        let ticks = inside.map(|tick| (tick, crate::number::duration(tick))).collect();
+        let ticks = inside.map(|tick| (tick, crate::number::duration(tick))).collect_vec();
         Axis { scale: Scale::Log, from, to, ticks, title: title.to_string() }
     }
 
@@ -121,7 +122,7 @@ impl Axis {
         let all = all.into_iter().chain([(0.9999, "99.99%"), (0.99999, "99.999%")]);
         let shown = |p: f64| p <= 0.9 || (1.0 - p) * samples as f64 >= 0.999;
         let ticks: Vec<(f64, String)> =
-            all.filter(|(p, _)| shown(*p)).map(|(p, text)| (p, text.to_string())).collect();
+            all.filter(|(p, _)| shown(*p)).map(|(p, text)| (p, text.to_string())).collect_vec();
         let last = ticks.last().map_or(0.9, |(p, _)| *p);
         // A little room above the last line and the last step, where the curve goes on to the greatest value.
         let last_step = 1.0 - 1.0 / samples.clamp(1, 1_000_000) as f64;
@@ -185,7 +186,7 @@ impl Ranged for Axis {
     }
 
     fn key_points<H: KeyPointHint>(&self, _hint: H) -> Vec<f64> {
-        self.ticks.iter().map(|(value, _)| *value).collect()
+        self.ticks.iter().map(|(value, _)| *value).collect_vec()
     }
 
     fn range(&self) -> Range<f64> {

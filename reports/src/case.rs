@@ -4,6 +4,7 @@
 
 use checks::format::KeyNames;
 use sim_core::history::History;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{NodeInfo, Record};
 use sim_core::time::Time;
@@ -92,7 +93,7 @@ impl<'a> Case<'a> {
         let Some(names) = self.names else { return text };
         if let Call::Txn(steps) = &operation.call {
             let words = std::iter::once(operation.call.name().to_owned());
-            return words.chain(steps.iter().map(|step| names.step(step))).collect::<Vec<_>>().join(" ");
+            return words.chain(steps.iter().map(|step| names.step(step))).collect_vec().join(" ");
         }
         let Some(key) = operation.key else { return text };
         text.replacen(&format!(" x{key}"), &format!(" {}", names.called(key)), 1)

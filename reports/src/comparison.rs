@@ -5,7 +5,7 @@
 use checks::metrics::direction::Better;
 use checks::metrics::of_one_client;
 use checks::statistics::summary::percentile;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::number::{percent, short, unit_after, unit_of, whole};
 use crate::plots::phases::PhaseTable;
@@ -111,7 +111,7 @@ impl Comparison {
                     },
                 ]
             };
-            own.into_iter().chain(rest).collect()
+            own.into_iter().chain(rest).collect_vec()
         };
         let head = [
             "candidate",
@@ -127,8 +127,8 @@ impl Comparison {
         Table {
             title: name,
             head: head.map(str::to_string).into(),
-            rows: metric.policies.iter().enumerate().map(row).collect(),
-            numbers: (1..9).collect(),
+            rows: metric.policies.iter().enumerate().map(row).collect_vec(),
+            numbers: (1..9).collect_vec(),
         }
     }
 }

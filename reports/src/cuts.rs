@@ -1,5 +1,6 @@
 //! When faults ended, and which nodes a partition cut off.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Parted, Record};
 use sim_core::sorted::SortedSet;
@@ -29,13 +30,13 @@ pub fn cut_off(record: &Record, end_ns: u64) -> Vec<CutOff> {
         let nodes = |group: &Vec<Peer>| -> SortedSet<usize> {
             group.iter().filter(|peer| !peer.is_client()).map(|peer| peer.index()).collect()
         };
-        let mut sides: Vec<SortedSet<usize>> = parted.groups.iter().map(nodes).collect();
+        let mut sides: Vec<SortedSet<usize>> = parted.groups.iter().map(nodes).collect_vec();
         let largest = (0..sides.len()).max_by_key(|side| sides[*side].len())?;
         sides.remove(largest);
         let span = (fault.at.0.min(end_ns), until(fault, end_ns));
         Some(CutOff { fault: parted.fault, span, nodes: sides.into_iter().flatten().collect() })
     };
-    record.parted.iter().filter_map(of).collect()
+    record.parted.iter().filter_map(of).collect_vec()
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use checks::verdict::Witness;
+use sim_core::lists::CollectVec as _;
 
 use crate::case::Case;
 use crate::comparison::Comparison;
@@ -34,8 +35,10 @@ const WITNESSES_MAX: usize = 9;
 /// Draws every picture of a run that has something to show.
 #[must_use]
 pub fn run_pictures(run: &Run<'_>) -> Vec<Picture> {
-    let mut pictures: Vec<Picture> =
-        RUN_PLOTS.iter().filter_map(|(name, plot)| plot(run).map(|svg| ((*name).to_string(), svg))).collect();
+    let mut pictures: Vec<Picture> = RUN_PLOTS
+        .iter()
+        .filter_map(|(name, plot)| plot(run).map(|svg| ((*name).to_string(), svg)))
+        .collect_vec();
     let mut case = Case::of_run(run.record);
     case.width = run.width();
     for (i, (check, witness)) in run.witnesses().take(WITNESSES_MAX).enumerate() {
@@ -154,7 +157,7 @@ pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<Pat
         Some(picture) => pictures.insert(0, ("infection.svg", picture)),
         None => remove_stale(folder, "infection.svg")?,
     }
-    let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
+    let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect_vec();
     let mut paths = vec![write_file(folder, PAGE, &exploration_page(input, &svgs))?];
     for (name, svg) in &pictures {
         paths.push(write_file(folder, name, svg)?);
@@ -190,14 +193,14 @@ pub fn write_violation(
 /// What could not be written. Each file is written whole or not at all.
 pub fn write_comparison(input: &Comparison, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let mut pictures: Vec<Picture> =
-        input.phases.iter().map(|table| ("phases.svg".into(), phases(table))).collect();
+        input.phases.iter().map(|table| ("phases.svg".into(), phases(table))).collect_vec();
     pictures.extend([("effect.svg".into(), effect(input)), ("candidates.svg".into(), candidates(input))]);
     let study = Study {
         title: format!("{} · {} · {}", input.title, count(input.worlds, "run"), input.origin),
         words: input.conclusions.clone(),
         replay: input.replay.clone(),
         pictures,
-        tables: input.shown().map(|metric| input.table(metric)).collect(),
+        tables: input.shown().map(|metric| input.table(metric)).collect_vec(),
     };
     write_study(&study, folder)
 }

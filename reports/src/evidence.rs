@@ -7,6 +7,7 @@ use sim_core::time::Time;
 use sim_core::value::{Call, Value};
 
 use checks::verdict::Witness;
+use sim_core::lists::CollectVec as _;
 
 use crate::case::Case;
 
@@ -40,7 +41,7 @@ pub fn exhibits<'a>(witness: &Witness, case: &Case<'a>) -> (Vec<Exhibit<'a>>, us
         let entry = &case.history.entries[position];
         Exhibit { position, entry, words: words(entry, case) }
     };
-    (positions.into_iter().map(exhibit).collect(), more)
+    (positions.into_iter().map(exhibit).collect_vec(), more)
 }
 
 /// An operation with its answer: `read x3: 5`, `write x3 7`, `cas x3 1→2: false`.
@@ -49,7 +50,7 @@ pub fn words(entry: &Entry, case: &Case<'_>) -> String {
     let asked = case.asked(&entry.operation);
     match &entry.outcome {
         Outcome::Ok(Answer::Txn(steps)) => {
-            let steps: Vec<String> = steps.iter().map(|step| case.step(step)).collect();
+            let steps: Vec<String> = steps.iter().map(|step| case.step(step)).collect_vec();
             format!("txn {}", steps.join(" "))
         }
         Outcome::Ok(Answer::Value(Value::Nil)) if !reads(&entry.operation.call) => asked,

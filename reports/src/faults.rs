@@ -3,8 +3,9 @@
 //! Many faults share rows without overlapping where they can; what does not fit is counted in the row's name.
 //! Deliberately absent: the tint under lanes, which each picture lays for itself from [`Strip::spans`].
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::{Injection, Record};
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -55,14 +56,14 @@ impl<'a> Strip<'a> {
             by_name.entry(&fault.fault).or_default().push(fault);
         }
         let mut kinds: Vec<(String, Vec<&Injection>)> =
-            by_name.into_iter().map(|(name, faults)| (words(name), faults)).collect();
+            by_name.into_iter().map(|(name, faults)| (words(name), faults)).collect_vec();
         if kinds.len() > KINDS_MAX {
             let weight = |name: &str| u8::from(!PROMINENT.contains(&name));
             kinds
                 .order_by_key(|(name, faults)| (weight(name), std::cmp::Reverse(faults.len()), name.clone()));
             let rest = kinds.split_off(KINDS_MAX - 1);
             let many = rest.len();
-            let mut faults: Vec<&Injection> = rest.into_iter().flat_map(|(_, faults)| faults).collect();
+            let mut faults: Vec<&Injection> = rest.into_iter().flat_map(|(_, faults)| faults).collect_vec();
             faults.order_by_key(|fault| fault.at);
             kinds.push((format!("{many} other kinds"), faults));
         }
@@ -73,7 +74,7 @@ impl<'a> Strip<'a> {
             let mixed = faults.windows(2).any(|pair| pair[0].fault != pair[1].fault);
             Kind { name, rows: rows(faults, end_ns, ns_per_pixel), count, mixed }
         };
-        Strip { kinds: kinds.into_iter().map(lay).collect(), end_ns }
+        Strip { kinds: kinds.into_iter().map(lay).collect_vec(), end_ns }
     }
 
     /// The height it takes; zero without faults.
@@ -88,7 +89,7 @@ impl<'a> Strip<'a> {
         let faults = self.kinds.iter().flat_map(|kind| kind.rows.iter().flatten());
         let faults = faults.filter(|fault| fault.no_effect().is_none());
         let mut spans: Vec<(u64, u64)> =
-            faults.map(|fault| (fault.at.0.min(self.end_ns), until(fault, self.end_ns))).collect();
+            faults.map(|fault| (fault.at.0.min(self.end_ns), until(fault, self.end_ns))).collect_vec();
         spans.order();
         let mut merged: Vec<(u64, u64)> = Vec::new();
         for (from, to) in spans {
@@ -131,7 +132,7 @@ impl<'a> Strip<'a> {
     }
 
     fn draw_row(&self, canvas: &mut Canvas, chart: &Chart, y: f64, row: &[&Injection], mixed: bool) {
-        let bars: Vec<(f64, f64)> = row.iter().map(|fault| self.bar(chart, fault)).collect();
+        let bars: Vec<(f64, f64)> = row.iter().map(|fault| self.bar(chart, fault)).collect_vec();
         let mut drawn_to = f64::MIN;
         for (i, fault) in row.iter().enumerate() {
             let (x, right) = bars[i];
@@ -196,5 +197,5 @@ fn rows(faults: Vec<&Injection>, end_ns: u64, ns_per_pixel: f64) -> Vec<Vec<&Inj
             }
         }
     }
-    rows.into_iter().map(|(_, row)| row).collect()
+    rows.into_iter().map(|(_, row)| row).collect_vec()
 }

@@ -1,5 +1,7 @@
 //! The page of a fleet: what jobs on a cluster have run, day by day and commit by commit, and what they found.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::number::whole as grouped;
 use crate::page::{page, table};
 use crate::text::{count, escape};
@@ -47,7 +49,7 @@ pub fn fleet_page(fleet: &Fleet) -> String {
     body.push_str(&format!("{}: {found}.</p>\n", count(fleet.days.len() as u64, "day")));
     for failure in &fleet.failures {
         let commits: Vec<String> =
-            failure.commits.iter().map(|commit| format!("<code>{}</code>", escape(commit))).collect();
+            failure.commits.iter().map(|commit| format!("<code>{}</code>", escape(commit))).collect_vec();
         body.push_str(&format!(
             "<section>\n<h2>{}</h2>\n<p>{}</p>\n<p>{}. <a href=\"{}\">Step through the fastest</a>, of {} events, or replay \
              it: <code>{}</code></p>\n<p class=\"aside\">Commits: {}</p>\n</section>\n",
@@ -62,12 +64,12 @@ pub fn fleet_page(fleet: &Fleet) -> String {
     }
     let days =
         fleet.days.iter().map(|(day, runs, failed)| vec![day.clone(), grouped(*runs), grouped(*failed)]);
-    body.push_str(&table("Runs a day", &["day", "runs", "failed"], &days.collect::<Vec<_>>(), &[1, 2]));
+    body.push_str(&table("Runs a day", &["day", "runs", "failed"], &days.collect_vec(), &[1, 2]));
     let commits = fleet.commits.iter().map(|(commit, jobs, runs, causes)| {
         vec![commit.clone(), grouped(*jobs), grouped(*runs), grouped(*causes)]
     });
     let head = ["commit", "jobs", "runs", "causes of failure"];
-    body.push_str(&table("Commits", &head, &commits.collect::<Vec<_>>(), &[1, 2, 3]));
+    body.push_str(&table("Commits", &head, &commits.collect_vec(), &[1, 2, 3]));
     page(title, &body)
 }
 

@@ -3,6 +3,8 @@
 //! Lanes of thousands of changes are reduced to what a pixel can show, the more important role winning. Deliberately
 //! absent: which nodes get a lane; that is the timeline's choice.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::canvas::{Canvas, Fill, Hatch, Paint, Rect};
 use crate::chart::Chart;
 use crate::lanes::{Lane, Lanes, Running, Segment};
@@ -154,7 +156,7 @@ impl LanePaint<'_> {
                 Running::Paused => 12.0,
                 Running::Up => 0.0,
             };
-            let wordings: Vec<&str> = wordings.iter().map(String::as_str).collect();
+            let wordings: Vec<&str> = wordings.iter().map(String::as_str).collect_vec();
             let fitting = |text_x| first_fit(&wordings, type_.size, true, right - text_x - indent - 4.0);
             let Some(mut text) = fitting(text_x) else { continue };
             let ends = text_x + indent + type_.width(text) + 4.0;

@@ -3,8 +3,8 @@
 //! Deliberately absent: drawing, and any protocol's meaning of a role.
 
 use sim_core::history::{Entry, History, Outcome, Reason};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::{Life, Record};
-use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use crate::news::statuses;
@@ -88,9 +88,9 @@ impl Lanes {
                 let name = if info.name.is_empty() { format!("n{i}") } else { info.name };
                 Lane { name, place: info.place, segments: Vec::new() }
             })
-            .collect();
+            .collect_vec();
         let mut cursors: Vec<Cursor> =
-            (0..count).map(|_| Cursor { since: 0, running: Running::Up, role: 0, epoch: 0 }).collect();
+            (0..count).map(|_| Cursor { since: 0, running: Running::Up, role: 0, epoch: 0 }).collect_vec();
         late_starters(record, &mut cursors);
         let mut roles = vec![String::new()];
         let (mut life, mut status) = (record.lives.iter().peekable(), statuses.iter().peekable());

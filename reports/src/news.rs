@@ -8,9 +8,10 @@ use std::borrow::Cow;
 
 use checks::metrics::detection::suspicions;
 use checks::metrics::gossip::{HEARD, first_hearings};
+use sim_core::lists::Order as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Record, StatusChange};
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
 /// The statuses of a record, or what stands for them where it has none; in order of time.

@@ -5,6 +5,7 @@
 //! recorded has the player above them ([`crate::play`]).
 
 use checks::verdict::Verdict;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::recording::NODES_MAX;
 
@@ -45,7 +46,7 @@ pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
 fn told(run: &Run<'_>) -> String {
     let story = story(run, None);
     let moment = |moment: &Moment| vec![instant(moment.at.0, run.record.ended.0), moment.text.clone()];
-    let moments: Vec<Vec<String>> = story.moments.iter().map(moment).collect();
+    let moments: Vec<Vec<String>> = story.moments.iter().map(moment).collect_vec();
     format!("<p>{}</p>\n{}", escape(&story.sentence), table("Moments", &["at", "what"], &moments, &[]))
 }
 
@@ -123,7 +124,7 @@ pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
             let seed = input.seeds.get(failure.run).map_or_else(String::new, u64::to_string);
             vec![seed, failure.check.clone(), failure.detail.clone(), failure.replay.clone()]
         })
-        .collect();
+        .collect_vec();
     body.push_str(&table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]));
     page(&title, &body)
 }
@@ -187,7 +188,7 @@ pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &
 }
 
 fn conclusion(run: &Run<'_>) -> String {
-    let failed: Vec<&str> = run.witnesses().map(|(check, _)| check).collect();
+    let failed: Vec<&str> = run.witnesses().map(|(check, _)| check).collect_vec();
     match run.verdict() {
         "fail" if !failed.is_empty() => format!("Violated: {}.", failed.join(", ")),
         "fail" => match &run.record.violation {
@@ -302,7 +303,7 @@ fn metrics(metrics: &[(String, f64)]) -> String {
     let row = |(name, value): &(String, f64)| vec![unit_of(name, *value).0, metric(name, *value)];
     let table_of = |(place, (title, _)): (usize, &(&str, &[&str]))| {
         let own = metrics.iter().filter(|(name, _)| group(name) == place);
-        table(title, &["metric", "value"], &own.map(row).collect::<Vec<_>>(), &[1])
+        table(title, &["metric", "value"], &own.map(row).collect_vec(), &[1])
     };
     METRIC_GROUPS.iter().enumerate().map(table_of).collect()
 }
@@ -317,13 +318,13 @@ fn faults(record: &Record) -> String {
         };
         vec![instant(fault.at.0, end), until, words(&fault.fault), fault.detail.clone()]
     };
-    let rows: Vec<Vec<String>> = record.faults.iter().map(row).collect();
+    let rows: Vec<Vec<String>> = record.faults.iter().map(row).collect_vec();
     table("Faults", &["from", "until", "fault", "on"], &rows, &[0, 1])
 }
 
 fn marks(record: &Record) -> String {
     let rows: Vec<Vec<String>> =
-        record.marks.iter().map(|(name, count)| vec![name.clone(), grouped(*count)]).collect();
+        record.marks.iter().map(|(name, count)| vec![name.clone(), grouped(*count)]).collect_vec();
     table("Marks", &["mark", "count"], &rows, &[1])
 }
 
@@ -343,6 +344,6 @@ fn network(record: &Record) -> String {
     ];
     let shown = all.iter().filter(|(_, count)| *count > 0);
     let rows: Vec<Vec<String>> =
-        shown.map(|(name, count)| vec![(*name).to_string(), grouped(*count)]).collect();
+        shown.map(|(name, count)| vec![(*name).to_string(), grouped(*count)]).collect_vec();
     table("Messages", &["messages", "count"], &rows, &[1])
 }

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use plotters_backend::{
     BackendColor, BackendCoord, BackendStyle, BackendTextStyle, DrawingBackend, DrawingErrorKind,
 };
+use sim_core::lists::CollectVec as _;
 
 use crate::canvas::{Canvas, Paint};
 use crate::style::Color;
@@ -92,7 +93,7 @@ impl DrawingBackend for Pen<'_> {
         path: I,
         style: &S,
     ) -> Drawn {
-        let points: Vec<(f64, f64)> = path.into_iter().map(pixels).collect();
+        let points: Vec<(f64, f64)> = path.into_iter().map(pixels).collect_vec();
         self.canvas.polyline(&points, &stroke(style, self.dash));
         Ok(())
     }
@@ -114,7 +115,7 @@ impl DrawingBackend for Pen<'_> {
         corners: I,
         style: &S,
     ) -> Drawn {
-        let points: Vec<(f64, f64)> = corners.into_iter().map(pixels).collect();
+        let points: Vec<(f64, f64)> = corners.into_iter().map(pixels).collect_vec();
         self.canvas.polyline(&points, &fill(style));
         Ok(())
     }

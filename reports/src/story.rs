@@ -8,6 +8,7 @@ mod moments;
 mod sentence;
 
 use serde::Serialize;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Record};
 use sim_core::recording::Recording;
@@ -52,7 +53,7 @@ fn names(record: &Record, peers: &[Peer]) -> String {
 
 fn listed(peers: &[Peer], name: impl Fn(&Peer) -> String) -> String {
     const SHOWN: usize = 4;
-    let mut all: Vec<String> = peers.iter().take(SHOWN).map(name).collect();
+    let mut all: Vec<String> = peers.iter().take(SHOWN).map(name).collect_vec();
     if peers.len() > SHOWN {
         all.truncate(SHOWN - 1);
         all.push(format!("{} more", peers.len() + 1 - SHOWN));
@@ -90,7 +91,7 @@ fn struck(record: &Record, place: usize, fault: &Injection) -> String {
     }
     let cut = cut_off(record, end_ns(record)).into_iter().find(|cut| cut.fault == place);
     if let Some(cut) = cut.filter(|cut| !cut.nodes.is_empty()) {
-        let nodes: Vec<Peer> = cut.nodes.iter().map(|node| Peer::node(*node as u32)).collect();
+        let nodes: Vec<Peer> = cut.nodes.iter().map(|node| Peer::node(*node as u32)).collect_vec();
         let is = if nodes.len() == 1 { "is" } else { "are" };
         return format!("{} {is} cut off", subject(&nodes));
     }
@@ -121,15 +122,15 @@ fn lone_clients(record: &Record, place: usize) -> Option<Vec<Peer>> {
     let parted = record.parted.iter().find(|parted| parted.fault == place)?;
     let (clients, others): (Vec<_>, Vec<_>) =
         parted.groups.iter().partition(|group| group.iter().all(|peer| peer.is_client()));
-    let clients: Vec<Peer> = clients.into_iter().flatten().copied().collect();
+    let clients: Vec<Peer> = clients.into_iter().flatten().copied().collect_vec();
     (others.len() == 1 && !clients.is_empty()).then_some(clients)
 }
 
 /// The nodes of both sides, where a partition has two as large as each other: neither is the one that is cut off.
 fn equal_sides(record: &Record, place: usize) -> Option<[Vec<Peer>; 2]> {
     let parted = record.parted.iter().find(|parted| parted.fault == place)?;
-    let nodes = |group: &Vec<Peer>| group.iter().copied().filter(|peer| !peer.is_client()).collect();
-    let sides: [Vec<Peer>; 2] = parted.groups.iter().map(nodes).collect::<Vec<_>>().try_into().ok()?;
+    let nodes = |group: &Vec<Peer>| group.iter().copied().filter(|peer| !peer.is_client()).collect_vec();
+    let sides: [Vec<Peer>; 2] = parted.groups.iter().map(nodes).collect_vec().try_into().ok()?;
     (!sides[0].is_empty() && sides[0].len() == sides[1].len()).then_some(sides)
 }
 

@@ -5,6 +5,8 @@
 
 use std::path::{Path, PathBuf};
 
+use sim_core::lists::CollectVec as _;
+
 use crate::page::Picture;
 use crate::page::{figure, page, table};
 use crate::text::escape;
@@ -56,7 +58,7 @@ pub fn study_page(study: &Study) -> String {
         body.push_str(&figure(svg));
     }
     let tables = study.tables.iter().map(|own| {
-        let head: Vec<&str> = own.head.iter().map(String::as_str).collect();
+        let head: Vec<&str> = own.head.iter().map(String::as_str).collect_vec();
         table(&own.title, &head, &own.rows, &own.numbers)
     });
     let tables: String = tables.collect();

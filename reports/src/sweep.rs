@@ -2,6 +2,8 @@
 //!
 //! Deliberately absent: how points, fronts and sensitivities were computed.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::number::{metric_within, short};
 use crate::study::Table;
 
@@ -84,9 +86,9 @@ impl Sweep {
         let head = ["point".to_string(), "runs".to_string()];
         Table {
             title: "Points".into(),
-            head: head.into_iter().chain(self.metrics.clone()).chain([String::new()]).collect(),
-            rows: self.points.iter().enumerate().map(row).collect(),
-            numbers: (1..self.metrics.len() + 2).collect(),
+            head: head.into_iter().chain(self.metrics.clone()).chain([String::new()]).collect_vec(),
+            rows: self.points.iter().enumerate().map(row).collect_vec(),
+            numbers: (1..self.metrics.len() + 2).collect_vec(),
         }
     }
 
@@ -103,7 +105,7 @@ impl Sweep {
                 format!("standardized coefficient{line}"),
                 "first-order effect".into(),
             ],
-            rows: self.parameters.iter().zip(&own.parameters).map(row).collect(),
+            rows: self.parameters.iter().zip(&own.parameters).map(row).collect_vec(),
             numbers: vec![1, 2],
         }
     }

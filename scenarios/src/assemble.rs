@@ -13,6 +13,7 @@ use sim_core::client::workload::Ask;
 use sim_core::fault::target::Names;
 use sim_core::fault::words::UnknownWord;
 use sim_core::fault::{Fault, Trigger};
+use sim_core::lists::CollectVec as _;
 use sim_core::processor::Overflow;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -151,7 +152,7 @@ fn message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Wrong> {
     for (path, kind) in of_links.chain(of_partitions) {
         if !known().any(|own| own == *kind) {
             let error = ConfigError { path, message: format!("this model sends no \"{kind}\" messages") };
-            return Err(Wrong { error, names: known().collect() });
+            return Err(Wrong { error, names: known().collect_vec() });
         }
     }
     Ok(())
@@ -338,7 +339,7 @@ fn figures(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
             plain("Metric: use two finite numbers, the minimum first")
         }
         CheckSpec::Metric(name, ..) if !metrics::is_known(name) => {
-            let names = metrics::all().map(|metric| metric.name.to_string()).collect();
+            let names = metrics::all().map(|metric| metric.name.to_string()).collect_vec();
             Err((format!("unknown metric \"{name}\"; run `squall list metrics` for all names"), names))
         }
         CheckSpec::Count(_, least, most) if least > most => {

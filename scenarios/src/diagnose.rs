@@ -7,7 +7,8 @@
 use std::sync::atomic::AtomicBool;
 
 use sim_core::change::{Change, Entity};
-use sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 
@@ -130,7 +131,7 @@ pub fn diagnose(
             let still = share(&entity, open.0, FUTURES_EACH);
             (entity, still)
         });
-        let mut by: Vec<(Entity, f64)> = by.filter(|(_, still)| *still < 1.0).collect();
+        let mut by: Vec<(Entity, f64)> = by.filter(|(_, still)| *still < 1.0).collect_vec();
         by.order_by(|a, b| a.1.total_cmp(&b.1));
         Decision { open: open.0, closed: closed.0, shares: (open.1, closed.1), by }
     });
@@ -202,7 +203,7 @@ fn missing(story: &[Line], other: &[Line]) -> Option<Line> {
 
 /// Seeds other than one.
 fn others(seed: u64, count: u64) -> Vec<u64> {
-    (1..=count).map(|further| seed.wrapping_add(further)).collect()
+    (1..=count).map(|further| seed.wrapping_add(further)).collect_vec()
 }
 
 fn with(scenario: &Scenario, change: Change) -> Scenario {
@@ -242,7 +243,7 @@ fn acting(loaded: &Loaded, seed: u64, from: Time, until: Time) -> Vec<Entity> {
         .collect();
     let links = links.into_iter().map(|(from, to)| Entity::Link(from, to));
     let own = nodes.into_iter().map(Entity::Node).chain(clients.into_iter().map(Entity::Client));
-    own.chain(struck.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect()
+    own.chain(struck.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect_vec()
 }
 
 /// The first lines in which two runs differ.

@@ -11,6 +11,7 @@ use models::model::Model;
 use models::survivors::{Acknowledged, Survivors};
 use sim_core::any::{AnyMessage, AnyNode, AnyTimer};
 use sim_core::fingerprint::Fingerprint;
+use sim_core::lists::CollectVec as _;
 use sim_core::machine::Machine;
 use sim_core::node::Effect;
 use sim_core::observer::{Erased, Happening, Observer, Step, Watcher};
@@ -173,7 +174,7 @@ fn record<N: Machine>(scenario: &Scenario, world: World<N>, looks: Looks, last: 
         let told = |own: Acknowledged| (own.write, own.asked, own.at);
         let acknowledged = acknowledged.map_or_else(
             || lost::acknowledged(&record.history.entries),
-            |own| own.into_iter().map(told).collect(),
+            |own| own.into_iter().map(told).collect_vec(),
         );
         lost::keep(&mut record, acknowledged.into_iter().filter(|(write, ..)| !writes.contains(write)));
     }

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use sim_core::lists::CollectVec as _;
+
 use crate::library;
 
 /// A scenario that cannot be run.
@@ -62,8 +64,10 @@ impl ScenarioError {
         const FIRST: usize = 4;
         let stem = name.trim_end_matches(".ron").trim_end_matches('/');
         let parts = || library::names().into_iter().filter_map(|own| Some((own, own.split_once('/')?)));
-        let group: Vec<&str> =
-            parts().filter(|(_, (group, _))| group.eq_ignore_ascii_case(stem)).map(|(own, _)| own).collect();
+        let group: Vec<&str> = parts()
+            .filter(|(_, (group, _))| group.eq_ignore_ascii_case(stem))
+            .map(|(own, _)| own)
+            .collect_vec();
         if !group.is_empty() {
             let first = group[..group.len().min(FIRST)].join(", ");
             return ScenarioError::Group { name: name.to_string(), count: group.len(), first };
@@ -84,7 +88,7 @@ fn beside(name: &str) -> Option<String> {
     let wanted = path.extension().filter(|ending| *ending == "ron").and(path.file_name())?.to_str()?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let files = std::fs::read_dir(folder).ok()?.filter_map(|file| file.ok()?.file_name().into_string().ok());
-    let files: Vec<String> = files.filter(|file| file.ends_with(".ron")).collect();
+    let files: Vec<String> = files.filter(|file| file.ends_with(".ron")).collect_vec();
     let found = crate::text::nearest(wanted, files.iter().map(String::as_str))?;
     Some(path.with_file_name(found).display().to_string())
 }

@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sim_core::fingerprint::Fingerprint;
+use sim_core::lists::CollectVec as _;
 use sim_core::units::Ratio;
 
 pub use checks::statistics::summary::Summary;
@@ -114,7 +115,7 @@ pub fn causes(line: &[u8]) -> Vec<String> {
     let ended = serde_json::from_slice::<Ended>(line).ok();
     match ended.map(|ended| (ended.run, ended.panic)) {
         Some((Some(run), _)) => {
-            run.failed.iter().filter(|check| check.is_fail()).map(NotPassed::cause).collect()
+            run.failed.iter().filter(|check| check.is_fail()).map(NotPassed::cause).collect_vec()
         }
         Some((None, Some(_))) => vec![PANIC.to_string()],
         _ => Vec::new(),
@@ -167,9 +168,9 @@ impl Exploration {
     /// The document that `explore --json` prints.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let failures: Vec<Value> = self.runs.iter().flat_map(|run| self.failures(run)).collect();
+        let failures: Vec<Value> = self.runs.iter().flat_map(|run| self.failures(run)).collect_vec();
         let undecided: Vec<u64> =
-            self.summaries().filter(|(_, s)| s.verdict == "unknown").map(|(seed, _)| seed).collect();
+            self.summaries().filter(|(_, s)| s.verdict == "unknown").map(|(seed, _)| seed).collect_vec();
         let (behaviours, chance_of_new) = self.behaviours();
         json!({
             "schema": 1,
@@ -207,7 +208,7 @@ impl Exploration {
             Err(panic) => vec![entry("panic", panic)],
             Ok(summary) => {
                 let failed = summary.failed.iter().filter(|check| check.is_fail());
-                failed.map(|check| entry(&check.name, &check.detail)).collect()
+                failed.map(|check| entry(&check.name, &check.detail)).collect_vec()
             }
         }
     }
@@ -269,7 +270,7 @@ impl Exploration {
             unexpected.push(format!("{panics} of {} runs panicked", self.runs.len()));
         }
         let strange: Vec<u64> =
-            self.summaries().filter(|(_, s)| !s.as_expected).map(|(seed, _)| seed).collect();
+            self.summaries().filter(|(_, s)| !s.as_expected).map(|(seed, _)| seed).collect_vec();
         if let Some(first) = strange.first() {
             unexpected.push(format!(
                 "{} of {runs} runs had an unexpected result, the first with seed {first}",
@@ -333,7 +334,11 @@ impl SeedRun {
 pub fn explore(loaded: &Loaded, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
     let runs = campaign.run::<Ended>(&[(0, loaded)], seeds);
     let stopped = (runs.len() as u64) < seeds.count();
-    Exploration::of(loaded, runs.into_iter().map(|(key, ended)| ended.of_seed(key.seed)).collect(), stopped)
+    Exploration::of(
+        loaded,
+        runs.into_iter().map(|(key, ended)| ended.of_seed(key.seed)).collect_vec(),
+        stopped,
+    )
 }
 
 impl SeedSummary {
@@ -353,7 +358,7 @@ impl SeedSummary {
             as_expected,
             failed: failed
                 .map(|c| NotPassed { name: c.name, verdict: c.verdict.word().into(), detail: c.detail })
-                .collect(),
+                .collect_vec(),
             metrics,
             curve: Curve::of(&record),
             marks: record.marks,

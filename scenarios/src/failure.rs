@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use checks::verdict::Verdict;
 use sim_core::change::Change;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::Time;
 
@@ -83,13 +84,12 @@ impl<'a> Judge<'a> {
         let failing = || outcome.checks.iter().filter(|own| own.verdict.is_fail());
         let wanted = failing().filter(|own| check.is_none_or(|name| own.name == name));
         let Some(wanted) = wanted.filter_map(Wanted::of).next() else {
-            let names: Vec<&str> = failing().map(|own| own.name.as_str()).collect();
+            let names: Vec<&str> = failing().map(|own| own.name.as_str()).collect_vec();
             let all = || outcome.checks.iter().map(|own| own.name.as_str());
             return Err(match (check, names.as_slice()) {
                 (Some(name), _) if !all().any(|own| own == name) => {
                     let near = nearest(name, all()).map(|own| format!("did you mean \"{own}\"?"));
-                    let near =
-                        near.unwrap_or_else(|| format!("it has {}", all().collect::<Vec<_>>().join(", ")));
+                    let near = near.unwrap_or_else(|| format!("it has {}", all().collect_vec().join(", ")));
                     format!("this scenario has no check \"{name}\"; {near}")
                 }
                 (Some(name), [_, ..]) => {

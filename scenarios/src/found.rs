@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use crate::campaign::folder::Folder;
@@ -61,7 +62,7 @@ impl Found {
                     Err(panic) => (0, vec![(PANIC.to_string(), panic.clone())]),
                     Ok(run) => {
                         let failed = run.failed.iter().filter(|check| check.is_fail());
-                        (run.events, failed.map(|check| (check.cause(), check.detail.clone())).collect())
+                        (run.events, failed.map(|check| (check.cause(), check.detail.clone())).collect_vec())
                     }
                 };
                 for (name, detail) in why {

@@ -8,6 +8,7 @@ use std::fmt;
 use models::model::Moment;
 use serde_json::{Value, json};
 use sim_core::any::AnyNode;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life};
 use sim_core::recording::Glance;
@@ -86,13 +87,13 @@ pub fn inspect(loaded: &Loaded, seed: u64, at: Time) -> Inspection {
             stored: stored.map(|stored| stored.json),
         }
     });
-    let mut nodes: Vec<Inspected> = nodes.collect();
+    let mut nodes: Vec<Inspected> = nodes.collect_vec();
     let record = world.finish();
     for (place, node) in nodes.iter_mut().enumerate().filter(|(_, node)| !node.is_up) {
         let mut lives = record.lives.iter().rev().filter(|change| change.node.index() == place);
         node.down = lives.next().map(|change| (change.at, change.life));
     }
-    let faults = record.faults.into_iter().filter(|fault| fault.until.is_none()).collect();
+    let faults = record.faults.into_iter().filter(|fault| fault.until.is_none()).collect_vec();
     Inspection { scenario: loaded.name.clone(), seed, at: now.min(at), events, faults, nodes }
 }
 

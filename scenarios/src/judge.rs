@@ -19,6 +19,7 @@ use serde::Serialize;
 use sim_core::client::ClientConfig;
 use sim_core::client::workload::Ask;
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
@@ -62,7 +63,7 @@ pub(crate) fn judge(scenario: &Scenario, record: &Record, metrics: &Metrics) -> 
         };
         CheckResult { name: check.name(), verdict, detail }
     };
-    scenario.judged().map(result).collect()
+    scenario.judged().map(result).collect_vec()
 }
 
 /// All checks of a scenario whose run ended before they could tell.
@@ -72,7 +73,7 @@ pub(crate) fn undecided(scenario: &Scenario, why: &str) -> Vec<CheckResult> {
         verdict: Verdict::Unknown(why.to_string()),
         detail: why.to_string(),
     };
-    scenario.judged().map(result).collect()
+    scenario.judged().map(result).collect_vec()
 }
 
 fn one(
@@ -167,7 +168,7 @@ fn judges_values(check: &CheckSpec) -> bool {
 /// The records of logs, which keep these or all.
 fn delivered(record: &Record, after: Span, pipelined: bool, keeps: impl Iterator<Item = Keeps>) -> Judged {
     let clients = pipelined.then_some(record.clients.len() as u32);
-    let keeps: Vec<Keeps> = keeps.collect();
+    let keeps: Vec<Keeps> = keeps.collect_vec();
     let verdict = if keeps.is_empty() {
         delivery::check_run(record, after, clients)
     } else {

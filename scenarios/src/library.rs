@@ -1,7 +1,7 @@
 //! The scenarios and comparisons that come with the program, embedded in it. A file `library/<group>/<name>.ron` is here
 //! as the scenario `<group>/<name>`, `comparisons/<group>/<name>.ron` as a comparison; nothing else is needed to add one.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::text::Document;
 
@@ -14,13 +14,13 @@ const COMPARISONS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/compari
 /// The names of scenarios, sorted: `raft/healthy` …
 #[must_use]
 pub fn names() -> Vec<&'static str> {
-    FILES.iter().map(|(name, _)| *name).collect()
+    FILES.iter().map(|(name, _)| *name).collect_vec()
 }
 
 /// The names of comparisons, sorted: `compare/jitter` …
 #[must_use]
 pub fn comparisons() -> Vec<&'static str> {
-    COMPARISONS.iter().map(|(name, _)| *name).collect()
+    COMPARISONS.iter().map(|(name, _)| *name).collect_vec()
 }
 
 /// The text of a comparison.
@@ -57,7 +57,7 @@ pub fn tags(name: &str) -> Vec<String> {
 /// The tags that any scenario has, sorted.
 #[must_use]
 pub fn all_tags() -> Vec<String> {
-    let mut all: Vec<String> = names().into_iter().flat_map(tags).collect();
+    let mut all: Vec<String> = names().into_iter().flat_map(tags).collect_vec();
     all.order();
     all.dedup();
     all
@@ -73,7 +73,7 @@ pub fn comment(name: &str) -> Option<String> {
 #[must_use]
 pub fn comment_of(text: &str) -> String {
     let lines = text.lines().map_while(|line| line.trim_end().strip_prefix("//"));
-    let lines: Vec<&str> = lines.map(|line| line.strip_prefix(' ').unwrap_or(line)).collect();
+    let lines: Vec<&str> = lines.map(|line| line.strip_prefix(' ').unwrap_or(line)).collect_vec();
     lines.join("\n")
 }
 

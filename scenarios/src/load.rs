@@ -5,6 +5,7 @@ use std::path::Path;
 use sim_core::client::load::Load;
 use sim_core::client::workload::Ask;
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 use sim_core::value::Value;
@@ -90,7 +91,7 @@ impl Loaded {
             text,
             overrides: overrides.to_vec(),
             hash,
-            notes: understood.chain(doubtful(&scenario)).chain(skipped).collect(),
+            notes: understood.chain(doubtful(&scenario)).chain(skipped).collect_vec(),
             scenario,
             changed,
             seed: None,
@@ -168,7 +169,7 @@ fn behaviour(mut scenario: Scenario) -> String {
 
 /// Leaves out what only the scenario as written shows; then its names, in words.
 fn without_shown(scenario: &mut Scenario) -> Option<String> {
-    let names: Vec<String> = std::mem::take(&mut scenario.shows).iter().map(CheckSpec::name).collect();
+    let names: Vec<String> = std::mem::take(&mut scenario.shows).iter().map(CheckSpec::name).collect_vec();
     (!names.is_empty()).then(|| {
         format!(
             "checks of the scenario as written are skipped, because its settings changed: {}",
@@ -201,7 +202,7 @@ fn doubtful(scenario: &Scenario) -> Vec<String> {
         for (ask, _) in group.mix.operations.iter().filter(refused) {
             let ask = in_words(ask);
             let offered = Ask::PLAIN.iter().filter(|ask| model.offers(&ask.call(Value::Nil, 0)));
-            let offered: Vec<String> = offered.map(|ask| format!("{ask:?}")).collect();
+            let offered: Vec<String> = offered.map(|ask| format!("{ask:?}")).collect_vec();
             found.push(format!(
                 "clients[{i}].mix: {name} as configured here has no \"{ask}\", and its nodes reject each; it has {}",
                 offered.join(", ")
@@ -269,14 +270,14 @@ fn read(
     if let Some((line, problem)) = overrides.iter().find_map(|line| Some((line, presets::unknown(line)?))) {
         return Err(Diagnostic::new(problem, &[Source { label: "--set".into(), text: line.clone() }]));
     }
-    let set: Vec<_> = overrides.iter().map(|line| presets::expanded(line)).collect();
+    let set = overrides.iter().map(|line| presets::expanded(line)).collect_vec();
     let set = set.iter().map(|line| ("--set", line.as_ref()));
     let document = Document::amended(text, name, recorded.chain(set))?.expand("faults", presets::lines)?;
     let mut scenario = sized(document.read::<Scenario>()?);
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
         // A check of one's own stands for one of the same name.
-        let own: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
+        let own: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect_vec();
         scenario.shows.retain(|check| !own.contains(&check.name()));
     }
     valid(&document, scenario)

@@ -3,6 +3,7 @@
 use checks::bounds::{Goal, Stretch, periods, stretches};
 use checks::budget::{Account, Cause, Planned, account};
 use serde_json::{Value, json};
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
@@ -38,7 +39,7 @@ pub fn goals(scenario: &Scenario) -> impl Iterator<Item = (Goal, Option<Span>)> 
 #[must_use]
 pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
     let planned = |(name, from, until)| Planned { name, from: Time::ZERO + from, until: Time::ZERO + until };
-    let mut planned: Vec<Planned> = scenario.model.get().planned().into_iter().map(planned).collect();
+    let mut planned: Vec<Planned> = scenario.model.get().planned().into_iter().map(planned).collect_vec();
     planned.extend(rollouts(record));
     let objective = |(goal, period): (Goal, Option<Span>)| {
         let account = account(record, &goal, period, &planned)?;
@@ -46,7 +47,7 @@ pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
         let periods = several.map_or_else(Vec::new, |period| periods(record, &goal, period));
         Some(Objective { goal, period, account, periods, stretches: stretches(record, &goal) })
     };
-    goals(scenario).filter_map(objective).collect()
+    goals(scenario).filter_map(objective).collect_vec()
 }
 
 /// The rollouts of services, as their controllers told them.
@@ -65,7 +66,7 @@ fn rollouts(record: &Record) -> Vec<Planned> {
             found.push((change.node, Planned { name, from: change.at, until: record.ended }));
         }
     }
-    found.into_iter().map(|(_, planned)| planned).collect()
+    found.into_iter().map(|(_, planned)| planned).collect_vec()
 }
 
 impl Objective {
@@ -92,9 +93,9 @@ impl Objective {
             "period_ns": self.period.map(|period| period.0),
             "spent": budget.spent,
             "burn_rate_max": budget.burn_max,
-            "causes": causes.iter().map(cause).collect::<Vec<_>>(),
-            "periods": self.periods.iter().map(period).collect::<Vec<_>>(),
-            "burn_rates": self.stretches.iter().map(stretch).collect::<Vec<_>>(),
+            "causes": causes.iter().map(cause).collect_vec(),
+            "periods": self.periods.iter().map(period).collect_vec(),
+            "burn_rates": self.stretches.iter().map(stretch).collect_vec(),
         })
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! Every file of the library has them all but the source, which tells of bugs that happened. Files of users may say what they like: what has another form is text.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::library;
 use crate::plain::{file_argument, quoted};
 use crate::version::program;
@@ -80,12 +82,12 @@ impl Opening {
             is_new = false;
         }
         let of = |part| paragraphs.iter().filter(move |(own, _)| *own == part).map(|(_, text)| text.clone());
-        let text = |part| of(part).collect::<Vec<_>>().join(" ");
+        let text = |part| of(part).collect_vec().join(" ");
         Opening {
-            story: of(Part::Story).collect(),
+            story: of(Part::Story).collect_vec(),
             source: text(Part::Source),
             look_for: text(Part::LookFor),
-            changes: of(Part::Changes).map(|item| Change::of(&item)).collect(),
+            changes: of(Part::Changes).map(|item| Change::of(&item)).collect_vec(),
         }
     }
 
@@ -113,7 +115,7 @@ impl Opening {
             Some(command) => format!("Change next: {command}: {}", change.effect),
             None => format!("Change next: {}", change.effect),
         };
-        self.story.iter().cloned().chain(named).chain(self.changes.iter().map(change)).collect()
+        self.story.iter().cloned().chain(named).chain(self.changes.iter().map(change)).collect_vec()
     }
 }
 
@@ -124,10 +126,10 @@ impl Change {
             return plain();
         };
         // Every second piece is a code span.
-        let codes: Vec<String> = actions.split('`').skip(1).step_by(2).map(String::from).collect();
+        let codes: Vec<String> = actions.split('`').skip(1).step_by(2).map(String::from).collect_vec();
         let action = match codes.first() {
             Some(first) if first.starts_with("squall ") => {
-                Action::Command(first.split(' ').map(String::from).collect())
+                Action::Command(first.split(' ').map(String::from).collect_vec())
             }
             Some(first) if first.contains('=') => Action::Set(codes),
             Some(first) if library::either(first).is_some() => Action::Other(first.clone()),
@@ -146,9 +148,7 @@ impl Change {
                 Some(format!("{} {verb} {}{seed}{sets}", program(), file_argument(name)))
             }
             Action::Other(other) => Some(format!("{} {} {other}", program(), library::verb(other))),
-            Action::Command(words) => {
-                Some(words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
-            }
+            Action::Command(words) => Some(words.iter().map(|word| quoted(word)).collect_vec().join(" ")),
             Action::None => None,
         }
     }

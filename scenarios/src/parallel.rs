@@ -5,6 +5,7 @@
 use std::sync::OnceLock;
 
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
+use sim_core::lists::CollectVec as _;
 
 /// The first item that passes. Not all that come after it are tried.
 pub(crate) fn first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Option<T> {
@@ -16,14 +17,14 @@ pub(crate) fn first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + Sy
 /// The items that pass, in their order.
 pub(crate) fn filtered<T: Sync>(items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Vec<T> {
     let passed = tested(items.len(), &|place| passes(&items[place]));
-    items.into_iter().zip(passed).filter_map(|(item, passed)| passed.then_some(item)).collect()
+    items.into_iter().zip(passed).filter_map(|(item, passed)| passed.then_some(item)).collect_vec()
 }
 
 /// What becomes of each item.
 pub(crate) fn mapped<T: Sync, R: Send + Sync>(items: &[T], change: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let made: Vec<OnceLock<R>> = items.iter().map(|_| OnceLock::new()).collect();
+    let made: Vec<OnceLock<R>> = items.iter().map(|_| OnceLock::new()).collect_vec();
     tested(items.len(), &|place| made[place].set(change(&items[place])).is_ok());
-    made.into_iter().filter_map(OnceLock::into_inner).collect()
+    made.into_iter().filter_map(OnceLock::into_inner).collect_vec()
 }
 
 fn tested(count: usize, passes: &(dyn Fn(usize) -> bool + Sync)) -> Vec<bool> {

@@ -1,6 +1,7 @@
 //! What led to an event, or to what a failed check reports: its causes in a run's trace.
 
 use checks::metrics::leads;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Record, StatusChange};
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -45,7 +46,7 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
             let leading = leading(&record, &statuses);
             let outcome = Outcome::of(loaded, record, &RunOptions::default());
             let told: Vec<u64> =
-                outcome.told().filter_map(|operation| ends.get(&operation).copied()).collect();
+                outcome.told().filter_map(|operation| ends.get(&operation).copied()).collect_vec();
             let last = stopped.then_some(causes.len() as u64);
             let end = told.last().copied().or(last);
             let end = end.ok_or("no check failed on an operation: say which line, as --why 1234")?;
@@ -81,13 +82,13 @@ fn leading(record: &Record, statuses: &SortedMap<(Time, String), u64>) -> impl F
         let name = record.nodes.get(change.node.index())?.name.clone();
         Some((change.node, leads(&change.role), *statuses.get(&(change.at, name))?))
     };
-    let changes: Vec<(Peer, bool, u64)> = record.statuses.iter().filter_map(line).collect();
+    let changes: Vec<(Peer, bool, u64)> = record.statuses.iter().filter_map(line).collect_vec();
     move |end| {
         let mut last: SortedMap<Peer, Option<u64>> = SortedMap::new();
         for (node, leads, line) in changes.iter().filter(|(_, _, line)| *line <= end) {
             last.insert(*node, leads.then_some(*line));
         }
-        let leading: Vec<u64> = last.into_values().flatten().collect();
+        let leading: Vec<u64> = last.into_values().flatten().collect_vec();
         if leading.len() > 1 { leading } else { Vec::new() }
     }
 }

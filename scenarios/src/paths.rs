@@ -5,6 +5,7 @@
 //! (`clients[0].retry.backoff=Exponential(…)`) brings them in.
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
+use sim_core::lists::CollectVec as _;
 
 use crate::catalogue::first_sentence;
 use crate::error::ScenarioError;
@@ -48,7 +49,7 @@ pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<
             field.default = cut.and_then(|cut| default(&text, cut, &field.path));
         }
     }
-    Ok(found.into_iter().map(|(field, _)| field).collect())
+    Ok(found.into_iter().map(|(field, _)| field).collect_vec())
 }
 
 /// The fields that any scenario may have, from the types alone: those of every model, and of the variants one step deep.
@@ -111,8 +112,7 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn add(&mut self, node: &Node, path: &str, of: Shape, about: &str, cut: Option<Cut>) {
-        let value =
-            self.text[node.place.start..node.place.end].split_whitespace().collect::<Vec<_>>().join(" ");
+        let value = self.text[node.place.start..node.place.end].split_whitespace().collect_vec().join(" ");
         // A variant called `None` is written so that RON does not take it for an absent value; a file need not.
         let value = value.replace("r#", "");
         let field = FieldPath {
@@ -222,7 +222,7 @@ fn words(of: Shape) -> String {
     let text = match (of.item(), of.description()) {
         (Shape::Plain(_, words), _) => words.to_string(),
         (_, Some(own)) if own.is_enum => {
-            let names: Vec<&str> = own.members.iter().map(|member| member.name).collect();
+            let names: Vec<&str> = own.members.iter().map(|member| member.name).collect_vec();
             format!("{}: {}", own.name, names.join(" | "))
         }
         (Shape::Tuple([]), _) => "value".to_string(),

@@ -5,6 +5,8 @@
 
 use std::borrow::Cow;
 
+use sim_core::lists::CollectVec as _;
+
 use crate::text::{Place, Problem};
 
 /// A named fault plan.
@@ -201,7 +203,7 @@ pub(crate) fn unknown(line: &str) -> Option<Problem> {
     let (_, name) = named(line).filter(|(_, name)| find(name).is_none())?;
     let is_name =
         name.starts_with(char::is_alphabetic) && name.chars().all(|c| c.is_alphanumeric() || c == '-');
-    let names: Vec<&str> = PRESETS.iter().map(|preset| preset.name).collect();
+    let names: Vec<&str> = PRESETS.iter().map(|preset| preset.name).collect_vec();
     let start = line.len() - name.len();
     let place = Place { source: 0, start, end: line.len() };
     is_name.then(|| Problem::unknown("fault plan", name, &names).at(place).within("faults"))

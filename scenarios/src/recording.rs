@@ -6,9 +6,10 @@
 use checks::outage;
 use checks::verdict::Verdict;
 use sim_core::any::AnyNode;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::observer::Watcher;
 use sim_core::recording::{Glance, NODES_MAX, Part, Recorder};
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::Key;
 
@@ -94,7 +95,8 @@ fn keys(outcome: &Outcome) -> Vec<Option<Key>> {
     accused(outcome).filter_map(|place| entries.get(place)).for_each(|entry| add(entry.operation.key));
     let mut asked: SortedMap<Option<Key>, usize> = SortedMap::new();
     entries.iter().for_each(|entry| *asked.entry(entry.operation.key).or_default() += 1);
-    let mut asked: Vec<(usize, Option<Key>)> = asked.into_iter().map(|(key, count)| (count, key)).collect();
+    let mut asked: Vec<(usize, Option<Key>)> =
+        asked.into_iter().map(|(key, count)| (count, key)).collect_vec();
     asked.order_by_key(|(count, key)| (std::cmp::Reverse(*count), *key));
     asked.into_iter().for_each(|(_, key)| add(key));
     keys.order();

@@ -8,6 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use checks::verdict::Verdict;
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::campaign::disk::{System, replace};
@@ -124,7 +125,7 @@ impl Regressions {
             Err(why) => return Err(ScenarioError::Unreadable { path: path.display().to_string(), why }),
         };
         let capsules = Capsule::parse_all(&text, &path.display().to_string(), &loaded.scenario.model)?;
-        let runs = capsules.into_iter().map(|(text, capsule)| Kept { text, capsule }).collect();
+        let runs = capsules.into_iter().map(|(text, capsule)| Kept { text, capsule }).collect_vec();
         Ok(Some(Regressions { path, runs }))
     }
 
@@ -157,7 +158,7 @@ impl Regressions {
             let differs = |(name, value): &(&String, &String)| then.get(*name) != Some(*value);
             changed.extend(now.iter().filter(differs).map(|(name, _)| name.clone()));
         }
-        changed.into_iter().collect::<Vec<_>>().join(", ")
+        changed.into_iter().collect_vec().join(", ")
     }
 
     /// Runs all of them again.

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use serde_json::{Value, json};
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::campaign::folder::Folder;
 use crate::campaign::lines::{Builds, Lines};
@@ -41,7 +41,7 @@ pub struct Difference {
 pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, ScenarioError> {
     let recipe = Recipe::read(folder)?;
     let has_all = |own: &Variant| set.iter().all(|wanted| own.set.contains(wanted));
-    let mut matching: Vec<_> = recipe.scenarios().iter().filter(|(_, own)| has_all(own)).collect();
+    let mut matching = recipe.scenarios().iter().filter(|(_, own)| has_all(own)).collect_vec();
     let mut logs = Vec::new();
     for name in [RUNS, WORLDS] {
         logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
@@ -52,7 +52,7 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
         matching.drain(..matching.len().saturating_sub(1));
     }
     let [(hash, _)] = matching.as_slice() else {
-        let own = if matching.is_empty() { recipe.scenarios().iter().collect() } else { matching };
+        let own = if matching.is_empty() { recipe.scenarios().iter().collect_vec() } else { matching };
         let path = folder.path().display();
         // Where overrides do not tell them apart, their files do.
         let is_told = own.iter().enumerate().all(|(i, (_, a))| own[..i].iter().all(|(_, b)| a.set != b.set));
@@ -64,7 +64,7 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
         return Err(ScenarioError::Folder(format!(
             "{path}: runs of {} scenarios; {how}:\n  {}",
             own.len(),
-            lines.collect::<Vec<_>>().join("\n  ")
+            lines.collect_vec().join("\n  ")
         )));
     };
     let mut fingerprint = None;
@@ -103,7 +103,7 @@ impl Repeated {
             "version": VERSION,
             "runs": self.runs,
             "without_scenario": self.lost,
-            "differences": self.differences.iter().map(difference).collect::<Vec<_>>(),
+            "differences": self.differences.iter().map(difference).collect_vec(),
         })
     }
 }

@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::Time;
 use sim_core::trace::{Line, Trace};
@@ -101,7 +102,7 @@ const CHAIN_ENDS: (usize, usize) = (5, 45);
 pub fn chain(lines: &[Line]) -> String {
     let text = folded(lines);
     let (first, last) = CHAIN_ENDS;
-    let told: Vec<&str> = text.lines().collect();
+    let told: Vec<&str> = text.lines().collect_vec();
     if told.len() <= first + last + 1 {
         return text;
     }

@@ -8,10 +8,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use models::model::{Model, Replicas};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::machine::Machine;
 use sim_core::peer::Peer;
 use sim_core::record::{Agreed, Measure, Record, Violation};
-use sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 use sim_core::value::Key;
 use sim_core::world::limits::Pulse;
@@ -162,7 +163,7 @@ pub(crate) fn holdings<M: Model>(states: States<'_, M::Node>, at: Time) -> Holdi
     if !M::REPLICATED {
         return M::held(states.live()).map_or(Holdings::Unknown, Holdings::Held);
     }
-    let nodes: Vec<(Peer, &M::Node)> = states.live().collect();
+    let nodes: Vec<(Peer, &M::Node)> = states.live().collect_vec();
     M::replicas(&nodes, at).map_or(Holdings::Unknown, Holdings::Replicas)
 }
 

@@ -10,6 +10,7 @@ use checks::verdict::Verdict;
 use serde_json::{Value, json};
 use sim_core::any::AnyNode;
 use sim_core::change::Change;
+use sim_core::lists::CollectVec as _;
 use sim_core::observer::Watcher;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
@@ -132,7 +133,7 @@ impl Outcome {
                 )
             }
         };
-        missing.map(line).collect()
+        missing.map(line).collect_vec()
     }
 
     /// The fault lines that never struck, in words.
@@ -140,14 +141,14 @@ impl Outcome {
     pub fn idle_faults(&self, loaded: &Loaded) -> Vec<String> {
         let struck = |place: usize| self.record.faults.iter().any(|fault| fault.line == place);
         let idle = (0..loaded.scenario.faults.len()).filter(|place| !struck(*place));
-        idle.map(|place| format!("faults[{place}] never struck")).collect()
+        idle.map(|place| format!("faults[{place}] never struck")).collect_vec()
     }
 
     /// The marks that a scenario's `Sometimes` wants and that this run never made.
     #[must_use]
     pub fn never_fired(&self) -> Vec<&str> {
         let unseen = self.checks.iter().filter(|check| check.verdict.word() == "unknown");
-        unseen.filter_map(|check| check.name.strip_prefix("sometimes ")).collect()
+        unseen.filter_map(|check| check.name.strip_prefix("sometimes ")).collect_vec()
     }
 
     /// The document that `run --json` prints.
@@ -163,13 +164,13 @@ impl Outcome {
                     "fault": fault.fault,
                     "at_ns": fault.at.0,
                     "until_ns": fault.until.map(|until| until.0),
-                    "targets": fault.targets.iter().map(name).collect::<Vec<_>>(),
+                    "targets": fault.targets.iter().map(name).collect_vec(),
                     "detail": fault.detail,
                     "line": fault.line,
                     "no_effect": fault.no_effect(),
                 })
             })
-            .collect();
+            .collect_vec();
         json!({
             "schema": 1,
             "scenario": record.scenario,
@@ -181,7 +182,7 @@ impl Outcome {
             "simulated_ns": record.ended.0,
             "verdict": self.verdict(),
             "as_expected": self.as_expected,
-            "checks": self.checks.iter().map(check_json).collect::<Vec<_>>(),
+            "checks": self.checks.iter().map(check_json).collect_vec(),
             "metrics": self.metrics,
             "marks": sorted(&record.marks),
             "faults": faults,
@@ -204,7 +205,7 @@ pub(crate) fn check_json(check: &CheckResult) -> Value {
             "headline": witness.headline,
             "story": witness.story,
             "entries": witness.entries,
-            "edges": witness.edges.iter().map(|e| json!({"from": e.from, "to": e.to, "why": e.why})).collect::<Vec<_>>(),
+            "edges": witness.edges.iter().map(|e| json!({"from": e.from, "to": e.to, "why": e.why})).collect_vec(),
         });
     }
     value

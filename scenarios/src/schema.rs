@@ -17,6 +17,7 @@ use sim_core::describe::Describe;
 use sim_core::disk::DiskConfig;
 use sim_core::fault::planned::identities;
 use sim_core::fault::{FaultLine, PlannedFault};
+use sim_core::lists::CollectVec as _;
 use sim_core::network::link::LinkConfig;
 use sim_core::network::topology::Topology;
 use sim_core::network::{Draws, NetworkConfig};
@@ -417,7 +418,7 @@ impl Scenario {
     /// The fault plan in the engine's form, without the identities of its lines.
     #[must_use]
     pub fn fault_lines(&self) -> Vec<FaultLine> {
-        self.faults.iter().cloned().map(FaultLine::from).collect()
+        self.faults.iter().cloned().map(FaultLine::from).collect_vec()
     }
 
     /// The scenario's world with these nodes.

@@ -1,7 +1,7 @@
 //! Nodes with settings of their own: mixed versions, and upgrades that take effect when a node boots again.
 
 use sim_core::any::AnyConfig;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::time::Time;
 use sim_core::world::{ConfigError, NodeGroup};
 
@@ -18,7 +18,7 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
     let names = scenario.world(base.clone(), 0).names();
     let mut nodes = singles(base, &names.places);
     // The latest that has begun applies, whatever the order of the lines.
-    let mut versions: Vec<_> = versions.iter().collect();
+    let mut versions = versions.iter().collect_vec();
     versions.order_by_key(|version| version.from);
     for version in versions {
         let own = singles(version.model.get().groups(&machines), &names.places);
@@ -37,10 +37,10 @@ fn singles(groups: Vec<NodeGroup<AnyConfig>>, places: &[String]) -> Vec<NodeGrou
     let each = groups.into_iter().flat_map(|group| (0..group.count).map(move |_| group.clone()));
     let single = |(place, group): (usize, NodeGroup<AnyConfig>)| NodeGroup {
         count: 1,
-        places: places.get(place).filter(|place| !place.is_empty()).cloned().into_iter().collect(),
+        places: places.get(place).filter(|place| !place.is_empty()).cloned().into_iter().collect_vec(),
         ..group
     };
-    each.enumerate().map(single).collect()
+    each.enumerate().map(single).collect_vec()
 }
 
 /// Whether the versions fit the scenario.

@@ -94,6 +94,7 @@ pub mod fingerprint;
 pub mod history;
 #[doc(hidden)]
 pub mod kinds;
+pub mod lists;
 pub mod lone;
 pub mod machine;
 pub mod network;

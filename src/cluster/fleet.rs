@@ -11,7 +11,8 @@ use scenarios::campaign::recipe::RECIPE;
 use scenarios::found::{Cause, Found};
 use scenarios::replay::command;
 use scenarios::run::{RunOptions, run};
-use scenarios::sim_core::sorted::{Order as _, SortedMap};
+use scenarios::sim_core::lists::{CollectVec as _, Order as _};
+use scenarios::sim_core::sorted::SortedMap;
 
 use super::job::{RESULT, State};
 use crate::output::{self, Trouble, cannot};
@@ -66,7 +67,7 @@ fn collect(dir: &Path, jobs: &mut Vec<Finished>) -> Result<(), Trouble> {
         return Ok(());
     }
     let entries = std::fs::read_dir(dir).with_context(|| dir.display().to_string())?;
-    let mut below: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+    let mut below: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect_vec();
     below.order();
     below.iter().filter(|path| path.is_dir()).try_for_each(|path| collect(path, jobs))
 }
@@ -113,6 +114,6 @@ fn fleet(jobs: &[Finished], out: &Path) -> Result<Fleet, Trouble> {
         });
     }
     failures.order_by_key(|failure| std::cmp::Reverse(failure.runs));
-    let days = days.into_iter().map(|(day, (runs, failed))| (day, runs, failed)).collect();
+    let days = days.into_iter().map(|(day, (runs, failed))| (day, runs, failed)).collect_vec();
     Ok(Fleet { days, failures, commits })
 }

@@ -8,6 +8,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use scenarios::plain::quoted;
 use scenarios::shard::MANIFEST;
 use scenarios::sim_core::fingerprint::content;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{build, program};
 use serde::{Deserialize, Serialize};
 
@@ -229,13 +230,13 @@ impl Job {
 
     /// The folders of its shards.
     pub fn folders(&self) -> Vec<PathBuf> {
-        (0..self.shards).map(|shard| self.dir.join("shards").join(shard.to_string())).collect()
+        (0..self.shards).map(|shard| self.dir.join("shards").join(shard.to_string())).collect_vec()
     }
 
     /// The shards that have not ended.
     pub fn missing(&self) -> Vec<u64> {
         let folders = self.folders().into_iter().zip(0..);
-        folders.filter(|(dir, _)| !dir.join(MANIFEST).exists()).map(|(_, shard)| shard).collect()
+        folders.filter(|(dir, _)| !dir.join(MANIFEST).exists()).map(|(_, shard)| shard).collect_vec()
     }
 
     /// The merge of its shards into its result.

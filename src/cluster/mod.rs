@@ -15,6 +15,7 @@ use clap::{Args, Parser as _, Subcommand, ValueHint};
 use scenarios::campaign::part::Part;
 use scenarios::plain::quoted;
 use scenarios::shard::Manifest;
+use scenarios::sim_core::lists::CollectVec as _;
 
 use self::engine::Engine;
 use self::fleet::ReportArgs;
@@ -93,7 +94,8 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, Trouble> {
     let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
     let (options, rest) = words.split_at(end);
     let json = options.iter().any(|word| word == "--json");
-    let words: Vec<String> = options.iter().filter(|word| *word != "--json").chain(rest).cloned().collect();
+    let words: Vec<String> =
+        options.iter().filter(|word| *word != "--json").chain(rest).cloned().collect_vec();
     let planned = planned(name, &words)?;
     if args.stop_after.is_some() && name != "explore" {
         return Err(cannot(format!(

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use scenarios::campaign::log::{RUNS, WORLDS};
 use scenarios::explore::causes;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sim_core::sorted::SortedSet;
 
 use super::job::{Job, State};
@@ -34,7 +35,7 @@ const TELL: Duration = Duration::from_secs(60);
 /// Follows a job to its end.
 pub fn watch(job: &Job, state: &State, enough: Option<u64>, stop: &AtomicBool) -> Result<End, Trouble> {
     let terminal = std::io::stderr().is_terminal();
-    let mut logs: Vec<Log> = job.folders().into_iter().map(Log::new).collect();
+    let mut logs: Vec<Log> = job.folders().into_iter().map(Log::new).collect_vec();
     let (started, mut asked, mut told) = (now(), now(), now());
     let mut failures = SortedSet::new();
     let mut is_idle = false;
@@ -95,7 +96,7 @@ fn progress(job: &Job, logs: &[Log], (missing, failures): (usize, usize), starte
 
 /// The engine has nothing to do any more, and shards are missing.
 fn unfinished(job: &Job, missing: &[u64]) -> Trouble {
-    let names: Vec<String> = missing.iter().take(10).map(u64::to_string).collect();
+    let names: Vec<String> = missing.iter().take(10).map(u64::to_string).collect_vec();
     let more = if missing.len() > names.len() { ", …" } else { "" };
     let log = job.dir.join("logs").join(format!("{}.txt", missing[0]));
     cannot(format!(

@@ -1,6 +1,7 @@
 //! Properties that are bounds on figures: objectives with error budgets, shares in a part of the run, metrics, marks.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -105,7 +106,7 @@ pub(crate) fn allowed(share: f64) -> f64 {
 pub fn stretches(record: &Record, goal: &Goal) -> Vec<Stretch> {
     let width = record.ended.0 / 60 + 1;
     let mut list: Vec<Stretch> =
-        (0..60).map(|i| Stretch { from: Time(i * width), ..Stretch::default() }).collect();
+        (0..60).map(|i| Stretch { from: Time(i * width), ..Stretch::default() }).collect_vec();
     for entry in &record.history.entries {
         let place = ((entry.invoked.0 / width) as usize).min(list.len() - 1);
         list[place].operations += 1.0;
@@ -161,7 +162,7 @@ pub fn periods(record: &Record, goal: &Goal, period: Span) -> Vec<(Time, f64)> {
     let spent = |(place, (asked, missed)): (u64, (u64, u64))| {
         (asked > 0).then(|| (Time(place * period.0), missed as f64 / asked as f64 / allowed))
     };
-    (0..).zip(all).filter_map(spent).collect()
+    (0..).zip(all).filter_map(spent).collect_vec()
 }
 
 /// A period as people state it: `30 days`.

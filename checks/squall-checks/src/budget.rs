@@ -5,8 +5,9 @@
 //! until a second is as good as it was before all of them, or until nine of ten are well. Deliberately absent: the objective itself ([`crate::bounds`]).
 
 use sim_core::history::{Entry, Outcome, Reason};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use crate::bounds::{Budget, Goal, budget_over, misses};
@@ -106,7 +107,7 @@ struct Event {
 #[must_use]
 pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Planned]) -> Option<Account> {
     let budget = budget_over(record, goal, period)?;
-    let missed: Vec<&Entry> = record.history.entries.iter().filter(|entry| misses(entry, goal)).collect();
+    let missed: Vec<&Entry> = record.history.entries.iter().filter(|entry| misses(entry, goal)).collect_vec();
     let (events, names) = events(record, goal, planned);
     // How far those reach that begin no later: behind that, nothing need be looked at.
     let reach: Vec<Time> = events
@@ -115,7 +116,7 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
             *reach = event.until.max(*reach);
             Some(*reach)
         })
-        .collect();
+        .collect_vec();
     let met = |entry: &Entry| {
         let end = entry.completed.min(entry.invoked + goal.within);
         let last = events.partition_point(|event| event.from <= end);
@@ -134,7 +135,7 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
     let all = missed.len() as f64;
     let cause = |(group, (own, why)): (Option<usize>, Part)| {
         let missed: u64 = why.values().sum();
-        let mut why: Vec<(Why, u64)> = why.into_iter().collect();
+        let mut why: Vec<(Why, u64)> = why.into_iter().collect_vec();
         why.order_by_key(|(_, count)| std::cmp::Reverse(*count));
         Cause {
             name: group.map(|group| names[group].clone()),
@@ -145,7 +146,7 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
             why,
         }
     };
-    let mut causes: Vec<Cause> = parts.into_iter().map(cause).collect();
+    let mut causes: Vec<Cause> = parts.into_iter().map(cause).collect_vec();
     causes.order_by_key(|cause| std::cmp::Reverse(cause.missed));
     Some(Account { budget, causes })
 }
@@ -175,7 +176,7 @@ fn events(record: &Record, goal: &Goal, planned: &[Planned]) -> (Vec<Event>, Vec
         Ok(line) => name(record, *line),
         Err(name) => (*name).to_string(),
     });
-    let names = names.collect();
+    let names = names.collect_vec();
     (events, names)
 }
 
@@ -186,7 +187,7 @@ const NAMED: usize = 3;
 fn name(record: &Record, line: usize) -> String {
     let mut own = record.effective_faults().filter(|fault| fault.line == line);
     let Some(first) = own.next() else { return String::new() };
-    let targets: Vec<String> = first.targets.iter().map(|peer| record.name_of(*peer)).collect();
+    let targets: Vec<String> = first.targets.iter().map(|peer| record.name_of(*peer)).collect_vec();
     let is_one = (1..=NAMED).contains(&targets.len()) && own.all(|fault| fault.targets == first.targets);
     if is_one { format!("{} of {}", first.fault, targets.join(", ")) } else { first.fault.clone() }
 }
@@ -254,7 +255,7 @@ impl Reasons {
         let shed = told(record, "turned away").iter().filter(|own| own.value > 0);
         windows.extend(shed.map(|own| (own.at, Why::Shed(service_of(record, own.node).to_string()))));
         windows.order();
-        let mut ends: Vec<Time> = told(record, "requests").iter().map(|own| own.at).collect();
+        let mut ends: Vec<Time> = told(record, "requests").iter().map(|own| own.at).collect_vec();
         ends.order();
         let gaps = ends.windows(2).map(|pair| pair[1].since(pair[0]));
         let window = gaps.filter(|gap| *gap > Span::ms(1)).min().unwrap_or_default();

@@ -8,8 +8,8 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
+use sim_core::lists::Order as _;
 use sim_core::record::{Record, TraceSpan};
-use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 
 use crate::metrics::About;

@@ -1,6 +1,7 @@
 //! The longest time in which almost no operation succeeds, though clients ask: a partition, or a collapse that outlasts its cause.
 
 use sim_core::history::{Entry, Outcome, Reason};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -29,7 +30,7 @@ pub fn longest(record: &Record) -> Option<Outage> {
     let is_known = |entry: &&Entry| {
         !matches!(entry.outcome, Outcome::Failed(Reason::EndOfRun) | Outcome::Unknown(Reason::EndOfRun))
     };
-    let asked: Vec<&Entry> = record.history.entries.iter().filter(is_known).collect();
+    let asked: Vec<&Entry> = record.history.entries.iter().filter(is_known).collect_vec();
     let part = |at: Time| {
         let place = u128::from(at.0) * PARTS as u128 / u128::from(record.ended.0.max(1));
         usize::try_from(place).unwrap_or(PARTS).min(PARTS - 1)
@@ -72,7 +73,7 @@ pub fn of_clients(record: &Record) -> Vec<Span> {
         let next = |at: &Time| served.get(served.partition_point(|own| own < at)).copied();
         asked.iter().map(|at| next(at).unwrap_or(record.ended).since(*at)).max().unwrap_or_default()
     };
-    asked.into_iter().map(longest).collect()
+    asked.into_iter().map(longest).collect_vec()
 }
 
 #[cfg(test)]

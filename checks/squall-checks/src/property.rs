@@ -4,6 +4,7 @@
 //! are watched while a run goes on, which are the models' invariants.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -26,10 +27,10 @@ fn densest_not_ok(record: &Record, among: impl Fn(&Entry) -> bool) -> Vec<usize>
     let failed: Vec<(usize, Time)> = entries
         .filter(|(_, entry)| !entry.is_ok() && among(entry))
         .map(|(place, entry)| (place, entry.invoked))
-        .collect();
+        .collect_vec();
     let within = |from: &usize| failed[*from..].partition_point(|(_, at)| *at < failed[*from].1 + STRETCH);
     let densest = (0..failed.len()).rev().max_by_key(within).unwrap_or(0);
-    failed.into_iter().skip(densest).map(|(place, _)| place).take(10).collect()
+    failed.into_iter().skip(densest).map(|(place, _)| place).take(10).collect_vec()
 }
 
 fn at_least(
@@ -107,7 +108,7 @@ pub fn recovers(record: &Record, phases: &Phases, within: Span) -> Judged {
 #[must_use]
 pub fn latency(record: &Record, share: f64, bound: Span) -> Judged {
     let ok = record.history.entries.iter().filter(|entry| entry.is_ok());
-    let mut took: Vec<Span> = ok.map(|entry| entry.completed.since(entry.invoked)).collect();
+    let mut took: Vec<Span> = ok.map(|entry| entry.completed.since(entry.invoked)).collect_vec();
     took.sort_unstable();
     match percentile(&took, share) {
         None => unknown("nothing to check: no operation succeeded"),
@@ -122,7 +123,7 @@ pub fn latency(record: &Record, share: f64, bound: Span) -> Judged {
                 .iter()
                 .enumerate()
                 .filter(|(_, entry)| entry.is_ok() && entry.completed.since(entry.invoked) > bound);
-            fail("slow", headline, slow.map(|(i, _)| i).take(10).collect())
+            fail("slow", headline, slow.map(|(i, _)| i).take(10).collect_vec())
         }
     }
 }

@@ -4,8 +4,8 @@
 //! Sources: White, "An effective truncation heuristic for bias reduction in simulation output", Simulation 69(6), 1997; Law,
 //! "Simulation Modeling and Analysis", §9.5.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use crate::statistics::{half_width, mean_variance};
@@ -41,11 +41,11 @@ pub fn course(record: &Record) -> Option<Course> {
     }
     let ok = record.history.entries.iter().filter(|entry| entry.is_ok());
     let mut latencies: Vec<(Time, f64)> =
-        ok.map(|entry| (entry.invoked, entry.completed.since(entry.invoked).0 as f64 / 1e6)).collect();
+        ok.map(|entry| (entry.invoked, entry.completed.since(entry.invoked).0 as f64 / 1e6)).collect_vec();
     latencies.order_by_key(|(at, _)| *at);
     let groups = latencies.chunks_exact(GROUP);
     let values: Vec<f64> =
-        groups.map(|group| group.iter().map(|(_, ms)| ms).sum::<f64>() / GROUP as f64).collect();
+        groups.map(|group| group.iter().map(|(_, ms)| ms).sum::<f64>() / GROUP as f64).collect_vec();
     if values.len() < VALUES_MIN {
         return None;
     }
@@ -55,7 +55,7 @@ pub fn course(record: &Record) -> Option<Course> {
     }
     let rest = &values[cut..];
     let means: Vec<f64> =
-        rest.chunks_exact(rest.len() / BATCHES).take(BATCHES).map(|own| mean_variance(own).0).collect();
+        rest.chunks_exact(rest.len() / BATCHES).take(BATCHES).map(|own| mean_variance(own).0).collect_vec();
     let (mean_ms, variance) = mean_variance(&means);
     Some(Course::Steady {
         from: latencies[cut * GROUP].0,

@@ -4,6 +4,7 @@
 //! predecessor's: the Update Propagation Invariant. A server that returns after its removal may have updates that nobody else
 //! has, and discards them.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use super::message::{Message, Update};
@@ -71,7 +72,7 @@ impl Server {
             let entries = self.log.behind(after, BATCH.min(self.applied - after) as usize);
             next.sent += entries.len() as u64;
             let update = |(index, entry)| Update { entry, id: self.asked.get(&index).copied() };
-            let updates = (after + 1..).zip(entries).map(update).collect();
+            let updates = (after + 1..).zip(entries).map(update).collect_vec();
             ctx.send(to, Message::Forward { epoch: self.order.epoch, after, updates });
         }
     }

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -43,7 +44,7 @@ impl Node for Master {
 
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Master {
         let mut order = Order {
-            servers: shared.servers().take(shared.settings.length as usize).collect(),
+            servers: shared.servers().take(shared.settings.length as usize).collect_vec(),
             ..Order::default()
         };
         let journal =
@@ -75,7 +76,7 @@ impl Node for Master {
             self.set(self.order.servers.clone(), newcomer, ctx);
         } else if is_copied && epoch == self.order.epoch && newcomer.is_some() {
             ctx.mark("server added");
-            self.set(self.order.line().collect(), None, ctx);
+            self.set(self.order.line().collect_vec(), None, ctx);
         }
         self.tell(from, Some(sent), ctx);
     }
@@ -86,7 +87,7 @@ impl Node for Master {
         let reports = |server: &Peer| self.seen.get(server).is_some_and(|seen| now.since(seen.at) < timeout);
         let is_new = now.since(self.booted) < timeout;
         let order = &self.order;
-        let up: Vec<Peer> = order.servers.iter().copied().filter(|own| is_new || reports(own)).collect();
+        let up: Vec<Peer> = order.servers.iter().copied().filter(|own| is_new || reports(own)).collect_vec();
         if up.is_empty() {
             // Any of them has everything that clients were told of, so the first to return goes on alone.
             return;
@@ -128,7 +129,7 @@ impl Master {
         self.journal.append(ctx, |out| order.write(out));
         self.order = Arc::new(order);
         ctx.status("master", self.order.epoch);
-        for server in self.seen.keys().copied().collect::<Vec<Peer>>() {
+        for server in self.seen.keys().copied().collect_vec() {
             self.tell(server, None, ctx);
         }
     }

@@ -4,6 +4,7 @@ use std::fmt::{self, Debug, Formatter};
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::RequestId;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
@@ -200,7 +201,7 @@ impl Message {
 impl Debug for Message {
     /// One line: `forward e2 after 7 [write x1 235]`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let list = |servers: &[Peer]| servers.iter().map(Peer::to_string).collect::<Vec<_>>().join(" → ");
+        let list = |servers: &[Peer]| servers.iter().map(Peer::to_string).collect_vec().join(" → ");
         match self {
             Message::Report { epoch, is_copied, .. } => {
                 write!(f, "report e{epoch}{}", if *is_copied { ", the newcomer has everything" } else { "" })
@@ -210,12 +211,13 @@ impl Debug for Message {
                 order.newcomer.map_or(Ok(()), |newcomer| write!(f, ", newcomer {newcomer}"))
             }
             Message::Connect { epoch, history } => {
-                let history: Vec<String> = history.iter().map(ToString::to_string).collect();
+                let history: Vec<String> = history.iter().map(ToString::to_string).collect_vec();
                 write!(f, "connect e{epoch}, has [{}]", history.join(", "))
             }
             Message::Connected { epoch, index } => write!(f, "connected e{epoch}, equal up to {index}"),
             Message::Forward { epoch, after, updates } => {
-                let updates: Vec<String> = updates.iter().map(|update| update.entry.to_string()).collect();
+                let updates: Vec<String> =
+                    updates.iter().map(|update| update.entry.to_string()).collect_vec();
                 write!(f, "forward e{epoch} after {after} [{}]", updates.join(", "))
             }
             Message::Ack { epoch, index } => write!(f, "ack e{epoch} up to {index}"),

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 use sim_core::disk::Disk;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::value::{Call, Operation};
@@ -18,7 +19,7 @@ use crate::wal::peek;
 
 /// A chain in words: `n0 → n1 → n2, n3 copies`.
 fn chain(order: &Order) -> String {
-    let mut text = order.servers.iter().map(Peer::to_string).collect::<Vec<_>>().join(" → ");
+    let mut text = order.servers.iter().map(Peer::to_string).collect_vec().join(" → ");
     if let Some(newcomer) = order.newcomer {
         write!(text, ", {newcomer} copies").expect("a string");
     }
@@ -50,7 +51,7 @@ pub(super) fn object(node: &Member) -> Value {
     let order = order(node);
     let mut view = json!({
         "order": order.epoch,
-        "chain": order.servers.iter().map(Peer::to_string).collect::<Vec<_>>(),
+        "chain": order.servers.iter().map(Peer::to_string).collect_vec(),
         "newcomer": order.newcomer.map(|newcomer| newcomer.to_string()),
     });
     if let Member::Server(server) = node {
@@ -101,7 +102,7 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
 
 /// The objects of the tail in the latest order.
 pub(super) fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Held> {
-    let nodes: Vec<&Member> = nodes.map(|(_, node)| node).collect();
+    let nodes: Vec<&Member> = nodes.map(|(_, node)| node).collect_vec();
     let latest = nodes.iter().map(|node| order(node)).max_by_key(|order| order.epoch)?;
     let tail = nodes.iter().find_map(|node| match node {
         Member::Server(server) if latest.tail() == Some(server.me) && server.order.epoch == latest.epoch => {
@@ -109,5 +110,5 @@ pub(super) fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Optio
         }
         _ => None,
     })?;
-    Some(tail.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect())
+    Some(tail.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect_vec())
 }

@@ -1,5 +1,6 @@
 //! The grow-only set (INRIA RR-7506, §3.3.1): joining is the union.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
 use sim_core::value::{Call, Value};
 
@@ -50,6 +51,6 @@ impl Replicated for GSet {
     }
 
     fn value(&self) -> Value {
-        Value::List(self.iter().cloned().collect())
+        Value::List(self.iter().cloned().collect_vec())
     }
 }

@@ -5,6 +5,7 @@
 //! Deliberately absent: pushing to those that have not acknowledged, which is [`super::spread`].
 
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 
@@ -47,7 +48,7 @@ impl CrdtNode {
         }
         if !self.rumors.hot.is_empty() {
             ctx.mark("rumors told");
-            let numbers = self.rumors.hot.keys().copied().collect();
+            let numbers = self.rumors.hot.keys().copied().collect_vec();
             self.leave(Out::Send(other, Message::Rumor { objects, numbers }), ctx);
         }
     }
@@ -81,7 +82,7 @@ impl CrdtNode {
 
     /// Place and hash of each object.
     fn hashes(&self) -> Vec<(u64, u64)> {
-        self.objects().states.iter().map(|object| (content(object.0), content(&object))).collect()
+        self.objects().states.iter().map(|object| (content(object.0), content(&object))).collect_vec()
     }
 
     fn below(&self, leaves: &[u32]) -> Objects {

@@ -38,6 +38,7 @@ pub mod state;
 mod tests;
 pub mod two_phase_set;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -107,7 +108,7 @@ impl Model for Crdt {
             |key: &Option<sim_core::value::Key>| key.map_or_else(String::new, |key| format!("x{key}: "));
         let lines =
             node.objects().states.iter().map(|(key, state)| format!("{}{}", name(key), state.value()));
-        lines.collect::<Vec<_>>().join("\n")
+        lines.collect_vec().join("\n")
     }
 
     fn glance(node: &CrdtNode, glance: &mut Glance) {

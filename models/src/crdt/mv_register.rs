@@ -1,7 +1,8 @@
 //! The multi-value register (INRIA RR-7506, §3.2.2; its deltas: Almeida, Shoker & Baquero, JPDC 2018, §7.3): writes that
 //! did not know of each other are all kept, until one that knows of them is made.
 
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -43,7 +44,7 @@ impl Replicated for MvRegister {
     }
 
     fn value(&self) -> Value {
-        let mut values: Vec<Value> = self.values.values().cloned().collect();
+        let mut values: Vec<Value> = self.values.values().cloned().collect_vec();
         values.order();
         match values.len() {
             0 => Value::Nil,

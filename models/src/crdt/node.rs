@@ -12,6 +12,7 @@ use std::hash::{Hash, Hasher};
 
 use sim_core::carried::Carried;
 use sim_core::disk::{FileId, SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -385,7 +386,7 @@ impl CrdtNode {
             moved.insert(draw, first);
             Peer::node(drawn)
         };
-        (0..self.crdt.fanout.min(others)).map(pick).collect()
+        (0..self.crdt.fanout.min(others)).map(pick).collect_vec()
     }
 
     fn tell(&mut self, other: Peer, ctx: &mut Ctx<'_>) {

@@ -4,6 +4,7 @@
 //! A removal takes away the insertions that its replica had seen and no others: of an insertion and a removal that did
 //! not know of each other, the insertion wins.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Call, Value};
 
@@ -42,7 +43,7 @@ impl Lattice for OrSet {
         if let Some(seen) = other.seen.singles() {
             // A delta has seen few insertions; those that it does not hold are removed.
             let holds = |dot: &&Dot| other.elements.values().any(|theirs| theirs.contains(dot));
-            let gone: Vec<&Dot> = seen.iter().filter(|dot| !holds(dot)).collect();
+            let gone: Vec<&Dot> = seen.iter().filter(|dot| !holds(dot)).collect_vec();
             if !gone.is_empty() {
                 keep(&|_, dot| gone.binary_search(&dot).is_err());
             }
@@ -79,6 +80,6 @@ impl Replicated for OrSet {
     }
 
     fn value(&self) -> Value {
-        Value::List(self.elements.keys().cloned().collect())
+        Value::List(self.elements.keys().cloned().collect_vec())
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! Deliberately absent: what clients read, which of two unlike states may be the same.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedSet;
 use sim_core::value::Value;
@@ -14,7 +15,7 @@ use crate::model::{ReplicaState, Replicas};
 pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
     let mut found = Replicas::default();
     let all_up = nodes.first().is_some_and(|(_, node)| nodes.len() == node.nodes() as usize);
-    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
+    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect_vec();
     let keys: SortedSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
     for key in keys {
         let own = |place: usize| nodes[place].1.objects().states.get(key);

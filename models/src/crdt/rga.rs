@@ -4,6 +4,7 @@
 //! Each element names the one it was put behind; of several put behind one, the latest comes first. Removed elements stay
 //! as tombstones, for others may be behind them. Deliberately absent: the removal of tombstones, which takes agreement.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Call, Value};
@@ -38,7 +39,7 @@ impl Rga {
     #[must_use]
     pub fn visible(&self) -> Vec<(Id, &Value)> {
         // Places count from 1; the head has place 0, which also ends a chain.
-        let all: Vec<(&Id, &(Option<Id>, Value))> = self.elements.iter().collect();
+        let all: Vec<(&Id, &(Option<Id>, Value))> = self.elements.iter().collect_vec();
         let place = |id: &Id| all.binary_search_by_key(&id, |(own, _)| own).ok().map(|at| at + 1);
         // Of those behind each element the latest, and for each element the next older one behind the same.
         let (mut latest, mut older) = (vec![0; all.len() + 1], vec![0; all.len() + 1]);
@@ -114,6 +115,6 @@ impl Replicated for Rga {
     }
 
     fn value(&self) -> Value {
-        Value::List(self.visible().into_iter().map(|(_, value)| value.clone()).collect())
+        Value::List(self.visible().into_iter().map(|(_, value)| value.clone()).collect_vec())
     }
 }

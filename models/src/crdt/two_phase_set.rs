@@ -3,6 +3,7 @@
 //! An element that was removed never comes back: a later insertion is acknowledged and has no effect, which is this
 //! type's price for needing no names of updates.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Value};
 
 use super::bytes::stored;
@@ -40,6 +41,6 @@ impl Replicated for TwoPhaseSet {
     }
 
     fn value(&self) -> Value {
-        Value::List(self.inserted.iter().filter(|element| !self.removed.has(element)).cloned().collect())
+        Value::List(self.inserted.iter().filter(|element| !self.removed.has(element)).cloned().collect_vec())
     }
 }

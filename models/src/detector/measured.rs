@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -76,7 +77,7 @@ impl Node for DetectorNode {
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> DetectorNode {
         let now = ctx.now();
         let watch = || (Watch::new(&shared.settings.detector, now), false);
-        let watches = std::iter::repeat_with(watch).take(shared.settings.watchers as usize).collect();
+        let watches = std::iter::repeat_with(watch).take(shared.settings.watchers as usize).collect_vec();
         let node = DetectorNode { shared: Arc::clone(shared), watches };
         let (me, nodes) = (ctx.me().raw(), shared.nodes);
         for back in 0..node.watches.len() {

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -270,7 +271,7 @@ impl AntiEntropyNode {
 
     fn rows_of(&self, subtrees: &[u32]) -> Vec<Row> {
         let inside = |key: &u64| subtrees.iter().any(|subtree| tree::below(content(key), *subtree));
-        self.rows.iter().filter(|(key, _)| inside(key)).map(|(key, row)| (*key, row.0, row.1)).collect()
+        self.rows.iter().filter(|(key, _)| inside(key)).map(|(key, row)| (*key, row.0, row.1)).collect_vec()
     }
 
     /// Hash of a subtree. The hash of a key determines its leaf.

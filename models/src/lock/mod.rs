@@ -14,6 +14,7 @@ mod worker;
 use sim_core::client::ClientConfig;
 use sim_core::client::workload::Ask;
 use sim_core::disk::Disk;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -105,7 +106,7 @@ impl Model for LockService {
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
         let workers = cluster.nodes.saturating_sub(1 + self.servers);
         let storage = Peer::node(workers);
-        let locks = (workers + 1..cluster.nodes).map(Peer::node).collect();
+        let locks = (workers + 1..cluster.nodes).map(Peer::node).collect_vec();
         let rule = match self.compares {
             _ if self.servers > 1 => Rule::Independent,
             true => Rule::Compare,
@@ -123,7 +124,7 @@ impl Model for LockService {
         nodes.find_map(|(_, member)| {
             let Member::Storage(storage) = member else { return None };
             let records = &storage.state().records;
-            Some(records.iter().map(|(key, record)| (*key, vec![record.value.clone()])).collect())
+            Some(records.iter().map(|(key, record)| (*key, vec![record.value.clone()])).collect_vec())
         })
     }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -73,7 +74,7 @@ impl Node for Application {
             metadata: Arc::default(),
             producer: (ctx.me().index() as u64) << 32 | u64::from(ctx.life()),
             requests: u64::from(ctx.life() - 1) << 32,
-            lanes: (0..shared.settings.partitions).map(|_| Lane::default()).collect(),
+            lanes: (0..shared.settings.partitions).map(|_| Lane::default()).collect_vec(),
             turn: 0,
             reads: SortedMap::new(),
             background: background_until(&shared.settings, ctx.now()),
@@ -169,7 +170,7 @@ impl Application {
             let before = |number: u64| (number + each - 1 - partition) / each;
             let numbers = (before(first)..before(self.background)).map(|turn| turn * each + partition);
             let records =
-                numbers.map(|number| Record { key: Some(Key(number)), value: Value::Nil }).collect();
+                numbers.map(|number| Record { key: Some(Key(number)), value: Value::Nil }).collect_vec();
             self.produce_many(partition as u32, records, ctx);
         }
     }

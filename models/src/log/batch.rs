@@ -7,6 +7,7 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
@@ -170,7 +171,7 @@ impl Log {
     pub fn between(&self, from: u64, until: u64, most: usize) -> Vec<Entry> {
         let first = self.entries.partition_point(|entry| entry.end() <= from);
         let rest = self.entries[first..].iter().take_while(|entry| entry.end() <= until);
-        rest.take(most).cloned().collect()
+        rest.take(most).cloned().collect_vec()
     }
 
     /// Records before an offset.

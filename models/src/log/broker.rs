@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -177,7 +178,7 @@ impl Broker {
             return;
         }
         self.metadata = metadata.clone();
-        for number in self.replicas.keys().copied().collect::<Vec<u32>>() {
+        for number in self.replicas.keys().copied().collect_vec() {
             let (Some(replica), Some(state)) =
                 (self.replicas.get_mut(&number), metadata.partitions.get(number as usize))
             else {

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -45,7 +46,7 @@ impl Node for Controller {
 
     fn boot(shared: &Arc<Shared>, ctx: &mut Ctx<'_>) -> Controller {
         let mut metadata = Metadata::first(shared);
-        let mut groups: Vec<Group> = shared.settings.groups.iter().map(|_| Group::default()).collect();
+        let mut groups: Vec<Group> = shared.settings.groups.iter().map(|_| Group::default()).collect_vec();
         let mut transactions = SortedMap::<Peer, Transaction>::new();
         let now = ctx.now();
         let journal = Journal::open(ctx, |record| {
@@ -64,7 +65,7 @@ impl Node for Controller {
         });
         ctx.status("controller", 0);
         ctx.arm(Timer::Session, shared.settings.session_timeout);
-        let seen = metadata.lives.iter().map(|life| (ctx.now(), *life)).collect();
+        let seen = metadata.lives.iter().map(|life| (ctx.now(), *life)).collect_vec();
         let (shared, metadata) = (shared.clone(), Arc::new(metadata));
         let controller = Controller { shared, metadata, journal, seen, groups, transactions };
         (0..controller.groups.len()).for_each(|number| controller.watch(number, ctx));
@@ -96,13 +97,13 @@ impl Node for Controller {
         let (now, timeout) = (ctx.now(), self.shared.settings.session_timeout);
         let ends = |metadata: &Metadata, seen: &[(Time, u32)]| -> Vec<(usize, Time)> {
             let sessions = metadata.lives.iter().enumerate().filter(|(_, life)| **life > 0);
-            sessions.map(|(broker, _)| (broker, seen[broker].0 + timeout)).collect()
+            sessions.map(|(broker, _)| (broker, seen[broker].0 + timeout)).collect_vec()
         };
         let over: Vec<usize> = ends(&self.metadata, &self.seen)
             .into_iter()
             .filter(|(_, end)| *end <= now)
             .map(|(broker, _)| broker)
-            .collect();
+            .collect_vec();
         if !over.is_empty() {
             self.fence(&over, ctx);
         }
@@ -213,7 +214,7 @@ impl Controller {
             } else {
                 ctx.mark("replica out of sync");
             }
-            partition.isr = isr.iter().map(|(replica, _)| *replica).collect();
+            partition.isr = isr.iter().map(|(replica, _)| *replica).collect_vec();
         }
         self.commit(metadata, ctx);
     }

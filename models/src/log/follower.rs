@@ -3,6 +3,8 @@
 //! The offset from which it fetches tells the leader what it has. The high watermark comes with the records, so it is
 //! one reply behind the leader's.
 
+use sim_core::lists::CollectVec as _;
+
 use super::batch::Entry;
 use super::broker::{Broker, Ctx};
 use super::config::Truncation;
@@ -51,7 +53,7 @@ impl Broker {
         if entries.is_empty() {
             self.fetch(number, false, ctx);
         } else {
-            let batches = entries.into_iter().map(|entry| (entry.epoch, entry.at, entry.batch)).collect();
+            let batches = entries.into_iter().map(|entry| (entry.epoch, entry.at, entry.batch)).collect_vec();
             self.append(number, batches, ctx);
         }
     }

@@ -7,6 +7,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
@@ -164,7 +165,7 @@ impl Broker {
         leading.asked.take_if(|(version, _)| *version != state.version);
         if state.isr.len() >= settings.min_insync_replicas as usize {
             let asked = leading.asked.iter().flat_map(|(_, isr)| isr).map(|(peer, _)| *peer);
-            let isr: Vec<Peer> = state.isr.iter().copied().chain(asked).collect();
+            let isr: Vec<Peer> = state.isr.iter().copied().chain(asked).collect_vec();
             // It also waits for followers that are about to join. Otherwise they might never reach it.
             let counts = |(peer, own): &(&Peer, &Follower)| {
                 isr.contains(peer)
@@ -241,7 +242,7 @@ impl Broker {
         let Some(replica) = self.replicas.get(&number) else { return };
         let Some(leading) = &replica.leading else { return };
         let due = leading.followers.iter().filter(|(_, own)| own.is_held && own.end < replica.written);
-        for peer in due.map(|(peer, _)| *peer).collect::<Vec<Peer>>() {
+        for peer in due.map(|(peer, _)| *peer).collect_vec() {
             self.send_records(number, peer, ctx);
         }
     }
@@ -274,7 +275,7 @@ impl Broker {
             && self.metadata.is_up(peer, follower.life)
         {
             let isr =
-                state.isr.iter().map(|own| self.with_life(own)).chain([(peer, follower.life)]).collect();
+                state.isr.iter().map(|own| self.with_life(own)).chain([(peer, follower.life)]).collect_vec();
             self.ask_for(number, isr, ctx);
         }
     }
@@ -282,7 +283,7 @@ impl Broker {
     /// Repeats what the controller has not answered, and asks it to remove followers that have fallen behind.
     pub(super) fn review(&mut self, ctx: &mut Ctx<'_>) {
         let (lag, now) = (self.shared.settings.replica_lag, ctx.now());
-        for number in self.replicas.keys().copied().collect::<Vec<u32>>() {
+        for number in self.replicas.keys().copied().collect_vec() {
             let (Some(state), Some(replica)) = (self.state(number), self.replicas.get(&number)) else {
                 continue;
             };
@@ -294,7 +295,7 @@ impl Broker {
                         let own = leading.followers.get(*peer);
                         own.is_none_or(|own| own.is_caught_up(replica.written, now, lag))
                     };
-                    state.isr.iter().filter(keeps).map(|own| self.with_life(own)).collect()
+                    state.isr.iter().filter(keeps).map(|own| self.with_life(own)).collect_vec()
                 },
                 |(_, asked)| asked.clone(),
             );
@@ -321,6 +322,6 @@ impl Broker {
         let leading = replica.leading.as_ref()?;
         let end = replica.high_watermark;
         let records = replica.log.records(end).filter(|record| record.key == key);
-        (end >= leading.start).then(|| records.map(|record| record.value.clone()).collect())
+        (end >= leading.start).then(|| records.map(|record| record.value.clone()).collect_vec())
     }
 }

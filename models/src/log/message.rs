@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::value::{Key, Value};
 
@@ -312,7 +313,7 @@ fn record(record: &Record) -> String {
 
 /// `[x3 235, x4 236]`.
 fn records<'r>(records: impl Iterator<Item = &'r Record>) -> String {
-    format!("[{}]", records.map(record).collect::<Vec<String>>().join(", "))
+    format!("[{}]", records.map(record).collect_vec().join(", "))
 }
 
 impl fmt::Debug for Message {
@@ -331,7 +332,7 @@ impl fmt::Debug for Message {
                 })
             }
             Message::AlterIsr { partition, epoch, isr, .. } => {
-                let isr: Vec<String> = isr.iter().map(|(replica, _)| replica.to_string()).collect();
+                let isr: Vec<String> = isr.iter().map(|(replica, _)| replica.to_string()).collect_vec();
                 write!(f, "in sync p{partition} e{epoch}: {}", isr.join(" "))
             }
             Message::Fetch(Fetch { partition, epoch, offset, .. }) => {

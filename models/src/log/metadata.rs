@@ -1,5 +1,6 @@
 //! What the controller knows of brokers and partitions, and tells all others.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use super::Shared;
@@ -34,13 +35,13 @@ impl Metadata {
     /// The first state: all brokers are up for the first time, and every partition has its first replica as the leader.
     pub(super) fn first(shared: &Shared) -> Metadata {
         let partition = |number| {
-            let isr: Vec<Peer> = shared.replicas(number).collect();
+            let isr: Vec<Peer> = shared.replicas(number).collect_vec();
             Partition { leader: isr.first().copied(), epoch: 1, isr, version: 1 }
         };
         Metadata {
             version: 1,
             lives: vec![1; shared.brokers as usize],
-            partitions: (0..shared.settings.all_partitions()).map(partition).collect(),
+            partitions: (0..shared.settings.all_partitions()).map(partition).collect_vec(),
         }
     }
 

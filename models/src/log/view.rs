@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::sorted::SortedMap;
@@ -28,7 +29,7 @@ fn name(peer: Option<Peer>) -> String {
 
 /// `n0 n1 n2`
 fn names(peers: &[Peer]) -> String {
-    peers.iter().map(Peer::to_string).collect::<Vec<String>>().join(" ")
+    peers.iter().map(Peer::to_string).collect_vec().join(" ")
 }
 
 fn role(replica: &Replica) -> String {
@@ -45,7 +46,7 @@ fn partitions(metadata: &Metadata) -> String {
         let Partition { leader, epoch, isr, .. } = partition;
         format!("  partition {number}: led by {} in epoch {epoch}, in sync {}", name(*leader), names(isr))
     };
-    metadata.partitions.iter().zip(0..).map(line).collect::<Vec<String>>().join("\n")
+    metadata.partitions.iter().zip(0..).map(line).collect_vec().join("\n")
 }
 
 /// The partitions of a consumer, each with the offset of the next record.
@@ -58,7 +59,7 @@ fn groups(controller: &Controller) -> String {
     let names = controller.shared.settings.groups.iter().map(|terms| &terms.name);
     let line = |(group, name): (&Group, &String)| {
         let members = group.members.iter().map(|((node, _), member)| {
-            let partitions: Vec<String> = member.partitions.iter().map(u32::to_string).collect();
+            let partitions: Vec<String> = member.partitions.iter().map(u32::to_string).collect_vec();
             format!(", {node} has [{}]", partitions.join(" "))
         });
         let members: String = members.collect();
@@ -79,7 +80,7 @@ pub(super) fn text(node: &Member) -> String {
         Member::Consumer(consumer) => {
             let list =
                 positions(consumer).map(|(partition, next)| format!("partition {partition} at {next}"));
-            let list = list.collect::<Vec<String>>().join(", ");
+            let list = list.collect_vec().join(", ");
             let list = if list.is_empty() { "no partitions" } else { &list };
             format!("  generation {}: {list}", consumer.generation)
         }
@@ -124,18 +125,18 @@ pub(super) fn object(node: &Member) -> Json {
                     })
                 };
                 let groups = controller.groups.iter().zip(&controller.shared.settings.groups);
-                object["groups"] = groups.map(group).collect::<Vec<Json>>().into();
+                object["groups"] = groups.map(group).collect_vec().into();
             }
             object
         }
         Member::View(view) => {
             let (version, positions) = view.state();
             let position = |(partition, next)| json!({ "partition": partition, "next": next });
-            json!({ "version": version, "partitions": positions.map(position).collect::<Vec<Json>>() })
+            json!({ "version": version, "partitions": positions.map(position).collect_vec() })
         }
         Member::Consumer(consumer) => {
             let position = |(partition, next)| json!({ "partition": partition, "next": next });
-            let partitions: Vec<Json> = positions(consumer).map(position).collect();
+            let partitions: Vec<Json> = positions(consumer).map(position).collect_vec();
             json!({ "generation": consumer.generation, "partitions": partitions })
         }
         Member::Application(application) => {
@@ -151,7 +152,7 @@ pub(super) fn object(node: &Member) -> Json {
                     "high_watermark": replica.high_watermark,
                 })
             };
-            json!({ "replicas": broker.replicas.iter().map(replica).collect::<Vec<Json>>() })
+            json!({ "replicas": broker.replicas.iter().map(replica).collect_vec() })
         }
     }
 }
@@ -162,10 +163,10 @@ fn of_metadata(metadata: &Metadata) -> Json {
             "partition": number,
             "leader": partition.leader.map(|leader| leader.to_string()),
             "epoch": partition.epoch,
-            "in_sync": partition.isr.iter().map(Peer::to_string).collect::<Vec<String>>(),
+            "in_sync": partition.isr.iter().map(Peer::to_string).collect_vec(),
         })
     };
-    json!({ "partitions": metadata.partitions.iter().zip(0..).map(partition).collect::<Vec<Json>>() })
+    json!({ "partitions": metadata.partitions.iter().zip(0..).map(partition).collect_vec() })
 }
 
 /// What a node shows after each of its steps.
@@ -217,15 +218,14 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
         };
     }
     let ends = replicas.iter().map(|(number, restored): (&u32, &Restored)| (*number, restored.log.end()));
-    let ends: Vec<(u32, u64)> = ends.filter(|(_, end)| *end > 0).collect();
+    let ends: Vec<(u32, u64)> = ends.filter(|(_, end)| *end > 0).collect_vec();
     let line = |(number, end): &(u32, u64)| format!("  on its disk: partition {number} up to {end}");
     let text = if ends.is_empty() {
         "  on its disk: nothing".into()
     } else {
-        ends.iter().map(line).collect::<Vec<_>>().join("\n")
+        ends.iter().map(line).collect_vec().join("\n")
     };
-    let json =
-        ends.iter().map(|(number, end)| json!({ "partition": number, "end": end })).collect::<Vec<Json>>();
+    let json = ends.iter().map(|(number, end)| json!({ "partition": number, "end": end })).collect_vec();
     Stored { text, json: json!({ "replicas": json }) }
 }
 
@@ -248,11 +248,12 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
         .filter_map(
             |(peer, node)| if let Member::Broker(broker) = node { Some((*peer, broker)) } else { None },
         )
-        .collect();
+        .collect_vec();
     let mut found = Replicas::default();
     let Some((_, first)) = brokers.first() else { return found };
     let settings = &first.shared.settings;
-    found.states = brokers.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect();
+    found.states =
+        brokers.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect_vec();
     for number in 0..settings.all_partitions() {
         let replicas =
             || brokers.iter().enumerate().filter_map(|(at, (_, own))| Some((at, own.replicas.get(&number)?)));
@@ -261,7 +262,7 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
             continue;
         };
         let behind: Vec<usize> =
-            replicas().filter(|(_, own)| !are_equal(&own.log, &newest.log)).map(|(at, _)| at).collect();
+            replicas().filter(|(_, own)| !are_equal(&own.log, &newest.log)).map(|(at, _)| at).collect_vec();
         behind.iter().for_each(|at| found.states[*at].1.behind += 1);
         if behind.is_empty() && replicas().count() == settings.replication_factor as usize {
             let end = i64::try_from(newest.log.end()).unwrap_or(i64::MAX);

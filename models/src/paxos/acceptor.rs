@@ -1,5 +1,6 @@
 //! The acceptor: it promises numbers and accepts values (§2.2).
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use super::config::Bug;
@@ -14,7 +15,7 @@ impl Server {
         }
         self.follow(from, ballot, ctx);
         self.promise(ballot, ctx);
-        let votes = self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())).collect();
+        let votes = self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())).collect_vec();
         self.send_durably(from, Message::Promise { ballot, first, votes }, ctx);
     }
 

@@ -3,6 +3,7 @@
 //! In each instance, a leader proposes one value under a number. So a server that has accepted a value under the leader's
 //! number needs to hear only that the instance is chosen.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Reply;
 use sim_core::peer::Peer;
 
@@ -61,7 +62,7 @@ impl Server {
     pub(super) fn on_missing(&mut self, from: Peer, first: Instance, ctx: &mut Ctx<'_>) {
         if first <= self.chosen {
             let votes = self.votes.range(first..=self.chosen).take(BATCH);
-            let values = votes.map(|(_, vote)| vote.value.clone()).collect();
+            let values = votes.map(|(_, vote)| vote.value.clone()).collect_vec();
             ctx.send(from, Message::Learn { first, values });
         }
     }

@@ -4,6 +4,7 @@ use std::fmt::{self, Debug, Formatter};
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 
 use crate::raft::entry::Command;
 use crate::wal::bytes::{Reader, Writer};
@@ -158,8 +159,8 @@ impl Message {
     /// The values of clients in it.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         let values: Vec<&Value> = match self {
-            Message::Accept { values, .. } | Message::Learn { values, .. } => values.iter().collect(),
-            Message::Promise { votes, .. } => votes.iter().map(|(_, vote)| &vote.value).collect(),
+            Message::Accept { values, .. } | Message::Learn { values, .. } => values.iter().collect_vec(),
+            Message::Promise { votes, .. } => votes.iter().map(|(_, vote)| &vote.value).collect_vec(),
             _ => return,
         };
         values.into_iter().flatten().for_each(|command| command.carries(tell));
@@ -185,14 +186,14 @@ pub(super) fn told(value: &Value) -> String {
 impl Debug for Message {
     /// One line: `accept b3 from 7 [write x1 235], chosen up to 6`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let list = |values: &[Value]| values.iter().map(told).collect::<Vec<_>>().join(", ");
+        let list = |values: &[Value]| values.iter().map(told).collect_vec().join(", ");
         match self {
             Message::Prepare { ballot, first } => write!(f, "prepare b{ballot} from {first}"),
             Message::Promise { ballot, first, votes } => {
                 let vote = |(instance, vote): &(Instance, Vote)| {
                     format!("{instance}: {} b{}", told(&vote.value), vote.ballot)
                 };
-                let votes: Vec<String> = votes.iter().map(vote).collect();
+                let votes: Vec<String> = votes.iter().map(vote).collect_vec();
                 write!(f, "promise b{ballot} from {first} [{}]", votes.join(", "))
             }
             Message::Accept { ballot, first, values, chosen } => {

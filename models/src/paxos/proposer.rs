@@ -1,5 +1,6 @@
 //! The proposer: it stands for election with phase 1 for all instances at once, and leads with phase 2 for each command (§3).
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
 
@@ -173,7 +174,7 @@ impl Server {
         ctx.disarm(Timer::Stand);
         let adopted = votes.last_key_value().map_or(first - 1, |(last, _)| *last);
         let value = |instance| votes.get(&instance).and_then(|vote| vote.value.clone());
-        let values: Vec<Value> = (first..=adopted).map(value).collect();
+        let values: Vec<Value> = (first..=adopted).map(value).collect_vec();
         self.role = Role::Leader(Leading {
             ballot,
             next: first,
@@ -268,7 +269,7 @@ impl Server {
         let looked = std::mem::replace(&mut leading.looked, leading.next);
         let oldest = leading.proposals.first_key_value().filter(|(instance, _)| **instance < looked);
         let repeated = oldest.map(|(first, oldest)| {
-            let values = leading.proposals.values().take(BATCH).map(|own| own.value.clone()).collect();
+            let values = leading.proposals.values().take(BATCH).map(|own| own.value.clone()).collect_vec();
             (oldest.accepted.clone(), Message::Accept { ballot, first: *first, values, chosen })
         });
         for peer in self.others() {

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::value::{Call, Operation};
@@ -53,7 +54,7 @@ pub(super) fn object(server: &Server) -> Json {
         "ballot": server.role.ballot(),
         "promised": server.promised,
         "chosen": server.chosen,
-        "accepted": votes.collect::<Vec<_>>(),
+        "accepted": votes.collect_vec(),
     })
 }
 
@@ -90,12 +91,12 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
 
 /// The objects of the latest leader, if it has no proposals under way.
 pub(super) fn held<'n>(servers: impl Iterator<Item = (Peer, &'n Server)>) -> Option<Held> {
-    let servers: Vec<&Server> = servers.map(|(_, server)| server).collect();
+    let servers: Vec<&Server> = servers.map(|(_, server)| server).collect_vec();
     let latest = servers.iter().max_by_key(|server| server.role.ballot())?;
     let Role::Leader(leading) = &latest.role else { return None };
     let is_outbid = servers.iter().any(|server| server.seen > leading.ballot);
     if is_outbid || !leading.proposals.is_empty() {
         return None;
     }
-    Some(latest.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect())
+    Some(latest.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect_vec())
 }

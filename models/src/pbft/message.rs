@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sim_core::carried::Carried;
 use sim_core::fingerprint::content;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use crate::raft::entry::Command;
@@ -262,7 +263,7 @@ impl fmt::Debug for Message {
             }
             Message::NewView(new) => {
                 let voters: Vec<String> =
-                    new.changes.iter().map(|change| change.replica.to_string()).collect();
+                    new.changes.iter().map(|change| change.replica.to_string()).collect_vec();
                 write!(f, "{kind} v{}, votes of {}", new.view, voters.join(" "))
             }
             Message::Status { view, is_changing, stable, executed } => {
@@ -270,7 +271,7 @@ impl fmt::Debug for Message {
                 write!(f, "{kind}: {state} v{view}, stable #{stable}, executed #{executed}")
             }
             Message::Learn { first, values } => {
-                let values: Vec<String> = values.iter().map(told).collect();
+                let values: Vec<String> = values.iter().map(told).collect_vec();
                 write!(f, "{kind} from #{first}: [{}]", values.join(", "))
             }
             Message::State { sequence, state } => write!(f, "{kind} #{sequence}, {} bytes", state.len()),

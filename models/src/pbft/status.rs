@@ -1,5 +1,6 @@
 //! Help for replicas that lack messages: a replica that does not proceed says how far it is, and the others send what it lacks.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use super::message::{Message, Sequence, Timer, Value, View};
@@ -54,7 +55,7 @@ impl Replica {
             let first = executed + 1;
             let known = self.slots.range(first..).zip(first..=self.executed).take(BATCH);
             let known = known.map_while(|((at, slot), due)| slot.decided.clone().filter(|_| *at == due));
-            let values: Vec<Value> = known.collect();
+            let values: Vec<Value> = known.collect_vec();
             let state = self.checkpoints.states.get(&self.checkpoints.stable);
             if !values.is_empty() {
                 self.send_durably(from, Message::Learn { first, values }, ctx);

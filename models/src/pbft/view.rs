@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::value::{Call, Operation};
@@ -38,7 +39,7 @@ fn latest(replica: &Replica) -> impl Iterator<Item = (Sequence, String, &'static
         let value = slot.decided.as_ref().or(accepted)?;
         Some((*sequence, told(value), phase(replica, *sequence, slot)))
     });
-    let mut known: Vec<_> = known.take(SHOWN).collect();
+    let mut known = known.take(SHOWN).collect_vec();
     known.reverse();
     known.into_iter()
 }
@@ -84,7 +85,7 @@ pub(super) fn object(node: &Member) -> Json {
         "executed": replica.executed,
         "stable": replica.checkpoints.stable,
         "waiting": replica.waiting.len(),
-        "requests": requests.collect::<Vec<_>>(),
+        "requests": requests.collect_vec(),
     })
 }
 
@@ -134,8 +135,8 @@ pub(super) fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Optio
             Member::Replica(replica) if replica.shared.lie(peer).is_none() => Some(replica),
             _ => None,
         })
-        .collect();
+        .collect_vec();
     let latest = honest.iter().max_by_key(|replica| replica.executed)?;
     let is_idle = honest.iter().all(|replica| replica.waiting.is_empty());
-    is_idle.then(|| latest.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect())
+    is_idle.then(|| latest.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect_vec())
 }

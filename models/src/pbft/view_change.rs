@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Span;
 
@@ -35,7 +36,7 @@ impl Replica {
         let (view, stable) = (self.view, self.checkpoints.stable);
         let prepared = self.slots.range(stable + 1..);
         let prepared = prepared.filter_map(|(sequence, slot)| Some((*sequence, slot.prepared.clone()?)));
-        let change = ViewChange { view, replica: self.me, stable, prepared: prepared.collect() };
+        let change = ViewChange { view, replica: self.me, stable, prepared: prepared.collect_vec() };
         self.multicast(Message::ViewChange(Arc::new(change)), ctx);
     }
 
@@ -56,7 +57,7 @@ impl Replica {
         if !self.is_changing || ready <= 2 * self.faulty() {
             return;
         }
-        let votes: Vec<_> = self.changes.values().filter(|vote| vote.view == self.view).cloned().collect();
+        let votes = self.changes.values().filter(|vote| vote.view == self.view).cloned().collect_vec();
         if self.shared.primary(self.view) == self.me && votes.len() > 2 * self.faulty() {
             let new = Arc::new(NewView { view: self.view, changes: votes });
             ctx.mark("view begun");
@@ -78,7 +79,7 @@ impl Replica {
             self.multicast(Message::Prepare { view, sequence, digest }, ctx);
         }
         let early = |(sequence, slot): (&Sequence, &mut Slot)| Some((*sequence, slot.early.take()?));
-        let early: Vec<_> = self.slots.iter_mut().filter_map(early).collect();
+        let early = self.slots.iter_mut().filter_map(early).collect_vec();
         for (sequence, Proposal { view, value, .. }) in early {
             self.on_pre_prepare(self.shared.primary(view), view, sequence, value, ctx);
         }
@@ -104,7 +105,7 @@ impl Replica {
             let value = latest.get(&sequence).and_then(|proposal| proposal.value.clone());
             (sequence, self.accept(sequence, value, ctx))
         });
-        let accepted = accepted.collect();
+        let accepted = accepted.collect_vec();
         self.heard = last;
         // The last record: without it, the view has not begun after a restart.
         self.keep(&Record::View { view: new.view, is_changing: false }, ctx);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -315,7 +316,7 @@ impl Broker {
         }
         lost.into_iter().for_each(|id| self.put_back(id, false, ctx));
         ended.iter().for_each(|(delivery, well)| self.on_end(*delivery, *well, ctx));
-        ctx.send(from, Message::Heard(ended.iter().map(|(delivery, _)| *delivery).collect()));
+        ctx.send(from, Message::Heard(ended.iter().map(|(delivery, _)| *delivery).collect_vec()));
     }
 
     /// A delivery has ended.

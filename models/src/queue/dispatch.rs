@@ -4,6 +4,7 @@
 
 use std::cmp::Reverse;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
@@ -201,21 +202,21 @@ impl Dispatch {
     pub(super) fn lose(&mut self, peer: Peer) -> Vec<u64> {
         self.workers.remove(&peer);
         let of_worker = |(id, out): (&u64, &Out)| (out.worker == peer).then_some((*id, out.until.is_none()));
-        let had: Vec<(u64, bool)> = self.out.iter().filter_map(of_worker).collect();
+        let had: Vec<(u64, bool)> = self.out.iter().filter_map(of_worker).collect_vec();
         had.iter().for_each(|(id, _)| _ = self.out.remove(id));
-        had.into_iter().filter(|(_, returns)| *returns).map(|(id, _)| id).collect()
+        had.into_iter().filter(|(_, returns)| *returns).map(|(id, _)| id).collect_vec()
     }
 
     /// Workers that have not been heard for this long.
     pub(super) fn silent(&self, patience: Span, now: Time) -> Vec<Peer> {
         let is_silent = |worker: &Worker| now.since(worker.heard) >= patience;
-        self.workers.iter().filter(|(_, worker)| is_silent(worker)).map(|(peer, _)| *peer).collect()
+        self.workers.iter().filter(|(_, worker)| is_silent(worker)).map(|(peer, _)| *peer).collect_vec()
     }
 
     /// Deliveries to a worker that it does not have, although they were sent at this time or before.
     pub(super) fn missing(&self, peer: Peer, has: &SortedSet<Delivery>, sent: Time) -> Vec<Delivery> {
         let out = self.out.iter().filter(|(_, out)| out.worker == peer && out.sent <= sent);
-        out.map(|(id, out)| (*id, out.delivery)).filter(|delivery| !has.contains(delivery)).collect()
+        out.map(|(id, out)| (*id, out.delivery)).filter(|delivery| !has.contains(delivery)).collect_vec()
     }
 
     /// A delivery did not arrive. If the task has a visibility timeout, it stays hidden until then. Returns whether it has

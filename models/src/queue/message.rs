@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::value::Value;
 
@@ -226,7 +227,7 @@ fn told((task, number): &Delivery) -> String {
 }
 
 fn list<'d>(deliveries: impl Iterator<Item = &'d Delivery>) -> String {
-    deliveries.map(told).collect::<Vec<String>>().join(" ")
+    deliveries.map(told).collect_vec().join(" ")
 }
 
 impl fmt::Debug for Message {

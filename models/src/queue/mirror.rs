@@ -11,6 +11,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, RequestId};
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -236,12 +237,12 @@ impl Mirrors {
         let unneeded = least.min(self.number).saturating_sub(kept) as usize;
         self.log.drain(..unneeded.min(self.log.len()));
         let done = self.waiting.partition_point(|(number, _)| *number <= least.min(self.durable));
-        self.waiting.drain(..done).map(|(_, id)| id).collect()
+        self.waiting.drain(..done).map(|(_, id)| id).collect_vec()
     }
 
     /// Publishers that wait while this broker leads no more.
     pub(super) fn abandoned(&mut self) -> Vec<RequestId> {
-        if self.leads() { Vec::new() } else { self.waiting.drain(..).map(|(_, id)| id).collect() }
+        if self.leads() { Vec::new() } else { self.waiting.drain(..).map(|(_, id)| id).collect_vec() }
     }
 
     /// Handles the end of a sync. Returns false if the disk failed.
@@ -312,7 +313,7 @@ impl Mirrors {
         let kept = self.number - self.log.len() as u64;
         for (mirror, (now, before)) in &mut self.copied {
             if now == before && *now < self.number {
-                let changes = self.log.iter().skip(now.saturating_sub(kept) as usize).cloned().collect();
+                let changes = self.log.iter().skip(now.saturating_sub(kept) as usize).cloned().collect_vec();
                 let number = (*now).max(kept) + 1;
                 ctx.send(*mirror, Message::Copy { epoch: self.view.epoch, number, changes });
             }
@@ -445,7 +446,7 @@ fn discard(tasks: &mut Tasks, ctx: &mut Ctx<'_>) {
 impl fmt::Debug for View {
     /// `epoch 2, n1 leads, mirrors n2`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mirrors: Vec<String> = self.mirrors.keys().map(Peer::to_string).collect();
+        let mirrors: Vec<String> = self.mirrors.keys().map(Peer::to_string).collect_vec();
         write!(f, "epoch {}, {} leads, mirrors {}", self.epoch, self.leader, mirrors.join(" "))
     }
 }

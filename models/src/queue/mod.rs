@@ -31,6 +31,7 @@ use std::sync::Arc;
 
 use sim_core::disk::Disk;
 use sim_core::kinds;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::value::Call;
@@ -126,7 +127,7 @@ impl Model for TaskQueue {
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
         let brokers = self.brokers(cluster.nodes);
-        let raft = raft::hosted::config((0..brokers).map(Peer::node).collect());
+        let raft = raft::hosted::config((0..brokers).map(Peer::node).collect_vec());
         let shared = Arc::new(Shared { settings: self.clone(), brokers, raft });
         vec![
             cluster.group("n", brokers, MemberConfig::Broker(shared.clone())),

@@ -1,5 +1,6 @@
 //! Tasks in a queue, and the changes that its copies apply in one order.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 use sim_core::value::Value;
@@ -64,7 +65,7 @@ impl Tasks {
     pub fn encode(&self) -> Value {
         let task =
             |(id, task): (&u64, &Task)| Value::List(vec![int(*id), Change::Enqueue(task.clone()).encode()]);
-        Value::List(vec![int(self.next), Value::List(self.all.iter().map(task).collect())])
+        Value::List(vec![int(self.next), Value::List(self.all.iter().map(task).collect_vec())])
     }
 
     /// Reads them back; `None` if the record is something else.

@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -139,8 +140,8 @@ impl Worker {
     /// Tells the broker what it has.
     fn report(&mut self, ctx: &mut Ctx<'_>) {
         let held =
-            self.jobs.keys().copied().chain(self.buffer.iter().map(|(delivery, _)| *delivery)).collect();
-        let ended = self.ended.iter().map(|(delivery, well)| (*delivery, *well)).collect();
+            self.jobs.keys().copied().chain(self.buffer.iter().map(|(delivery, _)| *delivery)).collect_vec();
+        let ended = self.ended.iter().map(|(delivery, well)| (*delivery, *well)).collect_vec();
         ctx.send(self.broker, Message::Consume { life: self.life, held, ended });
         ctx.arm(Timer::Report, self.shared.settings.report());
     }

@@ -5,6 +5,7 @@
 //! simulation, and a stored tree would have to be kept at every change. Deliberately absent: whose version is right,
 //! which merging decides.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 use xxhash_rust::xxh3::xxh3_64;
@@ -75,7 +76,7 @@ impl QuorumNode {
             .iter()
             .filter(|(node, hash)| own.get(node).copied().unwrap_or_default() != *hash)
             .map(|(node, _)| *node)
-            .collect();
+            .collect_vec();
         if differ.is_empty() {
             return;
         }
@@ -87,7 +88,7 @@ impl QuorumNode {
         let own = self.tree(from, deeper);
         let width = deeper - depth;
         let children = differ.iter().flat_map(|node| (node << width)..((node + 1) << width));
-        let nodes = children.map(|child| (child, own.get(&child).copied().unwrap_or_default())).collect();
+        let nodes = children.map(|child| (child, own.get(&child).copied().unwrap_or_default())).collect_vec();
         ctx.send(from, Message::Tree { number: self.number(), depth: deeper, nodes });
     }
 
@@ -99,7 +100,7 @@ impl QuorumNode {
             .filter(|(object, _)| leaves.binary_search(&branch(**object, depth)).is_ok())
             .filter(|(object, _)| self.shares(**object, other))
             .map(|(object, held)| (*object, held.cell.clone()))
-            .collect()
+            .collect_vec()
     }
 
     pub(super) fn on_leaves(

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sim_core::client::level::Level;
 use sim_core::describe::Describe;
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 
 use super::versions::Versions;
@@ -368,7 +369,7 @@ impl Quorum {
     }
 
     fn check_admin(&self, nodes: u32, members: u32) -> Result<(), Wrong> {
-        let mut on: Vec<u32> = (0..members).collect();
+        let mut on: Vec<u32> = (0..members).collect_vec();
         let mut removed: Vec<u32> = Vec::new();
         for (i, line) in self.admin.iter().enumerate() {
             let field = format!("admin[{i}].do");

@@ -5,6 +5,7 @@
 
 use sim_core::client::level::Level;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::value::{Call, Value};
@@ -270,7 +271,7 @@ impl QuorumNode {
             // Who is home to neither stands in for one who is.
             let stands_in = |node: &Peer| !(op.homes.contains(node) || op.also.contains(node));
             let counts = |node: &&Peer| homes.contains(node) || (stand_ins_count && stands_in(node));
-            let answers: Vec<Peer> = who.iter().filter(counts).copied().collect();
+            let answers: Vec<Peer> = who.iter().filter(counts).copied().collect_vec();
             self.shared.enough(level, &answers, homes, region)
         };
         of(&op.homes) && (op.round != Round::Write || op.also.is_empty() || of(&op.also))
@@ -403,7 +404,8 @@ impl QuorumNode {
             self.operations.insert(number, op);
             return;
         }
-        let silent: Vec<Peer> = op.asked.iter().filter(|node| !op.answered.contains(node)).copied().collect();
+        let silent: Vec<Peer> =
+            op.asked.iter().filter(|node| !op.answered.contains(node)).copied().collect_vec();
         let fallbacks = self.fallbacks(&op, silent.len(), ctx);
         for (silent, node) in silent.iter().zip(&fallbacks) {
             let home = op.stands_in_for(*silent).unwrap_or(*silent);
@@ -422,7 +424,7 @@ impl QuorumNode {
             !op.done && may_turn && op.asked.contains(&down) && !op.answered.contains(&down)
         };
         let waiting = self.operations.iter().filter(|(_, op)| waits(op)).map(|(number, _)| *number);
-        for number in waiting.collect::<Vec<Number>>() {
+        for number in waiting.collect_vec() {
             let Some(mut op) = self.operations.remove(&number) else { continue };
             if op.again().is_none() {
                 self.replace(number, &mut op, down, ctx);
@@ -439,7 +441,7 @@ impl QuorumNode {
     /// Those that were asked and have answered, or may.
     fn hoped(&self, op: &Coordination, ctx: &Ctx<'_>) -> Vec<Peer> {
         let hoped = |node: &&Peer| op.answered.contains(node) || self.trusts(**node, ctx);
-        op.asked.iter().filter(hoped).copied().collect()
+        op.asked.iter().filter(hoped).copied().collect_vec()
     }
 
     fn replace(&self, number: Number, op: &mut Coordination, down: Peer, ctx: &mut Ctx<'_>) {
@@ -471,7 +473,7 @@ impl QuorumNode {
         let ring = self.shared.rings(op.epoch).0;
         let taken = |node: &Peer| op.asked.contains(node) || op.also.contains(node);
         let free = |node: &Peer| !taken(node) && self.trusts(*node, ctx);
-        ring.walk(op.object).filter(free).take(count).collect()
+        ring.walk(op.object).filter(free).take(count).collect_vec()
     }
 
     /// Too few have answered, or too late.

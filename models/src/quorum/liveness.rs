@@ -5,6 +5,7 @@
 //! Suspicions are measured as [`crate::detector::measured`] does it. Deliberately absent: agreement on who is down; each
 //! node has its own view, and may be wrong.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::Span;
 
@@ -83,7 +84,7 @@ impl QuorumNode {
     /// Turns from those that are thought down to those that may stand in for them. Whether those asked could be enough.
     pub(super) fn turn_to_the_living(&self, op: &mut Coordination, ctx: &Ctx<'_>) -> bool {
         op.stand_ins.clear();
-        let down: Vec<Peer> = op.asked.iter().filter(|node| !self.trusts(**node, ctx)).copied().collect();
+        let down: Vec<Peer> = op.asked.iter().filter(|node| !self.trusts(**node, ctx)).copied().collect_vec();
         if down.is_empty() {
             return true;
         }
@@ -93,7 +94,7 @@ impl QuorumNode {
         if self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count || !op.asks()) && !left {
             let others = self.fallbacks(op, down.len(), ctx);
             op.asked.extend(&others);
-            op.stand_ins = down.into_iter().zip(others).collect();
+            op.stand_ins = down.into_iter().zip(others).collect_vec();
         }
         self.enough(op, op.level(), &op.asked)
     }

@@ -5,6 +5,7 @@
 //! absent: how nodes come to know which part it is ([`super::administration`]).
 
 use sim_core::client::level::Level;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use super::config::{Action, Quorum};
@@ -38,7 +39,7 @@ impl QuorumConfig {
     /// The configuration of a cluster whose nodes are in these regions; all in one if the list is empty.
     #[must_use]
     pub fn new(quorum: &Quorum, nodes: u32, regions: Vec<u16>) -> QuorumConfig {
-        let mut members: Vec<Peer> = (0..quorum.members.unwrap_or(nodes)).map(Peer::node).collect();
+        let mut members: Vec<Peer> = (0..quorum.members.unwrap_or(nodes)).map(Peer::node).collect_vec();
         let ring = |members: &[Peer]| Ring::new(members, quorum.points).placed(quorum.placement, quorum.n);
         let mut rings = vec![ring(&members)];
         for line in &quorum.admin {
@@ -56,7 +57,8 @@ impl QuorumConfig {
     /// All nodes that are ever on a ring, by index.
     #[must_use]
     pub fn holders(&self) -> Vec<Peer> {
-        let mut all: Vec<Peer> = self.rings.iter().flat_map(|ring| ring.members().iter().copied()).collect();
+        let mut all: Vec<Peer> =
+            self.rings.iter().flat_map(|ring| ring.members().iter().copied()).collect_vec();
         all.sort_unstable();
         all.dedup();
         all
@@ -106,7 +108,7 @@ impl QuorumConfig {
     #[must_use]
     pub fn preference(&self, ring: &Ring, object: Object) -> Vec<Peer> {
         let n = self.quorum.n as usize;
-        let Some(each) = self.quorum.per_region else { return ring.walk(object).take(n).collect() };
+        let Some(each) = self.quorum.per_region else { return ring.walk(object).take(n).collect_vec() };
         let mut list: Vec<Peer> = Vec::with_capacity(n);
         for node in ring.walk(object) {
             let region = self.region(node);
@@ -133,7 +135,7 @@ impl QuorumConfig {
     pub fn witnesses(&self, object: Object, epoch: Epoch) -> Vec<Peer> {
         let begun = epoch.begun();
         let rings = self.rings.iter().take(begun + 1);
-        let mut all: Vec<Peer> = rings.flat_map(|ring| self.preference(ring, object)).collect();
+        let mut all: Vec<Peer> = rings.flat_map(|ring| self.preference(ring, object)).collect_vec();
         all.sort_unstable();
         all.dedup();
         all.retain(|node| !self.is_gone(*node, begun));
@@ -186,7 +188,7 @@ impl QuorumConfig {
     #[must_use]
     pub fn followers(&self, epoch: Epoch) -> Vec<Peer> {
         let stays = |node: &Peer| !self.is_gone(*node, epoch.change() + 1);
-        (0..self.nodes).map(Peer::node).filter(stays).collect()
+        (0..self.nodes).map(Peer::node).filter(stays).collect_vec()
     }
 
     /// To whom a node sends a key it holds in a change: the home that is one no longer to those that take its place. Where
@@ -203,6 +205,6 @@ impl QuorumConfig {
         if !sends {
             return Vec::new();
         }
-        after.into_iter().filter(|home| !before.contains(home)).collect()
+        after.into_iter().filter(|home| !before.contains(home)).collect_vec()
     }
 }

@@ -6,6 +6,7 @@
 use std::hash::{Hash, Hasher};
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::RequestId;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
@@ -236,7 +237,7 @@ impl Message {
         let (cells, is_answer): (Vec<&Cell>, bool) = match self {
             Message::Write { cell, .. } => (vec![cell], false),
             Message::Response { cell, .. } => (vec![cell], true),
-            Message::Leaves { cells, .. } => (cells.iter().map(|(_, cell)| cell).collect(), false),
+            Message::Leaves { cells, .. } => (cells.iter().map(|(_, cell)| cell).collect_vec(), false),
             _ => return,
         };
         if is_answer && cells[0].0.is_empty() {

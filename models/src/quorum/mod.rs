@@ -38,6 +38,7 @@ pub mod versions;
 use std::sync::Arc;
 
 use sim_core::client::level::Level;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -145,7 +146,7 @@ impl Model for Quorum {
             .kept_for_others()
             .iter()
             .map(|((home, key), hint)| format!("{} for {home}: {}", name(key), hint.cell.answer()));
-        held.chain(kept).collect::<Vec<_>>().join("\n")
+        held.chain(kept).collect_vec().join("\n")
     }
 
     fn glance(node: &QuorumNode, glance: &mut Glance) {

@@ -7,6 +7,7 @@
 
 use std::collections::VecDeque;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
 
@@ -144,7 +145,7 @@ impl QuorumNode {
         let Some(own) = self.measuring.get(&number) else { return };
         let Some(first) = own.answered.get(..needed) else { return };
         let late = |node: &Peer| own.late.iter().find(|(other, _)| other == node).map(|(_, by)| *by);
-        let known: Vec<Option<u64>> = first.iter().map(late).collect();
+        let known: Vec<Option<u64>> = first.iter().map(late).collect_vec();
         let least = known.iter().flatten().min().copied();
         if least == Some(0) || known.iter().all(Option::is_some) {
             ctx.measure("visibility_ns", least.unwrap_or_default() as i64);

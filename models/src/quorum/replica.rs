@@ -3,6 +3,7 @@
 //!
 //! Deliberately absent: who is asked and how many answers are enough, which is the coordinator's business.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
 
@@ -181,7 +182,7 @@ impl QuorumNode {
         let Some(age) = self.shared.quorum.purge else { return };
         let old = |held: &Held| self.is_expired(&held.cell, held.since, ctx);
         let gone: Vec<Object> =
-            self.held.iter().filter(|(_, held)| old(held)).map(|(object, _)| *object).collect();
+            self.held.iter().filter(|(_, held)| old(held)).map(|(object, _)| *object).collect_vec();
         for object in gone {
             self.held.remove(&object);
             self.storage.keep(None, object, &Cell::default(), ctx);

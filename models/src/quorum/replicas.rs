@@ -3,6 +3,7 @@
 //! What is kept for a silent replica counts as known: a key whose homes agree while somebody keeps news for one of them
 //! has not settled. Deliberately absent: what clients read, which may hide what a replica lacks.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 
@@ -54,11 +55,11 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
         }
         if same {
             let values = all.0.iter().map(|version| version.value.clone().unwrap_or_default());
-            found.agreed.push((*object, values.collect()));
+            found.agreed.push((*object, values.collect_vec()));
         } else {
             found.unsettled += 1;
         }
     }
-    found.states = states.into_iter().collect();
+    found.states = states.into_iter().collect_vec();
     found
 }

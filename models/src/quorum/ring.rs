@@ -3,8 +3,8 @@
 //!
 //! Other placements begin with other nodes, and go on along the ring. Deliberately absent: who is up, which no ring knows.
 
+use sim_core::lists::Order as _;
 use sim_core::peer::Peer;
-use sim_core::sorted::Order as _;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::config::Placement;

@@ -9,8 +9,9 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
-use sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Key, Value};
 
 /// The object that an operation names.
@@ -221,12 +222,13 @@ impl Cell {
     /// What a client is told: the value, nothing, or the list of siblings.
     #[must_use]
     pub fn answer(&self) -> Value {
-        let mut values: Vec<&Value> = self.0.iter().filter_map(|version| version.value.as_ref()).collect();
+        let mut values: Vec<&Value> =
+            self.0.iter().filter_map(|version| version.value.as_ref()).collect_vec();
         values.order();
         match values.as_slice() {
             [] => Value::Nil,
             [value] => (*value).clone(),
-            _ => Value::List(values.into_iter().cloned().collect()),
+            _ => Value::List(values.into_iter().cloned().collect_vec()),
         }
     }
 }

@@ -4,6 +4,7 @@
 //! The dissertation has a fixed number of rounds, such as 10, of which the last must be short. Here the first short one
 //! is enough, as it must be still short when the vote is given; after 10 in a row that are not the change is given up.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
 
@@ -107,7 +108,7 @@ impl RaftNode {
                 Action::AddLearner(node) => Some(self.shared.members[node as usize]),
                 _ => None,
             })
-            .collect();
+            .collect_vec();
         let mut left = now.clone();
         left.learners.retain(|peer| !learners.contains(peer) || asked.contains(peer));
         left

@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use sim_core::carried::Carried;
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::value::Operation;
 
@@ -233,7 +234,7 @@ impl fmt::Display for Position {
 
 /// Names in brackets: `n0 n3 n4`.
 pub(super) fn names(peers: &[Peer]) -> String {
-    peers.iter().map(Peer::to_string).collect::<Vec<_>>().join(" ")
+    peers.iter().map(Peer::to_string).collect_vec().join(" ")
 }
 
 #[cfg(test)]

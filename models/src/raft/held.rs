@@ -1,6 +1,8 @@
 //! What the servers hold together: the state machine of a leader that has applied all of its log, which by leader
 //! completeness has every committed write (Raft §5.4.3).
 
+use sim_core::lists::CollectVec as _;
+
 use super::node::{RaftNode, Role};
 use crate::model::Held;
 
@@ -12,5 +14,5 @@ pub(super) fn held(nodes: &[&RaftNode]) -> Option<Held> {
         return None;
     }
     let machine = leader.machine();
-    Some(machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect())
+    Some(machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect_vec())
 }

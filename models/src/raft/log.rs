@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::room;
 
 use super::entry::{Batch, Entry, Index, Position, Term};
@@ -112,7 +113,7 @@ impl Log {
         let end = self.slots.len().min(start.saturating_add(most as usize));
         match self.slots.get(start..end)? {
             [slot] => Some(Batch::One(slot.entry.clone())),
-            slots => Batch::of(slots.iter().map(|slot| slot.entry.clone()).collect()),
+            slots => Batch::of(slots.iter().map(|slot| slot.entry.clone()).collect_vec()),
         }
     }
     /// The first place whose term is `term` or later; one beyond the end if there is none.

@@ -5,6 +5,7 @@
 //! Deliberately absent: locks and calls of services, which are rejected; the end of sessions, which last for a run.
 
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::numbered::Numbered;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
@@ -140,7 +141,7 @@ impl Machine {
         const SHOWN: usize = 8;
         let name = |key: Option<Key>| key.map_or_else(|| "object".to_string(), |key| format!("x{key}"));
         let all: Vec<String> =
-            self.objects().map(|(key, value)| format!("{} = {value}", name(key))).collect();
+            self.objects().map(|(key, value)| format!("{} = {value}", name(key))).collect_vec();
         match all.len().checked_sub(SHOWN) {
             Some(more @ 1..) => format!("{} and {more} more", all[..SHOWN].join(", ")),
             _ if all.is_empty() => "nothing".to_string(),

@@ -9,6 +9,7 @@ use std::mem;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 
 use super::entry::{Batch, Index, Payload, Position, Term};
 use super::membership::Membership;
@@ -243,7 +244,7 @@ impl fmt::Debug for Message {
                     write!(f, " round {round}")?;
                 }
                 let Some(entries) = entries else { return Ok(()) };
-                let list: Vec<String> = entries.iter().map(ToString::to_string).collect();
+                let list: Vec<String> = entries.iter().map(ToString::to_string).collect_vec();
                 write!(f, " [{}]", list.join(", "))
             }
             Message::Accepted { term, matched, round } => {

@@ -49,6 +49,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use sim_core::disk::Disk;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
@@ -147,7 +148,7 @@ impl Model for Raft {
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<RaftNode as Node>::Config>> {
-        let members = (0..cluster.nodes).map(Peer::node).collect();
+        let members = (0..cluster.nodes).map(Peer::node).collect_vec();
         cluster.alike(Arc::new(RaftConfig { raft: self.clone(), members }))
     }
 
@@ -160,7 +161,7 @@ impl Model for Raft {
     }
 
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n RaftNode)>) -> Option<Held> {
-        held::held(&nodes.map(|(_, node)| node).collect::<Vec<&RaftNode>>())
+        held::held(&nodes.map(|(_, node)| node).collect_vec())
     }
 
     fn stored(&self, disk: &Disk) -> Option<Stored> {

@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::node::Context;
 use sim_core::peer::Peer;
-use sim_core::sorted::Order as _;
 
 use super::admin::{Action, Scheme};
 use super::catch_up::Trials;
@@ -99,9 +99,9 @@ impl RaftNode {
     /// One step from the present membership to the target: learners first, then votes.
     fn step_towards(&mut self, target: Membership, now: &Membership, ctx: &mut Ctx<'_>) {
         let missing: Vec<Peer> =
-            target.voters.iter().copied().filter(|peer| !now.voters.contains(peer)).collect();
+            target.voters.iter().copied().filter(|peer| !now.voters.contains(peer)).collect_vec();
         let strangers: Vec<Peer> =
-            missing.iter().copied().filter(|peer| !now.learners.contains(peer)).collect();
+            missing.iter().copied().filter(|peer| !now.learners.contains(peer)).collect_vec();
         if !strangers.is_empty() {
             let mut next = now.clone();
             strangers.into_iter().for_each(|peer| insert(&mut next.learners, peer));
@@ -126,7 +126,7 @@ impl RaftNode {
             return self.change(next, ctx);
         }
         let surplus = now.voters.iter().copied().filter(|peer| !next.voters.contains(peer));
-        let mut surplus: Vec<Peer> = surplus.collect();
+        let mut surplus: Vec<Peer> = surplus.collect_vec();
         // The leader itself goes last, for it cannot lead on.
         surplus.order_by_key(|peer| *peer == self.me);
         if missing.len() + surplus.len() == 1 {

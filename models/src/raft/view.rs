@@ -10,6 +10,7 @@ use super::log::Log;
 use super::membership::Membership;
 use super::node::{RaftNode, Role};
 use crate::model::Moment;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 
@@ -134,7 +135,7 @@ impl RaftNode {
         glance.put("committed", self.commit);
         let last = self.log.last().index;
         let from = (self.log.base().index + 1).max((last + 1).saturating_sub(ENTRIES_GLANCED));
-        let old: Vec<u64> = glance.entries().iter().copied().filter(|index| *index < from).collect();
+        let old: Vec<u64> = glance.entries().iter().copied().filter(|index| *index < from).collect_vec();
         for entry in old.into_iter().chain(from..=last).filter_map(|index| self.log.get(index)) {
             let state = if entry.index <= self.commit { " ✓" } else { "" };
             match &entry.payload {
@@ -155,7 +156,7 @@ impl RaftNode {
     #[must_use]
     pub fn view_json(&self, moment: &Moment) -> Value {
         let name = |peer: Option<Peer>| peer.map(|peer| peer.to_string());
-        let names = |peers: &[Peer]| peers.iter().map(Peer::to_string).collect::<Vec<_>>();
+        let names = |peers: &[Peer]| peers.iter().map(Peer::to_string).collect_vec();
         let (base, last) = (self.log.base(), self.log.last());
         let entries = self.log.entries().map(
             |entry| json!({ "index": entry.index, "term": entry.term, "what": entry.payload.to_string() }),
@@ -173,7 +174,7 @@ impl RaftNode {
                 "first_index": base.index + 1,
                 "last_index": last.index,
                 "last_term": last.term,
-                "entries": entries.collect::<Vec<_>>(),
+                "entries": entries.collect_vec(),
             },
             "snapshot": snapshot,
             "configuration": {

@@ -6,6 +6,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Token;
 
 use crate::raft::entry::Command;
@@ -98,7 +99,7 @@ impl Log {
     /// Entries behind an index, `most` at most.
     #[must_use]
     pub fn behind(&self, index: u64, most: usize) -> Vec<Arc<Entry>> {
-        self.entries.iter().skip(index as usize).take(most).cloned().collect()
+        self.entries.iter().skip(index as usize).take(most).cloned().collect_vec()
     }
 
     /// Adds an entry at the end.

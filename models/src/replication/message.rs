@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 use sim_core::words::in_words;
 
 use super::log::{Entry, Position};
@@ -144,12 +145,12 @@ impl fmt::Debug for Message {
         match self {
             Message::Lock(message) => f.write_str(&in_words(message)),
             Message::Append { epoch, after, entries } => {
-                let entries: Vec<String> = entries.iter().map(ToString::to_string).collect();
+                let entries: Vec<String> = entries.iter().map(ToString::to_string).collect_vec();
                 write!(f, "append e{epoch} after {after} [{}]", entries.join(", "))
             }
             Message::Confirm { epoch, index } => write!(f, "confirm e{epoch} up to {index}"),
             Message::Missing { epoch, history } => {
-                let history: Vec<String> = history.iter().map(ToString::to_string).collect();
+                let history: Vec<String> = history.iter().map(ToString::to_string).collect_vec();
                 write!(f, "missing e{epoch}, has [{}]", history.join(", "))
             }
             Message::Vote { epoch } => write!(f, "vote e{epoch}"),

@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Reply, RequestId};
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -250,7 +251,8 @@ impl Database {
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         let Some(leading) = &mut self.leading else { return };
-        let mut reached: Vec<u64> = leading.followers.values().map(|follower| follower.confirmed).collect();
+        let mut reached: Vec<u64> =
+            leading.followers.values().map(|follower| follower.confirmed).collect_vec();
         reached.sort_unstable();
         reached.reverse();
         let wanted = settings.commit.replicas() as usize;

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 use sim_core::disk::Disk;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::sorted::SortedMap;
@@ -147,7 +148,7 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
             Member::Database(database) => Some((*peer, database)),
             Member::Locks(_) | Member::Sentinel(_) => None,
         })
-        .collect();
+        .collect_vec();
     let Some((_, first)) = databases.first() else { return found };
     let are_all_up = databases.len() as u32 == first.shared.databases;
     // The state of whoever has applied most is what the others lack something of.
@@ -155,9 +156,9 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
         return found;
     };
     let held: Vec<SortedMap<_, _>> =
-        databases.iter().map(|(_, own)| own.machine.objects().collect()).collect();
+        databases.iter().map(|(_, own)| own.machine.objects().collect()).collect_vec();
     found.states =
-        databases.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect();
+        databases.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect_vec();
     for (key, value) in newest.machine.objects() {
         let mut is_settled = are_all_up;
         for (own, (_, state)) in held.iter().zip(&mut found.states) {

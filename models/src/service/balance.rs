@@ -4,6 +4,7 @@
 //! Mitzenmacher's (IEEE TPDS 2001); consistent hashing with bounded loads is Mirrokni, Thorup and Zadimoghaddam's
 //! (SODA 2018). Deliberately absent: the probes of health checks, which are messages (`caller`).
 
+use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 use sim_core::time::{Span, Time};
 
@@ -80,7 +81,7 @@ impl Balancer {
                 calls: 0,
                 good: 0,
             })
-            .collect();
+            .collect_vec();
         let ring = match config.choose {
             Choice::ConsistentHash { points, .. } => Some(Ring::new(seen.len() as u32, points)),
             _ => None,
@@ -326,7 +327,7 @@ impl Balancer {
         self.compare_at = now + rate.every;
         let judged = |seen: &Seen| seen.calls >= rate.least && !first && !seen.standing.is_out(now);
         let share = |seen: &Seen| f64::from(seen.good) / f64::from(seen.calls.max(1));
-        let shares: Vec<f64> = self.seen.iter().filter(|seen| judged(seen)).map(share).collect();
+        let shares: Vec<f64> = self.seen.iter().filter(|seen| judged(seen)).map(share).collect_vec();
         let count = shares.len().max(1) as f64;
         let mean = shares.iter().sum::<f64>() / count;
         let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>() / count;
@@ -379,7 +380,7 @@ impl Balancer {
     /// How many of this caller's calls are under way at each instance.
     #[must_use]
     pub fn in_flight(&self) -> Vec<u32> {
-        self.seen.iter().map(|seen| seen.in_flight).collect()
+        self.seen.iter().map(|seen| seen.in_flight).collect_vec()
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! What the policies ask for is queued as acts, which the node takes up one by one; so nothing here calls back.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Context;
 use sim_core::peer::Peer;
 use sim_core::record::TraceSpan;
@@ -93,7 +94,7 @@ impl Caller {
                 discovery: Discovery::default(),
             }
         });
-        Caller { edges: edges.collect(), acts: Acts::default(), spans: 0 }
+        Caller { edges: edges.collect_vec(), acts: Acts::default(), spans: 0 }
     }
 
     /// Sets health checks and discovery going.

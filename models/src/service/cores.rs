@@ -4,6 +4,7 @@
 //! All steps get the same processor time, so one sum tells when the next of them is done. A quota is that of Linux' completely fair
 //! scheduler (`cpu.max` of a control group): so much processor time in each period. Deliberately absent: priorities and time slices.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
 
 use super::config::Cores;
@@ -107,7 +108,7 @@ impl Server {
         // Time is whole nanoseconds; sums of fractions miss it by less.
         let had = self.shares.had + 0.5;
         let done = self.shares.steps.extract_if(.., |step| step.until <= had);
-        let done: Vec<Step> = done.collect();
+        let done: Vec<Step> = done.collect_vec();
         self.divide(env);
         done.into_iter().for_each(|step| self.worked(step.job, step.epoch, env));
     }

@@ -8,6 +8,7 @@
 
 use petgraph::algo::tarjan_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use sim_core::lists::CollectVec as _;
 
 use super::config::{Edge, Service, Step};
 
@@ -39,8 +40,8 @@ impl<'a> Graph<'a> {
             .services
             .iter()
             .flat_map(|(name, spec)| spec.routes.keys().map(|route| (name.as_str(), Some(route.as_str()))));
-        let names: Vec<(&str, Option<&str>)> = plain.chain(routed).collect();
-        let nodes: Vec<NodeIndex> = names.iter().map(|(name, _)| graph.add_node(*name)).collect();
+        let names: Vec<(&str, Option<&str>)> = plain.chain(routed).collect_vec();
+        let nodes: Vec<NodeIndex> = names.iter().map(|(name, _)| graph.add_node(*name)).collect_vec();
         let place = |name: &str, route: Option<&str>| {
             names.iter().position(|own| *own == (name, route)).map(|place| nodes[place])
         };
@@ -96,9 +97,9 @@ impl<'a> Graph<'a> {
                 .map(|(from, own)| {
                     own + part.iter().zip(&vector).map(|(to, x)| self.weight(*from, *to) * x).sum::<f64>()
                 })
-                .collect();
+                .collect_vec();
             radius = next.iter().fold(0.0_f64, |most, x| most.max(*x));
-            vector = next.into_iter().map(|x| x / radius).collect();
+            vector = next.into_iter().map(|x| x / radius).collect_vec();
         }
         radius - 1.0
     }
@@ -113,7 +114,7 @@ impl<'a> Graph<'a> {
             let seen = path.iter().position(|node| node == next);
             path.push(*next);
             if let Some(seen) = seen {
-                return path[seen..].iter().map(|node| self.graph[*node]).collect();
+                return path[seen..].iter().map(|node| self.graph[*node]).collect_vec();
             }
         }
         Vec::new()

@@ -1,5 +1,6 @@
 //! Pieces of work inside an instance, in a slab.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
 
@@ -185,7 +186,7 @@ impl Jobs {
     }
 
     pub(super) fn live(&self) -> Vec<u32> {
-        (0..self.list.len() as u32).filter(|slot| self.list[*slot as usize].live).collect()
+        (0..self.list.len() as u32).filter(|slot| self.list[*slot as usize].live).collect_vec()
     }
 
     pub(super) fn inside(&self) -> u32 {

@@ -1,5 +1,6 @@
 //! Which writes of services their database still has at the end of a run.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
@@ -11,7 +12,7 @@ use crate::survivors::{Acknowledged, Survivors, WriteId};
 
 /// By the log of the database where it tells, else by what its replicas hold. `nodes` are those that are up.
 pub(super) fn survivors(nodes: &[(Peer, &Database)], at: Time) -> Option<Survivors> {
-    let guests: Vec<(Peer, &Guest)> = nodes.iter().map(|(peer, node)| (*peer, &node.guest)).collect();
+    let guests: Vec<(Peer, &Guest)> = nodes.iter().map(|(peer, node)| (*peer, &node.guest)).collect_vec();
     let lodgings = &nodes.first()?.1.lodgings;
     let acknowledged = lodgings.acknowledged().clone();
     let writes = match Guest::survivors(&guests, at) {

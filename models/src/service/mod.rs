@@ -44,6 +44,7 @@ mod words;
 use std::sync::Arc;
 
 use sim_core::client::ClientConfig;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::sorted::SortedMap;
@@ -90,7 +91,7 @@ impl Model for Service {
                 places: if places.is_empty() { cluster.places.clone() } else { places.clone() },
             }
         };
-        plan.parts.iter().enumerate().map(group).collect()
+        plan.parts.iter().enumerate().map(group).collect_vec()
     }
 
     fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
@@ -124,9 +125,9 @@ impl Model for Service {
                 let from = deploy.from + deploy.gap.times(f64::from(i));
                 Some((name.clone(), from, from + deploy.linger + deploy.grace + deploy.down))
             };
-            (0..spec.instances).filter_map(instance).collect::<Vec<_>>()
+            (0..spec.instances).filter_map(instance).collect_vec()
         };
-        self.services.iter().flat_map(replaced).collect()
+        self.services.iter().flat_map(replaced).collect_vec()
     }
 
     fn cost<'n>(mut nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Option<f64> {

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::random::distribution::Distribution;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -214,11 +215,11 @@ impl Plan {
             let places = if own.is_empty() { places } else { own };
             let zones = (0..count as usize)
                 .map(|i| if places.is_empty() { 0 } else { zone_of(&places[i % places.len()]) })
-                .collect();
+                .collect_vec();
             let first = parts.last().map_or(0, |part: &Part| part.first + part.count);
             let registered = match &kind {
                 PartKind::Service(spec, _) => spec.registered.clone(),
-                PartKind::Store(lodgings) => vec![(Span::ZERO, lodgings.doors.clone().collect())],
+                PartKind::Store(lodgings) => vec![(Span::ZERO, lodgings.doors.clone().collect_vec())],
                 _ => Vec::new(),
             };
             let tariff = Tariff::new(service.prices.get(label).map_or(&[], |price| &price.by_day));
@@ -247,7 +248,7 @@ impl Plan {
             }
         }
         tell_managers(&mut parts);
-        let names: Vec<&'static str> = parts.iter().map(|part| part.name).collect();
+        let names: Vec<&'static str> = parts.iter().map(|part| part.name).collect_vec();
         for part in &mut parts {
             let mut edges = Edges { from: part.name, names: &names, list: Vec::new() };
             match &mut part.kind {
@@ -305,7 +306,7 @@ fn tell_managers(parts: &mut [Part]) {
         PartKind::Scaler(of) | PartKind::Controller(of) => Some((usize::from(of), Peer::node(part.first))),
         _ => None,
     };
-    let managers: Vec<(usize, Peer)> = parts.iter().filter_map(manages).collect();
+    let managers: Vec<(usize, Peer)> = parts.iter().filter_map(manages).collect_vec();
     for (of, node) in managers {
         parts[of].fleet.iter_mut().for_each(|fleet| fleet.scaler = Some(node));
         parts[of].endpoints.iter_mut().for_each(|endpoints| endpoints.controller = Some(node));
@@ -322,7 +323,7 @@ fn lesser(parts: &mut [Part]) {
                 matches!(part.kind, PartKind::Service(..))
                     && part.edges.iter().any(|edge| edge.lesser || edge.spec.optional)
             })
-            .collect();
+            .collect_vec();
         let mut changed = false;
         for edge in parts.iter_mut().flat_map(|part| &mut part.edges) {
             if !edge.lesser && (falls(edge) || gives[usize::from(edge.to)]) {
@@ -409,7 +410,7 @@ fn compile(steps: &[Step], program: &mut Program, edges: &mut Edges<'_>) {
                 program.ops[at] = Op::WriteBack(number, program.ops.len() as u16);
             }
             Step::Flag { shares, on, off } => {
-                let shares: Vec<_> = shares.iter().map(|own| (Time::ZERO + own.0, own.1.get())).collect();
+                let shares = shares.iter().map(|own| (Time::ZERO + own.0, own.1.get())).collect_vec();
                 let at = program.ops.len();
                 program.ops.push(Op::Jump(0));
                 compile(on, program, edges);

@@ -1,6 +1,6 @@
 //! A ring of consistent hashing: every instance has points on it, a key belongs to the next point (Karger et al. 1997).
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::hash::mix;
 
@@ -23,7 +23,7 @@ impl Ring {
         let place =
             |instance: u32, point: u32| mix(mix((u64::from(instance) << 32) | u64::from(point)) ^ salt);
         let mut points: Vec<(u64, u32)> =
-            (0..instances).flat_map(|i| (0..points.max(1)).map(move |p| (place(i, p), i))).collect();
+            (0..instances).flat_map(|i| (0..points.max(1)).map(move |p| (place(i, p), i))).collect_vec();
         points.order();
         Ring { points }
     }

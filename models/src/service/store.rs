@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::carried::Carried;
 use sim_core::describe::Describe;
 use sim_core::disk::{DiskConfig, SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Effect, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::processor::ProcessorConfig;
@@ -59,7 +60,7 @@ macro_rules! stores {
                 match self {
                     $(Store::$name(model) => {
                         let groups = model.groups(cluster).into_iter();
-                        groups.map(|group| (group.count, Settings::$name(group.config))).collect()
+                        groups.map(|group| (group.count, Settings::$name(group.config))).collect_vec()
                     })+
                 }
             }
@@ -135,7 +136,7 @@ macro_rules! stores {
                             Guest::$name(node) => Some((*peer, node)),
                             _ => None,
                         });
-                        let own: Vec<_> = nodes.collect();
+                        let own = nodes.collect_vec();
                         let held = || <$model as Model>::held(own.iter().copied());
                         <$model as Model>::replicas(&own, at)
                             .or_else(|| Some(Replicas { agreed: held()?, ..Replicas::default() }))

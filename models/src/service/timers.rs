@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
-use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use super::pod::kubelet::Duty;
@@ -78,9 +78,9 @@ impl Timers {
     /// The ends of steps under way, in order.
     pub(super) fn steps(&self) -> Vec<(Time, Wake)> {
         let steps = self.heap.iter().filter(|Reverse((_, _, wake))| matches!(wake, Wake::Work { .. }));
-        let mut steps: Vec<_> = steps.map(|Reverse(step)| *step).collect();
+        let mut steps = steps.map(|Reverse(step)| *step).collect_vec();
         steps.order();
-        steps.into_iter().map(|(at, _, wake)| (at, wake)).collect()
+        steps.into_iter().map(|(at, _, wake)| (at, wake)).collect_vec()
     }
 
     /// The engine's timer has fired.

@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
 
 use super::caller::{Caller, Ctx};
@@ -47,7 +48,7 @@ struct Letter {
 
 impl Topic {
     pub(super) fn new(spec: &TopicSpec) -> Topic {
-        Topic { lines: spec.subscriptions.iter().map(|_| Line::default()).collect() }
+        Topic { lines: spec.subscriptions.iter().map(|_| Line::default()).collect_vec() }
     }
 
     /// Remembers when subscriptions with hours open next.

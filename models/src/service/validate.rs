@@ -1,5 +1,6 @@
 //! What a graph of services is refused for, before it runs.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 
 use super::config::{Edge, Pauses, Service, ServiceSpec, Step, Subscription};
@@ -302,8 +303,8 @@ impl Service {
                 return self.policies(path, edge);
             }
             let (topics, services) = (self.topics.keys(), self.services.keys().chain(self.stores.keys()));
-            let known: Vec<&String> = if publishes { topics.collect() } else { services.collect() };
-            let known: Vec<&str> = known.into_iter().map(String::as_str).collect();
+            let known: Vec<&String> = if publishes { topics.collect_vec() } else { services.collect_vec() };
+            let known: Vec<&str> = known.into_iter().map(String::as_str).collect_vec();
             let what = if publishes { "topic" } else { "service" };
             let why = format!("there is no {what} \"{}\"; there are {}", edge.to, known.join(", "));
             return refuse(format!("{path}.to"), why);
@@ -317,7 +318,7 @@ impl Service {
         if let Some(route) = &edge.route
             && !spec.routes.contains_key(route)
         {
-            let known: Vec<&str> = spec.routes.keys().map(String::as_str).collect();
+            let known: Vec<&str> = spec.routes.keys().map(String::as_str).collect_vec();
             let why = if known.is_empty() {
                 format!("\"{}\" has no routes", edge.to)
             } else {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -163,7 +164,7 @@ impl Model for Solo {
 
     fn held<'n>(mut nodes: impl Iterator<Item = (Peer, &'n SoloNode)>) -> Option<Held> {
         let (_, server) = nodes.next().filter(|(peer, _)| *peer == Peer::node(0))?;
-        Some(server.map.iter().map(|(key, value)| (*key, vec![value.clone()])).collect())
+        Some(server.map.iter().map(|(key, value)| (*key, vec![value.clone()])).collect_vec())
     }
 
     fn glance(node: &SoloNode, glance: &mut Glance) {

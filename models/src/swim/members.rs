@@ -4,6 +4,8 @@
 //! §4.2). Passing on: those sent least often go first, each a limited number of times (§4.1). Deliberately absent:
 //! time, which is the protocol's.
 
+use sim_core::lists::CollectVec as _;
+
 /// What is said of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Status {
@@ -62,7 +64,7 @@ impl Outbox {
     /// The next updates to send, at most `room`; each goes out at most `limit` times in all.
     pub fn take(&mut self, room: usize, limit: u32) -> Vec<Update> {
         let count = room.min(self.queue.len());
-        let taken: Vec<Update> = self.queue[..count].iter().map(|(update, _)| *update).collect();
+        let taken: Vec<Update> = self.queue[..count].iter().map(|(update, _)| *update).collect_vec();
         for (_, sent) in &mut self.queue[..count] {
             *sent += 1;
         }

@@ -4,6 +4,7 @@
 //! A suspect counts as a member: it may still defend itself. Deliberately absent: incarnations, which may differ as long as
 //! nobody is wrong about who is there.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::value::{Key, Value};
 
@@ -15,7 +16,7 @@ use crate::model::{ReplicaState, Replicas};
 pub(super) fn compare(nodes: &[(Peer, &SwimNode)]) -> Replicas {
     let mut found = Replicas::default();
     let Some((_, first)) = nodes.first() else { return found };
-    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
+    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect_vec();
     let mut up = vec![false; first.members().len()];
     for (peer, _) in nodes {
         up[peer.index()] = true;
@@ -31,7 +32,7 @@ pub(super) fn compare(nodes: &[(Peer, &SwimNode)]) -> Replicas {
     }
     found.unsettled = disputed.iter().filter(|disputed| **disputed).count() as u64;
     let settled = up.iter().enumerate().filter(|(index, _)| !disputed[*index]);
-    found.agreed = settled.map(|(index, up)| (Some(Key(index as u64)), vec![Value::Bool(*up)])).collect();
+    found.agreed = settled.map(|(index, up)| (Some(Key(index as u64)), vec![Value::Bool(*up)])).collect_vec();
     found
 }
 
@@ -41,8 +42,8 @@ pub(super) fn view(node: &SwimNode) -> String {
     let lines = lines.iter().filter_map(|(word, status)| {
         let members = node.members().iter().enumerate();
         let these = members.filter(|(index, member)| *index != node.index() && member.status == *status);
-        let names: Vec<String> = these.map(|(index, _)| format!("n{index}")).collect();
+        let names: Vec<String> = these.map(|(index, _)| format!("n{index}")).collect_vec();
         (!names.is_empty()).then(|| format!("{word}: {}", names.join(" ")))
     });
-    lines.collect::<Vec<_>>().join("\n")
+    lines.collect_vec().join("\n")
 }

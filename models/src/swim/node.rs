@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -141,7 +142,7 @@ impl Node for SwimNode {
             outbox: Outbox::default(),
             incarnation: 0,
             awareness: 0,
-            order: (0..shared.nodes).filter(|member| *member != me).collect(),
+            order: (0..shared.nodes).filter(|member| *member != me).collect_vec(),
             next: usize::MAX,
             probe: None,
             number: (first_number(ctx.rng()) >> 31) as u32,
@@ -366,7 +367,7 @@ impl SwimNode {
             return;
         };
         let up = |member: &u32| *member != target && self.members[*member as usize].status == Status::Alive;
-        let mut helpers: Vec<u32> = self.order.iter().copied().filter(up).collect();
+        let mut helpers: Vec<u32> = self.order.iter().copied().filter(up).collect_vec();
         let count = helpers.len().min(self.shared.settings.indirect as usize);
         for i in 0..count {
             let j = i + ctx.rng().below((helpers.len() - i) as u64) as usize;
@@ -489,7 +490,7 @@ impl SwimNode {
             incarnation: known.incarnation,
             from,
         };
-        self.members.iter().enumerate().map(update).collect()
+        self.members.iter().enumerate().map(update).collect_vec()
     }
 
     fn exchange_all(&mut self, ctx: &mut Ctx<'_>) {

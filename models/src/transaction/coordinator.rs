@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sim_core::carried::Carried;
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -420,7 +421,7 @@ impl Coordinator {
             .iter()
             .filter(|(_, run)| late(run))
             .filter_map(|(tx, run)| Some((*tx, run.act?)))
-            .collect();
+            .collect_vec();
         for (tx, act) in late {
             match act {
                 Act::Prepare => self.abort(tx, ctx),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Context;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
@@ -82,7 +83,7 @@ impl Ledger {
             Ledger::Own(journal) => journal.released(),
             Ledger::Agreed(hosted) => loop {
                 let (_, Value::Text(text)) = hosted.next()? else { continue };
-                let bytes: Vec<u8> = text.chars().filter_map(|own| u8::try_from(own).ok()).collect();
+                let bytes: Vec<u8> = text.chars().filter_map(|own| u8::try_from(own).ok()).collect_vec();
                 if let Some(record) = Record::read(&bytes) {
                     return Some(record);
                 }

@@ -24,6 +24,7 @@ mod view;
 use std::sync::Arc;
 
 use sim_core::kinds;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::RequestId;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -124,14 +125,14 @@ impl Model for Transactions {
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
         let coordinators = cluster.nodes - SERVICES;
-        let raft = raft::hosted::config((0..coordinators).map(Peer::node).collect());
+        let raft = raft::hosted::config((0..coordinators).map(Peer::node).collect_vec());
         let shared = Arc::new(Shared { settings: self.clone(), coordinators, raft });
         let service = |(place, name): (u32, &str)| {
             cluster.group(name, 1, MemberConfig::Service((place, shared.clone())))
         };
         let services = (0..).zip(["orders", "payments", "stock"]).map(service);
         let first = cluster.group("n", coordinators, MemberConfig::Coordinator(shared.clone()));
-        [first].into_iter().chain(services).collect()
+        [first].into_iter().chain(services).collect_vec()
     }
 
     fn view(node: &Member, _: &Moment) -> String {

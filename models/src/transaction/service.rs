@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -191,7 +192,7 @@ impl Service {
                     self.events.push(event);
                 }
                 Wait::Reader(id) => {
-                    let done = self.database.done.iter().map(|(_, value)| value.clone()).collect();
+                    let done = self.database.done.iter().map(|(_, value)| value.clone()).collect_vec();
                     ctx.reply(id, Reply::value(Value::List(done)));
                 }
             }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
@@ -172,7 +173,7 @@ impl Server {
         };
         let is_joining = follower.acked.is_none();
         follower.acked = follower.acked.max(Some(index));
-        let mut acked: Vec<u64> = leading.followers.values().filter_map(|own| own.acked).collect();
+        let mut acked: Vec<u64> = leading.followers.values().filter_map(|own| own.acked).collect_vec();
         acked.sort_unstable();
         acked.reverse();
         let (before, initial) = (leading.committed, leading.initial);

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::carried::Carried;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use crate::raft::entry::Command;
@@ -196,8 +197,7 @@ impl fmt::Debug for Message {
     /// One line: `propose e2 after 7 [write x1 235]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = self.kind();
-        let list =
-            |entries: &[Arc<Entry>]| entries.iter().map(|entry| told(entry)).collect::<Vec<_>>().join(", ");
+        let list = |entries: &[Arc<Entry>]| entries.iter().map(|entry| told(entry)).collect_vec().join(", ");
         match self {
             Message::Vote { candidate, leads: true, .. } => write!(f, "{kind}: {} leads", candidate.server),
             Message::Vote { round, candidate: Candidate { current, last, server }, .. } => {

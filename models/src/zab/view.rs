@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::value::{Call, Operation};
@@ -60,7 +61,7 @@ pub(super) fn object(server: &Server) -> Json {
         "promised": server.epochs.promised,
         "last": server.log.last().to_string(),
         "delivered": server.delivered,
-        "transactions": transactions.collect::<Vec<_>>(),
+        "transactions": transactions.collect_vec(),
     })
 }
 
@@ -106,5 +107,5 @@ pub(super) fn held<'n>(servers: impl Iterator<Item = (Peer, &'n Server)>) -> Opt
     if !latest.is_active_leader() || latest.delivered < latest.log.end() {
         return None;
     }
-    Some(latest.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect())
+    Some(latest.machine.objects().map(|(key, value)| (key, vec![value.clone()])).collect_vec())
 }

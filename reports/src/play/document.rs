@@ -5,6 +5,7 @@
 use checks::verdict::Verdict;
 use serde::Serialize;
 use sim_core::history::{Answer, Outcome};
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life, NodeInfo, Record};
 use sim_core::recording::Recording;
@@ -154,8 +155,8 @@ fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
     let cuts = cut_off(record, end_ns(record));
     let groups = |place: usize| {
         let parted = record.parted.iter().find(|parted| parted.fault == place);
-        let side = |side: &Vec<Peer>| side.iter().copied().map(code).collect();
-        parted.map_or_else(Vec::new, |parted| parted.groups.iter().map(side).collect())
+        let side = |side: &Vec<Peer>| side.iter().copied().map(code).collect_vec();
+        parted.map_or_else(Vec::new, |parted| parted.groups.iter().map(side).collect_vec())
     };
     let row = |(place, fault): (usize, &'r Injection)| FaultRow {
         fault: &fault.fault,
@@ -163,16 +164,16 @@ fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
         at: fault.at,
         until: fault.until,
         line: lines.get(fault.line).copied(),
-        targets: fault.targets.iter().copied().map(code).collect(),
+        targets: fault.targets.iter().copied().map(code).collect_vec(),
         groups: groups(place),
         cut_off: cuts
             .iter()
             .filter(|cut| cut.fault == place)
             .flat_map(|cut| cut.nodes.iter().copied())
-            .collect(),
+            .collect_vec(),
         is_idle: fault.no_effect().is_some(),
     };
-    record.faults.iter().enumerate().map(row).collect()
+    record.faults.iter().enumerate().map(row).collect_vec()
 }
 
 fn statuses(record: &Record) -> Statuses<'_> {
@@ -221,17 +222,17 @@ fn checks<'a>(run: &Run<'a>) -> Vec<Check<'a>> {
             check.anomaly = &witness.anomaly;
             check.headline = &witness.headline;
             check.story = &witness.story;
-            check.operations = witness.entries.iter().map(|place| place + 1).collect();
+            check.operations = witness.entries.iter().map(|place| place + 1).collect_vec();
             check.at = ended.or(record.violation.as_ref().map(|violation| violation.at));
         }
         check
     };
-    run.findings.iter().map(check).collect()
+    run.findings.iter().map(check).collect_vec()
 }
 
 fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
     let accused: Vec<usize> =
-        run.witnesses().flat_map(|(_, witness)| witness.entries.iter().copied()).collect();
+        run.witnesses().flat_map(|(_, witness)| witness.entries.iter().copied()).collect_vec();
     let mut all = Operations::default();
     for (place, entry) in run.record.history.entries.iter().enumerate() {
         let is_recorded = entry.invoked <= recording.until && entry.completed >= recording.from;

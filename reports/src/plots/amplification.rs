@@ -4,6 +4,7 @@
 //! Deliberately absent: windows without a call, which have no ratio.
 
 use checks::services::{edges, told};
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
@@ -30,7 +31,7 @@ pub fn amplification(run: &Run<'_>) -> Option<String> {
         }
         // Retries of calls that began in the window before make small windows jump; a window and its two neighbours
         // are taken together.
-        let at: Vec<u64> = calls.keys().copied().collect();
+        let at: Vec<u64> = calls.keys().copied().collect_vec();
         let mut points = Vec::new();
         for (place, now) in at.iter().enumerate() {
             let near = &at[place.saturating_sub(1)..(place + 2).min(at.len())];

@@ -4,6 +4,7 @@
 //! Deliberately absent: breakers of single hosts.
 
 use checks::services::{edges, told};
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
@@ -23,7 +24,7 @@ pub fn breakers(run: &Run<'_>) -> Option<String> {
             window.1 += 1.0;
         }
         let points: Vec<(u64, f64)> =
-            windows.into_iter().map(|(at, (open, all))| (at, 100.0 * open / all)).collect();
+            windows.into_iter().map(|(at, (open, all))| (at, 100.0 * open / all)).collect_vec();
         let mean = points.iter().map(|(_, open)| open).sum::<f64>() / (points.len() as f64).max(1.0);
         let said = format!("open {} of the time", percent(mean / 100.0));
         lines.push(Line { name: edge.to_string(), said, points });

@@ -3,7 +3,7 @@
 //!
 //! Deliberately absent: differences, which the worlds' common part hides here (see [`super::effect`]).
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -52,7 +52,7 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
     let flat = Axis { ticks: Vec::new(), ..Axis::from_zero(1.0, 1, "") };
     let chart = Chart { rect, x: Axis::spanning(least / size, most / size, 6, ""), y: flat };
     chart.grid(canvas);
-    let rows: Vec<Vec<f64>> = metric.policies.iter().map(|policy| sorted(&policy.values, size)).collect();
+    let rows: Vec<Vec<f64>> = metric.policies.iter().map(|policy| sorted(&policy.values, size)).collect_vec();
     for (place, values) in rows.iter().enumerate() {
         let bottom = rect.y + ROW * (place as f64 + 1.0);
         let label = fit(&input.labels[place], SMALL.size, place == input.baseline, LABELS - 12.0);
@@ -76,7 +76,7 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
 }
 
 fn sorted(values: &[f64], size: f64) -> Vec<f64> {
-    let mut values: Vec<f64> = values.iter().map(|value| value / size).collect();
+    let mut values: Vec<f64> = values.iter().map(|value| value / size).collect_vec();
     values.order_by(f64::total_cmp);
     values
 }

@@ -2,6 +2,8 @@
 //!
 //! Deliberately absent: which node was what; the timeline gives the busiest a lane.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -76,7 +78,7 @@ fn draw_cut(
     let lower = chart.at_y(lanes.lanes.len().saturating_sub(cut.nodes.len()) as f64);
     let band = Rect::new(x, chart.rect.y, right - x, lower - chart.rect.y);
     let names = cut.nodes.iter().filter_map(|node| lanes.lanes.get(*node)).map(|lane| lane.name.as_str());
-    let told = format!("{} cut off: {}", cut.nodes.len(), names.collect::<Vec<_>>().join(" "));
+    let told = format!("{} cut off: {}", cut.nodes.len(), names.collect_vec().join(" "));
     canvas.told(&told, |canvas| canvas.rect(band, &Paint::filled(CUT_OFF).outlined(MUTED, 0.8)));
     let label = fit(&told, SMALL.size, false, band.w - 8.0);
     let end = x + SMALL.width(&label) + 8.0;
@@ -118,9 +120,9 @@ fn stacks(lanes: &Lanes, columns: usize) -> Vec<Vec<i64>> {
             now += change;
             now
         });
-        sums.collect()
+        sums.collect_vec()
     };
-    changes.into_iter().map(sum).collect()
+    changes.into_iter().map(sum).collect_vec()
 }
 
 fn look(lanes: &Lanes, category: usize) -> Paint {

@@ -4,6 +4,7 @@
 //! edges that are not on the shortest cycle.
 
 use checks::verdict::Witness;
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Call;
 
 use crate::arrow::{Arrow, leaves, reason};
@@ -24,7 +25,7 @@ const CYCLE_MAX: usize = 8;
 pub fn cycle_graph(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String> {
     let edges = cycle(witness)?;
     let entries = &case.history.entries;
-    let ring: Vec<usize> = edges.iter().map(|edge| witness.edges[*edge].from).collect();
+    let ring: Vec<usize> = edges.iter().map(|edge| witness.edges[*edge].from).collect_vec();
     let known = ring.iter().all(|position| *position < entries.len());
     if ring.len() < 2 || ring.len() > CYCLE_MAX || !known {
         return None;
@@ -53,7 +54,7 @@ pub fn cycle_graph(check: &str, witness: &Witness, case: &Case<'_>) -> Option<St
             canvas.text(rect.x + 12.0, rect.y + 43.0 + 18.0 * line as f64, text, &SMALL);
         }
         let when = circumstances(entry, case);
-        let when: Vec<&str> = when.split(", ").skip(1).take(2).collect();
+        let when: Vec<&str> = when.split(", ").skip(1).take(2).collect_vec();
         let when = when.join(", ");
         let look = SMALL.color(MUTED);
         canvas.text(rect.x + 12.0, rect.bottom() - 9.0, &fit(&when, SMALL.size, false, BOX.0 - 24.0), &look);
@@ -86,7 +87,7 @@ fn places(count: usize, top: f64) -> Vec<Rect> {
             let down = count.div_ceil(2);
             let right_side = (0..down).map(|i| at(right, row(i)));
             let left_side = (0..count - down).rev().map(|i| at(left, row(i)));
-            right_side.chain(left_side).collect()
+            right_side.chain(left_side).collect_vec()
         }
     }
 }

@@ -5,7 +5,7 @@
 //! equal in every run, and those of single clients.
 
 use checks::metrics::of_one_client;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -41,7 +41,7 @@ pub fn distributions(input: &Distributions) -> String {
         .iter()
         .map(|metric| (metric, finite(metric)))
         .filter(|(metric, values)| varies(values) && !of_one_client(&metric.name))
-        .collect();
+        .collect_vec();
     let width = (WIDTH - 2.0 * MARGIN - GAP * (COLUMNS - 1) as f64) / COLUMNS as f64;
     for (i, (metric, values)) in shown.iter().take(METRICS_MAX).enumerate() {
         let x = MARGIN + (i % COLUMNS) as f64 * (width + GAP);
@@ -65,7 +65,7 @@ fn varies(sorted: &[f64]) -> bool {
 
 /// The values there are, sorted.
 fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
-    let mut values: Vec<f64> = metric.values.iter().copied().filter(|value| value.is_finite()).collect();
+    let mut values: Vec<f64> = metric.values.iter().copied().filter(|value| value.is_finite()).collect_vec();
     values.order_by(f64::total_cmp);
     values
 }
@@ -87,7 +87,7 @@ fn wilson(hits: usize, runs: usize) -> (f64, f64) {
 /// The runs that failed, by position, in order and each once.
 fn failed(input: &Distributions) -> Vec<usize> {
     let mut runs: Vec<usize> =
-        input.failures.iter().map(|failure| failure.run).filter(|run| *run < input.seeds.len()).collect();
+        input.failures.iter().map(|failure| failure.run).filter(|run| *run < input.seeds.len()).collect_vec();
     runs.order();
     runs.dedup();
     runs
@@ -127,7 +127,7 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
 fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, sorted: &[f64], rect: Rect) {
     let greatest = sorted.last().copied().unwrap_or(0.0).abs().max(sorted[0].abs());
     let (name, unit, size) = unit_of(&metric.name, greatest);
-    let values: Vec<f64> = sorted.iter().map(|value| value / size).collect();
+    let values: Vec<f64> = sorted.iter().map(|value| value / size).collect_vec();
     let (median, low, high) = (quantile(&values, 0.5), quantile(&values, 0.025), quantile(&values, 0.975));
     let heading = if unit.is_empty() || unit == "/s" { name } else { format!("{name} ({unit})") };
     canvas.text(rect.x, rect.y + 14.0, &fit(&heading, LABEL.size, true, rect.w), &LABEL.bold());
@@ -142,7 +142,7 @@ fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, s
         .filter_map(|run| metric.values.get(*run))
         .filter(|value| value.is_finite())
         .map(|value| value / size)
-        .collect();
+        .collect_vec();
     let (axis, columns) = columns(&values);
     let (bins, most) = histogram(&values, &axis, columns);
     let (bad_bins, _) = histogram(&bad, &axis, columns);
@@ -183,7 +183,7 @@ fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64
     let x = chart.at_x(median);
     canvas.line((x, y), (x, rect.bottom()), &Paint::line(INK, 2.0).dashed("5 3"));
     canvas.circle((x, y), 5.0, &Paint::solid(BLUE).outlined(PAPER, 1.5));
-    let mut seen: Vec<f64> = bad.iter().map(|value| chart.at_x(*value)).collect();
+    let mut seen: Vec<f64> = bad.iter().map(|value| chart.at_x(*value)).collect_vec();
     seen.order_by(f64::total_cmp);
     seen.dedup_by(|a, b| (*a - *b).abs() < 3.0);
     for x in seen {
@@ -205,7 +205,7 @@ fn columns(values: &[f64]) -> (Axis, usize) {
     let step = ((greatest - least) / 5.0).ceil().max(1.0);
     let many = ((greatest - least) / step) as usize;
     let tick = |i: usize| least + step * i as f64;
-    axis.ticks = (0..=many).map(|i| (tick(i), crate::number::fixed(tick(i), 0))).collect();
+    axis.ticks = (0..=many).map(|i| (tick(i), crate::number::fixed(tick(i), 0))).collect_vec();
     (axis, (greatest - least) as usize + 1)
 }
 

@@ -4,6 +4,7 @@
 //! Deliberately absent: the values themselves (see [`super::candidates`]); stars for significance.
 
 use checks::metrics::direction::Better;
+use sim_core::lists::CollectVec as _;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Fill, Hatch, Paint, Rect};
@@ -36,7 +37,7 @@ pub fn effect(input: &Comparison) -> String {
         count(input.worlds, "run")
     );
     let mut y = heading(&mut canvas, "paired differences", &input.title, &told) + 10.0;
-    let shown: Vec<&ComparedMetric> = input.shown().collect();
+    let shown: Vec<&ComparedMetric> = input.shown().collect_vec();
     for metric in shown.iter().take(METRICS_MAX) {
         y = panel(&mut canvas, input, metric, y);
     }
@@ -55,7 +56,7 @@ pub fn effect(input: &Comparison) -> String {
 /// One metric: a row for each candidate but the baseline. Answers where it ends.
 fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: f64) -> f64 {
     let others: Vec<(usize, &ComparedPolicy)> =
-        metric.policies.iter().enumerate().filter(|(place, _)| *place != input.baseline).collect();
+        metric.policies.iter().enumerate().filter(|(place, _)| *place != input.baseline).collect_vec();
     let ends = |p: &ComparedPolicy| [p.difference - p.ci95, p.difference + p.ci95];
     let (mut least, mut most) = (0.0f64, 0.0f64);
     for end in others.iter().flat_map(|(_, policy)| ends(policy)) {

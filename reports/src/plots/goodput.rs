@@ -7,6 +7,7 @@
 
 use checks::services::figures;
 use checks::services::tables::{Load, loads};
+use sim_core::lists::CollectVec as _;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -46,7 +47,7 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
     let edge = chart.x.to.min(chart.y.to);
     let all = Stroke { color: MUTED, width: 1.6, dash: "6 4" };
     chart.series(&mut canvas, vec![(0.0, 0.0), (edge, edge)], all);
-    let way: Vec<(f64, f64)> = loads.iter().map(|load| (load.offered, load.goodput)).collect();
+    let way: Vec<(f64, f64)> = loads.iter().map(|load| (load.offered, load.goodput)).collect_vec();
     chart.series(&mut canvas, way, Stroke { color: Color(0xb6c6d4), width: 1.2, dash: "" });
     let end = record.ended.0;
     for (place, load) in loads.iter().enumerate() {

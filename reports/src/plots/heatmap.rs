@@ -3,7 +3,7 @@
 //! The numbers stand in the cells, so that nothing depends on telling shades apart. Where there are more parameters, a
 //! cell is the mean over the others. Deliberately absent: interpolation between points that were not run.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::axis::{Axis, Scale};
 use crate::canvas::{Canvas, Paint, Rect};
@@ -53,7 +53,7 @@ fn ink(share: f64) -> Color {
 /// The values of a parameter, by its numbers.
 fn levels(points: &[Point], parameter: usize) -> Vec<(f64, String)> {
     let mut all: Vec<(f64, String)> =
-        points.iter().map(|p| (p.coordinates[parameter], p.values[parameter].clone())).collect();
+        points.iter().map(|p| (p.coordinates[parameter], p.values[parameter].clone())).collect_vec();
     all.order_by(|a, b| a.0.total_cmp(&b.0));
     all.dedup_by(|a, b| a.1 == b.1);
     all.truncate(LEVELS_MAX);
@@ -78,11 +78,13 @@ fn cells(canvas: &mut Canvas, input: &Sweep, place: usize, name: &str, top: f64)
     let (columns, rows) = (levels(&input.points, 0), levels(&input.points, 1));
     let mean = |column: &str, row: &str| {
         let inside = input.points.iter().filter(|p| p.values[0] == column && p.values[1] == row);
-        let values: Vec<f64> = inside.map(|p| p.means[place].0).filter(|v| v.is_finite()).collect();
+        let values: Vec<f64> = inside.map(|p| p.means[place].0).filter(|v| v.is_finite()).collect_vec();
         values.iter().sum::<f64>() / values.len() as f64
     };
-    let table: Vec<Vec<f64>> =
-        rows.iter().map(|(_, row)| columns.iter().map(|(_, column)| mean(column, row)).collect()).collect();
+    let table: Vec<Vec<f64>> = rows
+        .iter()
+        .map(|(_, row)| columns.iter().map(|(_, column)| mean(column, row)).collect_vec())
+        .collect_vec();
     let (least, most) = bounds(table.iter().flatten().copied());
     let (unit, size) = title(canvas, name, least.abs().max(most.abs()), top);
     let wide = ((WIDTH - 2.0 * MARGIN - LEFT) / columns.len().max(1) as f64).min(150.0);

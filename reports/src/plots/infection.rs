@@ -4,6 +4,7 @@
 //! Deliberately absent: single runs, whose curve is below [`super::who_heard`].
 
 use checks::metrics::spread::{Curve, News};
+use sim_core::lists::CollectVec as _;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -26,7 +27,7 @@ const NARROW: Color = Color(0x8fc1e6);
 #[must_use]
 pub fn infection(input: &Distributions) -> Option<String> {
     let news = input.curves.first()?.news;
-    let curves: Vec<&Curve> = input.curves.iter().filter(|curve| curve.news == news).collect();
+    let curves: Vec<&Curve> = input.curves.iter().filter(|curve| curve.news == news).collect_vec();
     let last = curves.iter().filter_map(|curve| curve.reached_ns.last()).copied().max()?;
     let end = last.saturating_add(last / 20).max(1);
     let (since, of) = match news {
@@ -46,18 +47,18 @@ pub fn infection(input: &Distributions) -> Option<String> {
     let unit = x.title.rsplit(' ').next().unwrap_or_default().to_string();
     x.title = format!("time since {since} {unit}");
     let mut share = Axis::from_zero(1.0, 4, of);
-    share.ticks = (0..=4).map(|i| (f64::from(i) / 4.0, format!("{}%", 25 * i))).collect();
+    share.ticks = (0..=4).map(|i| (f64::from(i) / 4.0, format!("{}%", 25 * i))).collect_vec();
     let chart = Chart { rect: Rect::new(LEFT, y, WIDTH - LEFT - MARGIN, HEIGHT), x, y: share };
     let bands = bands(&curves, end);
     let area = |canvas: &mut Canvas, low: usize, high: usize, color| {
         let up = bands.iter().map(|(at, q)| (*at, q[high]));
         let down = bands.iter().rev().map(|(at, q)| (*at, q[low]));
-        chart.area(canvas, up.chain(down).collect(), color);
+        chart.area(canvas, up.chain(down).collect_vec(), color);
     };
     area(&mut canvas, 0, 4, WIDE);
     area(&mut canvas, 1, 3, NARROW);
     chart.grid(&mut canvas);
-    let median = bands.iter().map(|(at, q)| (*at, q[2])).collect();
+    let median = bands.iter().map(|(at, q)| (*at, q[2])).collect_vec();
     chart.series(&mut canvas, median, Stroke { color: BLUE, width: 2.8, dash: "" });
     chart.y_axis(&mut canvas);
     let bottom = chart.x_axis(&mut canvas);
@@ -69,19 +70,19 @@ fn bands(curves: &[&Curve], end: u64) -> Vec<(f64, [f64; 5])> {
     let at = |i: usize| (u128::from(end) * i as u128 / POINTS as u128) as u64;
     let quantiles = |i: usize| {
         let mut shares: Vec<usize> =
-            curves.iter().map(|curve| curve.reached_ns.partition_point(|ns| *ns <= at(i))).collect();
+            curves.iter().map(|curve| curve.reached_ns.partition_point(|ns| *ns <= at(i))).collect_vec();
         shares.sort_unstable();
         let of =
             |share: f64| shares[((share * shares.len() as f64 - 1e-9).ceil().max(1.0) as usize) - 1] as f64;
         (at(i) as f64, [0.025, 0.25, 0.5, 0.75, 0.975].map(|share| of(share) / 100.0))
     };
-    (0..=POINTS).map(quantiles).collect()
+    (0..=POINTS).map(quantiles).collect_vec()
 }
 
 fn story(curves: &[&Curve], since: &str) -> String {
     let median = |hundredth: usize| {
         let time = |curve: &&Curve| curve.reached_ns.get(hundredth - 1).copied().unwrap_or(u64::MAX);
-        let mut times: Vec<u64> = curves.iter().map(time).collect();
+        let mut times: Vec<u64> = curves.iter().map(time).collect_vec();
         times.sort_unstable();
         match times[(times.len() - 1) / 2] {
             u64::MAX => "never".to_string(),

@@ -4,8 +4,9 @@
 //! Deliberately absent: operations that failed or ended unknown. Their time is the client's patience, not the
 //! system's speed; the picture says how many there were.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 
 use crate::axis::Axis;
 use crate::canvas::{Anchor, Canvas, Paint, Rect};
@@ -50,7 +51,8 @@ pub fn latency(run: &Run<'_>) -> Option<String> {
     for (i, series) in series.iter().enumerate().rev() {
         let (color, dash) = SERIES[i % SERIES.len()];
         let points = points(series, &chart);
-        let course: Vec<(f64, f64)> = points.iter().map(|(x, y)| (chart.at_x(*x), chart.at_y(*y))).collect();
+        let course: Vec<(f64, f64)> =
+            points.iter().map(|(x, y)| (chart.at_x(*x), chart.at_y(*y))).collect_vec();
         taken.add_line(&course);
         chart.series(&mut canvas, points, Stroke { color, width: stroke(i), dash });
     }
@@ -78,12 +80,12 @@ fn series(record: &Record) -> Vec<Series> {
         return Vec::new();
     }
     let mut by_count: Vec<(String, Vec<u64>)> =
-        kinds.into_iter().map(|(name, took)| (name.to_string(), took)).collect();
+        kinds.into_iter().map(|(name, took)| (name.to_string(), took)).collect_vec();
     by_count.order_by_key(|(name, took)| (std::cmp::Reverse(took.len()), name.clone()));
     if by_count.len() > KINDS_MAX {
         let rest = by_count.split_off(KINDS_MAX - 1);
         let name = format!("{} other kinds", rest.len());
-        by_count.push((name, rest.into_iter().flat_map(|(_, took)| took).collect()));
+        by_count.push((name, rest.into_iter().flat_map(|(_, took)| took).collect_vec()));
     }
     let mut series: Vec<Series> = Vec::new();
     if let [(name, _)] = by_count.as_slice() {
@@ -201,7 +203,7 @@ fn story(record: &Record, all: &Series) -> String {
         .iter()
         .filter_map(|(share, name)| Some((name, percentile(&all.sorted, *share)?)))
         .map(|(name, took)| format!("{name} {}", duration(took as f64)))
-        .collect();
+        .collect_vec();
     let left_out = if failed + unknown == 0 {
         String::new()
     } else {

@@ -3,8 +3,8 @@
 //!
 //! Deliberately absent: what was asked; a strip shows how it went.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -51,7 +51,8 @@ pub fn operation_strip(canvas: &mut Canvas, record: &Record, chart: &Chart, top:
 /// Where the operations of a kind began, if they are few; in order.
 fn times(record: &Record, chart: &Chart, kind: End) -> Vec<f64> {
     let entries = record.history.entries.iter().filter(|entry| end_of(entry) == kind);
-    let mut at: Vec<f64> = entries.take(MARKS_MAX).map(|entry| chart.at_x(entry.invoked.0 as f64)).collect();
+    let mut at: Vec<f64> =
+        entries.take(MARKS_MAX).map(|entry| chart.at_x(entry.invoked.0 as f64)).collect_vec();
     at.order_by(f64::total_cmp);
     at
 }

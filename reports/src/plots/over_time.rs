@@ -3,8 +3,8 @@
 //! A figure is a list of (time, value), a point a window. Its line ends where its node told nothing for several windows.
 //! The lines that reach highest are drawn, the others are counted. Deliberately absent: what the figures mean.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -81,7 +81,7 @@ pub fn over_time_along(
     if lines.is_empty() {
         return None;
     }
-    let mut order: Vec<usize> = (0..lines.len()).collect();
+    let mut order: Vec<usize> = (0..lines.len()).collect_vec();
     order.order_by(|a, b| lines[*b].greatest().total_cmp(&lines[*a].greatest()));
     let left_out = order.split_off(order.len().min(SERIES.len())).len();
     order.sort_unstable();
@@ -92,7 +92,7 @@ pub fn over_time_along(
     let strip = Strip::of(record, end, width);
     let strip_top = y + 6.0;
     y += strip.height() + 12.0;
-    let shown: Vec<&Line> = order.iter().map(|place| &lines[*place]).collect();
+    let shown: Vec<&Line> = order.iter().map(|place| &lines[*place]).collect_vec();
     y = names(&mut canvas, &shown, left_out, y + 6.0);
     let greatest = shown.iter().map(|line| line.greatest()).fold(words.at_least, f64::max);
     let rect = Rect::new(LEFT, y + 8.0, width, 300.0);

@@ -4,6 +4,8 @@
 //! Bars start at zero, whiskers are 95% confidence intervals of the mean, and every bar is labelled with its number, so
 //! nothing has to be read off an axis. Deliberately absent: where the numbers come from, and which are the better.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::heading::{Key, heading, keys};
 use crate::number::{fixed, short};
@@ -104,7 +106,7 @@ fn drawn(table: &PhaseTable, sheet: f64, columns: usize) -> String {
         .iter()
         .enumerate()
         .map(|(i, system)| Key { paint: paint(i), word: system.clone() })
-        .collect();
+        .collect_vec();
     y = keys(&mut canvas, MARGIN, y, &legend) + 14.0;
     let width = (sheet - 2.0 * MARGIN - GAP * (columns as f64 - 1.0)) / columns as f64;
     for (i, measure) in table.measures.iter().enumerate() {
@@ -177,7 +179,7 @@ fn description(table: &PhaseTable) -> String {
             let each = table.phases.iter().zip(values).map(|(phase, value)| {
                 format!("{phase} {}", value.map_or_else(|| "–".into(), |own| measure.unit.show(own.mean)))
             });
-            words.push(format!("{} of {system}: {}.", measure.name, each.collect::<Vec<_>>().join(", ")));
+            words.push(format!("{} of {system}: {}.", measure.name, each.collect_vec().join(", ")));
         }
     }
     words.join(" ")

@@ -3,6 +3,7 @@
 //! Deliberately absent: instances one by one; the file `services.csv` has them.
 
 use checks::services::{service_of, told};
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use crate::input::Run;
@@ -25,10 +26,10 @@ pub fn queues(run: &Run<'_>) -> Option<String> {
     services.retain(|_, line| line.values().any(|value| *value > 0));
     let line = |(name, line): (String, SortedMap<u64, i64>)| {
         let most = line.values().max().copied().unwrap_or(0).unsigned_abs();
-        let points = line.into_iter().map(|(at, value)| (at, value as f64)).collect();
+        let points = line.into_iter().map(|(at, value)| (at, value as f64)).collect_vec();
         Line { name, said: format!("at most {}", whole(most)), points }
     };
-    let lines: Vec<Line> = services.into_iter().map(line).collect();
+    let lines: Vec<Line> = services.into_iter().map(line).collect_vec();
     let highest = highest(&lines)?;
     let most = count(highest.greatest() as u64, "request");
     let story = format!("up to {most} in a queue of {} · of each service the longest queue", highest.name);

@@ -2,6 +2,7 @@
 //!
 //! Deliberately absent: runs whose replicas nobody looked at; the check `Agrees` has them looked at.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::record::{Measure, Record};
 use sim_core::sorted::SortedMap;
 
@@ -64,8 +65,8 @@ fn lines(record: &Record, name: &str) -> Vec<Line> {
         Line {
             name: record.nodes.get(node).map_or_else(|| format!("n{node}"), |own| own.name.clone()),
             said: format!("at most {}", whole(most)),
-            points: list.iter().map(|own| (own.at.0, own.value as f64)).collect(),
+            points: list.iter().map(|own| (own.at.0, own.value as f64)).collect_vec(),
         }
     };
-    nodes.into_iter().map(line).collect()
+    nodes.into_iter().map(line).collect_vec()
 }

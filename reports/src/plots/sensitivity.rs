@@ -3,6 +3,8 @@
 //!
 //! Deliberately absent: interactions; a metric whose bars are all short while it varies has them.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -23,7 +25,7 @@ pub fn sensitivity(input: &Sweep) -> Option<String> {
         .sensitivity
         .iter()
         .filter(|own| own.parameters.iter().any(|(line, share)| line.is_some() || share.is_some()))
-        .collect();
+        .collect_vec();
     if shown.is_empty() {
         return None;
     }

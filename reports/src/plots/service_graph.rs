@@ -5,8 +5,8 @@
 //! was retried or stood in for. Deliberately absent: time; `percentiles.svg` and `services.csv` have it.
 
 use checks::services::{EdgeFigures, Figures, figures, service_of};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 
 use crate::arrow::Arrow;
 use crate::canvas::{Canvas, Paint, Rect, Type};
@@ -49,14 +49,14 @@ pub fn service_graph(run: &Run<'_>) -> Option<String> {
         paint: Paint::solid(CLASSES[place].0).outlined(CLASSES[place].1, 1.4),
         word: (*word).to_string(),
     };
-    let key_list: Vec<Key> = words.iter().enumerate().map(key).collect();
+    let key_list: Vec<Key> = words.iter().enumerate().map(key).collect_vec();
     let top = keys(&mut canvas, MARGIN, top, &key_list) + 14.0;
     let (places, bottom) = layout(&figures, top, canvas.width());
     let mut taken = Taken::default();
     places.iter().for_each(|place| taken.add(place.rect));
     let whole = Rect::new(MARGIN, top, canvas.width() - 2.0 * MARGIN, bottom - top);
     let arrows: Vec<(Arrow, &EdgeFigures)> =
-        figures.edges.iter().filter_map(|edge| Some((arrow(&places, edge)?, edge))).collect();
+        figures.edges.iter().filter_map(|edge| Some((arrow(&places, edge)?, edge))).collect_vec();
     for (arrow, edge) in &arrows {
         let (_, color) = CLASSES[class(edge.failed())];
         let tip = format!(
@@ -100,7 +100,7 @@ fn class(share: f64) -> usize {
 
 /// Boxes in layers: each service right of those who call it, as far as there is no cycle.
 fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
-    let mut names: Vec<&str> = figures.services.iter().map(|service| service.name.as_str()).collect();
+    let mut names: Vec<&str> = figures.services.iter().map(|service| service.name.as_str()).collect_vec();
     for name in figures.edges.iter().flat_map(|edge| [edge.from.as_str(), edge.to.as_str()]) {
         if !names.contains(&name) {
             names.push(name);
@@ -108,7 +108,7 @@ fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
     }
     let index = |name: &str| names.iter().position(|own| *own == name).unwrap_or(0);
     let edges: Vec<(usize, usize)> =
-        figures.edges.iter().map(|edge| (index(&edge.from), index(&edge.to))).collect();
+        figures.edges.iter().map(|edge| (index(&edge.from), index(&edge.to))).collect_vec();
     let layers = layers(names.len(), &edges);
     let count = layers.iter().max().map_or(1, |last| last + 1);
     let column = (width - 2.0 * MARGIN) / count as f64;
@@ -119,16 +119,16 @@ fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
     let mut middle = vec![0.0; names.len()];
     let mut places = Vec::new();
     for layer in 0..count {
-        let mut here: Vec<usize> = (0..names.len()).filter(|i| layers[*i] == layer).collect();
+        let mut here: Vec<usize> = (0..names.len()).filter(|i| layers[*i] == layer).collect_vec();
         // Beside the middle of those who call it.
         let wanted = |i: usize| {
             let callers: Vec<f64> =
-                edges.iter().filter(|e| e.1 == i && layers[e.0] < layer).map(|e| middle[e.0]).collect();
+                edges.iter().filter(|e| e.1 == i && layers[e.0] < layer).map(|e| middle[e.0]).collect_vec();
             callers.iter().sum::<f64>() / callers.len().max(1) as f64
         };
         here.order_by(|a, b| wanted(*a).total_cmp(&wanted(*b)).then(a.cmp(b)));
         let step = height / here.len() as f64;
-        let centres: Vec<f64> = (0..here.len()).map(|row| top + step * (row as f64 + 0.5)).collect();
+        let centres: Vec<f64> = (0..here.len()).map(|row| top + step * (row as f64 + 0.5)).collect_vec();
         for (i, y) in here.into_iter().zip(centres) {
             middle[i] = y;
             let x = MARGIN + column * layer as f64 + (column - wide) / 2.0;
@@ -246,7 +246,7 @@ fn label(canvas: &mut Canvas, arrow: &Arrow, edge: &EdgeFigures, taken: &mut Tak
                 let (above, below) = ((x, y - 9.0, look), (x, y + 19.0 + down, look));
                 if line == 0 { [above, below] } else { [below, above] }
             })
-            .collect();
+            .collect_vec();
         if let Some((x, y, look)) = taken.place(word, &spots, whole) {
             canvas.text(x, y, word, &look);
         }

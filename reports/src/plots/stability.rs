@@ -3,6 +3,8 @@
 //!
 //! Deliberately absent: a smooth boundary; what lies between two loads that were tried is not known.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Fill, Hatch, Paint, Rect};
 use crate::chart::Chart;
@@ -31,7 +33,8 @@ pub fn stability(input: &Stability) -> String {
         (Paint::filled(METASTABLE), "metastable failure: it does not"),
         (Paint::filled(OVERLOADED), "not well without any trigger"),
     ];
-    let legend: Vec<Key> = legend.into_iter().map(|(paint, word)| Key { paint, word: word.into() }).collect();
+    let legend: Vec<Key> =
+        legend.into_iter().map(|(paint, word)| Key { paint, word: word.into() }).collect_vec();
     let top = keys(&mut canvas, MARGIN, top, &legend) + 14.0 + BAND;
     let rect = Rect::new(MARGIN + 90.0, top, WIDTH - 2.0 * MARGIN - 110.0, 380.0);
     let y = Axis::log_durations(input.shortest_ns, input.longest_ns, "trigger lasts");

@@ -4,6 +4,7 @@
 //! Deliberately absent: histories that are not of registers of unique values, which say nothing of an answer's age.
 
 use checks::weak::staleness::measure;
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Value};
 
@@ -39,7 +40,7 @@ pub fn staleness(run: &Run<'_>) -> Option<String> {
     let share = |(place, (all, stale)): (&u64, &(u64, u64))| {
         (place.saturating_mul(window).saturating_add(window / 2), 100.0 * *stale as f64 / *all as f64)
     };
-    let points: Vec<(u64, f64)> = windows.iter().map(share).collect();
+    let points: Vec<(u64, f64)> = windows.iter().map(share).collect_vec();
     let stale = ages.iter().filter(|age| age.versions > 0).count();
     let oldest = duration(oldest.0 as f64);
     let said = format!("{stale} of {}, up to {oldest} old", ages.len());

@@ -5,6 +5,7 @@
 //! Deliberately absent: detectors that nobody says watch anyone.
 
 use checks::metrics::detection::{Suspicion, suspicions};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::{Life, Record};
 use sim_core::sorted::{SortedMap, SortedSet};
 
@@ -107,9 +108,9 @@ fn about(record: &Record, all: &[Suspicion], watchers: &SortedMap<i64, usize>, e
     let finish = |(key, (watchers, cells)): (i64, (f64, Vec<f64>))| Row {
         label: if single { name(record, key as usize) } else { groups.label(record, key as usize) },
         // Sums of parts of a column come out a hair below the whole.
-        cells: cells.iter().map(|sum| Cell::Share((sum / watchers * (1.0 + 1e-9)).min(1.0))).collect(),
+        cells: cells.iter().map(|sum| Cell::Share((sum / watchers * (1.0 + 1e-9)).min(1.0))).collect_vec(),
     };
-    rows.into_iter().map(finish).collect()
+    rows.into_iter().map(finish).collect_vec()
 }
 
 /// What the others know of the first crash.
@@ -131,7 +132,7 @@ fn knowing(record: &Record, all: &[Suspicion], end: u64) -> Option<Knowing> {
     let until = record.lives.iter().find(back).map_or(end, |change| change.at.0);
     let nodes = record.node_count as usize;
     // Half from the suspicion on, whole from the declaration on; the crashed one has no row of its own.
-    let others: Vec<usize> = (0..nodes).filter(|other| *other as i64 != node).collect();
+    let others: Vec<usize> = (0..nodes).filter(|other| *other as i64 != node).collect_vec();
     let groups = Groups::of(others.len());
     let mut known = vec![vec![0.0; COLUMNS]; nodes];
     let mut raise = |by: usize, from: u64, to: u64, level: f64| {
@@ -143,8 +144,8 @@ fn knowing(record: &Record, all: &[Suspicion], end: u64) -> Option<Knowing> {
     for suspicion in all.iter().filter(|s| s.of == node && s.from >= crash.at && s.from.0 < until) {
         raise(suspicion.by as usize, suspicion.from.0, suspicion.until.0.min(until), 0.5);
     }
-    let dead: Vec<_> =
-        declared.iter().filter(|m| m.value == node && (crash.at.0..until).contains(&m.at.0)).collect();
+    let dead =
+        declared.iter().filter(|m| m.value == node && (crash.at.0..until).contains(&m.at.0)).collect_vec();
     for measure in &dead {
         raise(measure.node.index(), measure.at.0, until, 1.0);
     }
@@ -153,14 +154,14 @@ fn knowing(record: &Record, all: &[Suspicion], end: u64) -> Option<Knowing> {
             |column: usize| group.iter().map(|node| known[*node][column]).sum::<f64>() / group.len() as f64;
         let label = name(record, group[0]);
         let label = if group.len() > 1 { format!("{label} …") } else { label };
-        Row { label, cells: (0..COLUMNS).map(|column| Cell::Share(mean(column))).collect() }
+        Row { label, cells: (0..COLUMNS).map(|column| Cell::Share(mean(column))).collect_vec() }
     });
     Some(Knowing {
         whom: name(record, node as usize),
         crashed: crash.at.0,
         first: dead.first()?.at.0,
         last: dead.last()?.at.0,
-        rows: rows.collect(),
+        rows: rows.collect_vec(),
     })
 }
 

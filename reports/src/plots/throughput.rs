@@ -3,6 +3,7 @@
 //! Two panels, because a hundred failures a second are invisible beside ten thousand successes. Deliberately absent:
 //! smoothing. A bar is a count over the stretch that the axis's title names.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 
 use crate::axis::Axis;
@@ -116,7 +117,7 @@ fn stack(canvas: &mut Canvas, chart: &Chart, bins: &Bins, end: End, below: &mut 
         below[i] = high;
     }
     let pixels = |points: &[(f64, f64)]| -> Vec<(f64, f64)> {
-        points.iter().map(|(x, y)| (chart.at_x(*x), chart.at_y(*y))).collect()
+        points.iter().map(|(x, y)| (chart.at_x(*x), chart.at_y(*y))).collect_vec()
     };
     if end == End::Ok {
         let mut area = upper.clone();

@@ -3,7 +3,7 @@
 //! Above a number of nodes, only the busiest get lanes, and a chart counts what all were. Deliberately absent:
 //! messages; a timeline shows seconds, and messages last milliseconds.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -57,7 +57,7 @@ pub fn timeline(run: &Run<'_>) -> String {
     y += if crowded { 190.0 } else { 0.0 };
     let operations_top = y + 6.0;
     chart.rect = Rect::new(LEFT, strip_top, chart.rect.w, operations_top - strip_top);
-    let avoid = notices.iter().map(Notice::x).collect();
+    let avoid = notices.iter().map(Notice::x).collect_vec();
     let paint = LanePaint { lanes: &lanes, chart: &chart, word: word(&lanes), avoid };
     let placed: Vec<(&Lane, Rect)> = shown
         .iter()
@@ -67,7 +67,7 @@ pub fn timeline(run: &Run<'_>) -> String {
             ground(&mut canvas, run, &paint, &cuts, *index, rect);
             (&lanes.lanes[*index], rect)
         })
-        .collect();
+        .collect_vec();
     if crowded {
         crowd(&mut canvas, &lanes, (&strip.spans(), &cuts), crowd_rect, above);
     }
@@ -100,10 +100,10 @@ fn lane_height(lanes: usize) -> f64 {
 /// The nodes that get a lane, and in words which of a crowd: all, or those that led or changed most. Where all were as
 /// busy, the first; where nothing happened to any, none.
 fn chosen(lanes: &Lanes) -> (Vec<usize>, &'static str) {
-    let mut order: Vec<usize> = (0..lanes.lanes.len()).collect();
+    let mut order: Vec<usize> = (0..lanes.lanes.len()).collect_vec();
     if order.len() > LANES_MAX {
         let mut changes: Vec<(bool, usize)> =
-            lanes.lanes.iter().map(|lane| (false, lane.segments.len())).collect();
+            lanes.lanes.iter().map(|lane| (false, lane.segments.len())).collect_vec();
         for (node, _) in lanes.elections() {
             changes[node].0 = true;
         }
@@ -127,7 +127,7 @@ fn paint_lanes(
     placed: &[(&Lane, Rect)],
     across: impl FnOnce(&mut Canvas),
 ) {
-    let segments: Vec<Vec<Segment>> = placed.iter().map(|(lane, _)| paint.segments(lane)).collect();
+    let segments: Vec<Vec<Segment>> = placed.iter().map(|(lane, _)| paint.segments(lane)).collect_vec();
     for ((lane, rect), segments) in placed.iter().zip(&segments) {
         paint.bars(canvas, lane, segments, *rect);
     }
@@ -211,7 +211,7 @@ fn legend(run: &Run<'_>, lanes: &Lanes) -> Vec<Key> {
             Key { paint: key(role, place.saturating_sub(1)), word }
         })
         .take(10)
-        .collect();
+        .collect_vec();
     if used(&|s| s.running == Running::Paused) {
         legend.push(Key { paint: paused_key(), word: "paused".into() });
     }

@@ -10,7 +10,7 @@ use crate::lanes::{end_ns, ended};
 use crate::number::instant;
 use crate::style::{ALARM, INK, SMALL};
 use crate::text::fit;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::time::Time;
 
 /// The height of a row of labels.
@@ -84,7 +84,7 @@ pub fn notices(run: &Run<'_>, chart: &Chart) -> Vec<Notice> {
         taken.push((row, from, to));
         Notice { x, row, text, anchor, alarm }
     };
-    found.into_iter().map(place).collect()
+    found.into_iter().map(place).collect_vec()
 }
 
 /// Draws their lines, from the labels' rows below `top` to `bottom`.

@@ -3,6 +3,8 @@
 //!
 //! Deliberately absent: reads by clients, whose staleness is [`crate::plots::staleness`].
 
+use sim_core::lists::CollectVec as _;
+
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::{Chart, Stroke};
@@ -21,7 +23,7 @@ const POINTS_MAX: usize = 400;
 #[must_use]
 pub fn visibility(run: &Run<'_>) -> Option<String> {
     let list = run.record.measures.get("visibility_ns")?;
-    let mut late: Vec<i64> = list.iter().map(|measure| measure.value).collect();
+    let mut late: Vec<i64> = list.iter().map(|measure| measure.value).collect_vec();
     late.sort_unstable();
     let n = late.len() as f64;
     let at_once = late.partition_point(|ns| *ns == 0);
@@ -37,7 +39,7 @@ pub fn visibility(run: &Run<'_>) -> Option<String> {
             ns if ns > 0.0 => format!("{name} after {}", duration(ns)),
             _ => format!("{name} at once"),
         })
-        .collect();
+        .collect_vec();
     let story = format!(
         "{}, each begun as its write was acknowledged · {:.1}% would see it at once, {}",
         count(late.len() as u64, "measuring read"),

@@ -6,8 +6,9 @@
 use std::collections::VecDeque;
 
 use checks::critical::{path, traces};
+use sim_core::lists::Order as _;
 use sim_core::record::{Record, TraceSpan};
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};

@@ -5,6 +5,7 @@
 //! run, so that what was learnt long ago does not hide what is missing now. Deliberately absent: from whom.
 
 use checks::metrics::gossip::{HEARD, first_hearings};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::{Life, Record};
 use sim_core::sorted::{SortedMap, SortedSet};
 
@@ -101,7 +102,7 @@ fn rumor(record: &Record) -> Option<News> {
     );
     let known = |m: &sim_core::record::Measure| Known { node: m.node.index(), from: m.at.0, until: u64::MAX };
     Some(News {
-        known: heard.iter().map(known).collect(),
+        known: heard.iter().map(known).collect_vec(),
         there: vec![(0, u64::MAX)],
         end,
         story,
@@ -130,7 +131,7 @@ fn updates(record: &Record) -> Option<News> {
         whole(u64::from(record.node_count)),
         duration(lately as f64),
     );
-    let there = starts.values().map(|start| (*start, start.saturating_add(lately))).collect();
+    let there = starts.values().map(|start| (*start, start.saturating_add(lately))).collect_vec();
     Some(News { known, there, end, story, words: ["has none", "half", "has all"] })
 }
 
@@ -153,10 +154,10 @@ fn cells(record: &Record, groups: Groups, news: &News) -> (Vec<Row>, Vec<(f64, f
             now += change;
             now
         };
-        changes.iter().take(COLUMNS).map(add).collect()
+        changes.iter().take(COLUMNS).map(add).collect_vec()
     };
     let there = sum(&there);
-    let counts: Vec<Vec<i64>> = counts.iter().map(|row| sum(row)).collect();
+    let counts: Vec<Vec<i64>> = counts.iter().map(|row| sum(row)).collect_vec();
     let share =
         |count: i64, column: usize, nodes: usize| count as f64 / (there[column] * nodes as i64) as f64;
     let rows = counts.iter().enumerate().map(|(place, row)| {
@@ -164,9 +165,9 @@ fn cells(record: &Record, groups: Groups, news: &News) -> (Vec<Row>, Vec<(f64, f
             0 => Cell::Nothing,
             _ => Cell::Share(share(row[column], column, groups.in_row(place))),
         };
-        Row { label: groups.label(record, place), cells: (0..COLUMNS).map(cell).collect() }
+        Row { label: groups.label(record, place), cells: (0..COLUMNS).map(cell).collect_vec() }
     });
-    let mut rows: Vec<Row> = rows.collect();
+    let mut rows: Vec<Row> = rows.collect_vec();
     if groups.size == 1 {
         mark_down(record, &mut rows, news.end);
     }
@@ -175,7 +176,7 @@ fn cells(record: &Record, groups: Groups, news: &News) -> (Vec<Row>, Vec<(f64, f
         let at = middle_ns(column, news.end) as f64;
         (at, if there[column] == 0 { f64::NAN } else { share(sum, column, groups.nodes) })
     });
-    (rows, all.collect())
+    (rows, all.collect_vec())
 }
 
 /// Cells of nodes that are down.

@@ -5,7 +5,7 @@
 //! seconds both fit. Deliberately absent: operations that the argument does not need.
 
 use checks::verdict::Witness;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::time::Time;
 
 use crate::arrow::{Arrow, reason};
@@ -52,7 +52,7 @@ pub fn witness(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String
         .iter()
         .zip(&spans)
         .map(|(exhibit, (from, to))| Rect::new(*from, row_top(exhibit.entry.process), to - from, BAR))
-        .collect();
+        .collect_vec();
     let bottom = y + processes.len() as f64 * (BAR + ROOM) + 22.0;
     for process in &processes {
         let top = row_top(*process);
@@ -81,7 +81,7 @@ pub fn witness(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String
 /// The processes in the order of their first operation.
 fn processes(exhibits: &[Exhibit<'_>]) -> Vec<u32> {
     let mut order: Vec<(Time, u64, u32)> =
-        exhibits.iter().map(|e| (e.entry.invoked, e.entry.invoked_index, e.entry.process)).collect();
+        exhibits.iter().map(|e| (e.entry.invoked, e.entry.invoked_index, e.entry.process)).collect_vec();
     order.order();
     let mut processes: Vec<u32> = Vec::new();
     for (.., process) in order {
@@ -132,7 +132,7 @@ fn lay_out(exhibits: &[Exhibit<'_>], width: f64) -> (Spans, f64) {
         // What room is left is shared out, the same factor everywhere.
         let stretch = if total > 0.0 { (to - from) / total } else { 1.0 };
         let place = |x: f64| if x == f64::MAX { to + 14.0 } else { from + x * stretch };
-        return (spans.into_iter().map(|(a, b)| (place(a), place(b))).collect(), room);
+        return (spans.into_iter().map(|(a, b)| (place(a), place(b))).collect_vec(), room);
     }
     (Vec::new(), 0.0)
 }
@@ -240,7 +240,7 @@ fn arrows(
         .iter()
         .filter_map(|edge| Some((find(edge.from)?, find(edge.to)?, edge.why.as_str())))
         .filter(|(from, to, _)| from != to)
-        .collect();
+        .collect_vec();
     let mut router = Router { bars, columns: Vec::new(), width: canvas.width() };
     let mut drawn: Vec<(Arrow, String)> = Vec::new();
     for (i, (from, to, why)) in ends.iter().enumerate() {
@@ -333,7 +333,7 @@ fn edge_labels(canvas: &mut Canvas, arrows: &[(Arrow, String)], bars: &[Rect], t
                 let (x, y) = arrow.at(*t);
                 [(x, y + 5.0, look.middle()), (x + 8.0, y + 5.0, look), (x - 8.0, y + 5.0, look.end())]
             })
-            .collect();
+            .collect_vec();
         let text = fit(why, SMALL.size, true, 160.0);
         if let Some((x, y, look)) = taken.place(&text, &places, &bounds) {
             canvas.text(x, y, &text, &look);

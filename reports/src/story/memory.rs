@@ -1,5 +1,6 @@
 //! What a node forgot in a restart, where a violation followed: for whom it had voted, what it had promised.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
 use sim_core::recording::{Recording, Track};
@@ -18,7 +19,7 @@ pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time,
             let (name, _) = recording.fields.get_index(track.field as usize)?;
             recording.headlines.contains(name).then_some((node, name, track))
         });
-        own.collect::<Vec<_>>()
+        own.collect_vec()
     });
     let changed = found.filter_map(|(node, name, track)| {
         let (event, before, after) = change_of_mind(recording, track, &leaders)?;

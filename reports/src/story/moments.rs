@@ -5,10 +5,11 @@ use checks::metrics::gossip::first_hearings;
 use checks::metrics::waiting::Waiting;
 use checks::outage;
 use sim_core::history::{Answer, Entry, Outcome, Reason};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life, LifeChange, Record, StatusChange};
 use sim_core::recording::Recording;
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
@@ -103,7 +104,7 @@ fn violations(run: &Run<'_>, all: &mut Candidates) {
     }
     let Some((_, witness)) = run.witnesses().next() else { return };
     let entries = witness.entries.iter().filter_map(|place| record.history.entries.get(*place));
-    let mut ended: Vec<&Entry> = entries.filter(|entry| entry.completed != Time::NEVER).collect();
+    let mut ended: Vec<&Entry> = entries.filter(|entry| entry.completed != Time::NEVER).collect_vec();
     let sought = ended.iter().find_map(|entry| entry.operation.call.value());
     let answered = |entry: &Entry| answered(record, entry, sought);
     if let Some(last) = ended.pop() {
@@ -241,7 +242,7 @@ fn detection(record: &Record, all: &mut Candidates) {
     let ended = crash.until.unwrap_or(Time::NEVER);
     let is_right =
         |own: &Suspicion| own.of == i64::from(victim.raw()) && own.from >= crash.at && own.from < ended;
-    let mut right: Vec<Suspicion> = suspicions(record).into_iter().filter(is_right).collect();
+    let mut right: Vec<Suspicion> = suspicions(record).into_iter().filter(is_right).collect_vec();
     right.order_by_key(|own| (own.by, own.from));
     right.dedup_by_key(|own| own.by);
     right.order_by_key(|own| own.from);
@@ -280,7 +281,7 @@ fn collapse(record: &Record, all: &mut Candidates) {
 /// The first answer, the first after a long silence, the first failure, the slowest.
 fn answers(run: &Run<'_>, all: &mut Candidates) {
     let record = run.record;
-    let mut ends: Vec<&Entry> = record.history.entries.iter().filter(|entry| entry.is_ok()).collect();
+    let mut ends: Vec<&Entry> = record.history.entries.iter().filter(|entry| entry.is_ok()).collect_vec();
     ends.order_by_key(|entry| (entry.completed, entry.completed_index));
     // Only time in which clients waited counts.
     let waiting = Waiting::of(record.history.entries.iter());
@@ -344,7 +345,7 @@ fn marks(recording: &Recording, all: &mut Candidates) {
             (own.1, own.2) = (at, own.2 + 1);
         }
     }
-    let mut seen: Vec<(&str, (Time, Time, u32))> = seen.into_iter().collect();
+    let mut seen: Vec<(&str, (Time, Time, u32))> = seen.into_iter().collect_vec();
     seen.order_by_key(|(_, (first, _, times))| (*times, *first));
     for (mark, (first, last, times)) in seen.into_iter().take(3) {
         let word = if times > 1 { "first " } else { "" };

@@ -2,6 +2,7 @@
 
 use checks::metrics::gossip::first_hearings;
 use checks::outage;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -85,9 +86,9 @@ fn deprived(record: &Record) -> Option<String> {
 /// The fault before an instant, if it is the only one so far, or the only one in force: of several, any may have mattered.
 fn circumstance(record: &Record, at: Time) -> Option<String> {
     let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
-    let before: Vec<_> = faults.filter(|(_, fault)| fault.at <= at).collect();
-    let in_force: Vec<_> =
-        before.iter().filter(|(_, fault)| fault.until.is_none_or(|until| until > at)).copied().collect();
+    let before = faults.filter(|(_, fault)| fault.at <= at).collect_vec();
+    let in_force =
+        before.iter().filter(|(_, fault)| fault.until.is_none_or(|until| until > at)).copied().collect_vec();
     let only = |all: &[_]| if let [only] = all { Some(*only) } else { None };
     let (place, fault) = only(&before).or_else(|| only(&in_force))?;
     let when = instant(fault.at.0, record.ended.0);

@@ -2,6 +2,7 @@
 
 use checks::metrics::cost;
 use checks::metrics::direction::Better;
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 
 use super::Study;
@@ -68,7 +69,7 @@ impl Advice {
         let count = study.designs.len();
         Advice {
             labels: comparison.labels.clone(),
-            evidence: (0..count).map(|candidate| judge.evidence(candidate, &comparison.seeds)).collect(),
+            evidence: (0..count).map(|candidate| judge.evidence(candidate, &comparison.seeds)).collect_vec(),
             changes: judge.changes(choice, &comparison.seeds),
             choice,
             comparison,
@@ -118,22 +119,18 @@ impl Judge<'_> {
     /// and of those that are about as fast, the simplest, which comes first.
     fn choose(&self, found: &Comparison) -> Option<usize> {
         let is_fit = |c: &usize| found.unexpected[*c] == 0 && !found.seeds.is_empty();
-        let fit: Vec<usize> = (0..found.labels.len()).filter(is_fit).collect();
+        let fit: Vec<usize> = (0..found.labels.len()).filter(is_fit).collect_vec();
         let near = |among: &[usize], metric: &str| {
             let mean = |c: usize| self.mean(c, &found.seeds, metric).unwrap_or(f64::INFINITY);
             let least = among.iter().map(|c| mean(*c)).fold(f64::INFINITY, f64::min);
-            among
-                .iter()
-                .copied()
-                .filter(|c| is_near(Better::Less, mean(*c), least, MARGIN))
-                .collect::<Vec<usize>>()
+            among.iter().copied().filter(|c| is_near(Better::Less, mean(*c), least, MARGIN)).collect_vec()
         };
         let cheapest = near(&fit, cost::NAME);
         near(&cheapest, Names::of(&self.study.needs).mean).first().copied()
     }
 
     fn values(&self, candidate: usize, seeds: &[u64], metric: &str) -> Vec<f64> {
-        self.of_candidate(candidate, seeds).filter_map(|(_, world)| world.value(metric)).collect()
+        self.of_candidate(candidate, seeds).filter_map(|(_, world)| world.value(metric)).collect_vec()
     }
 
     fn mean(&self, candidate: usize, seeds: &[u64], metric: &str) -> Option<f64> {
@@ -166,7 +163,7 @@ impl Judge<'_> {
             stretch_ms: self.most(candidate, seeds, STRETCH),
             consistency: all.min().unwrap_or_default().min(self.study.designs[candidate].0.guarantees),
             cost: self.mean(candidate, seeds, cost::NAME).map(|cost| cost / hours),
-            misses: Subject::ALL.into_iter().filter_map(misses).collect(),
+            misses: Subject::ALL.into_iter().filter_map(misses).collect_vec(),
         }
     }
 

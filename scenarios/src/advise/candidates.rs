@@ -9,6 +9,7 @@ use sim_core::client::workload::{Ask, Mix, Popularity};
 use sim_core::client::{ClientConfig, Routing};
 use sim_core::disk::DiskConfig;
 use sim_core::fault::{Crash, Event, Fault, PlannedFault, Shape, Target, Trigger};
+use sim_core::lists::CollectVec as _;
 use sim_core::processor::ProcessorConfig;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -158,7 +159,7 @@ impl Architecture {
         let regions = needs.regions.len();
         let own = (0..nodes).filter(|node| *node as usize % regions == region).map(|node| format!("n{node}"));
         let apart = self.apart.iter().filter(|_| regions < 3 && nodes as usize % regions == region);
-        own.chain(apart.cloned()).collect()
+        own.chain(apart.cloned()).collect_vec()
     }
 
     /// A region with its client, and all others.
@@ -166,7 +167,7 @@ impl Architecture {
         let regions = needs.regions.len();
         let mut inside = self.within(needs, nodes, region);
         let all = (0..nodes).map(|node| format!("n{node}")).chain(self.apart.clone());
-        let mut outside: Vec<String> = all.filter(|name| !inside.contains(name)).collect();
+        let mut outside: Vec<String> = all.filter(|name| !inside.contains(name)).collect_vec();
         inside.push(format!("c{region}"));
         outside.extend((0..regions).filter(|other| *other != region).map(|other| format!("c{other}")));
         vec![inside, outside]

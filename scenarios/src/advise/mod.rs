@@ -13,7 +13,7 @@ pub mod words;
 
 use std::ops::Range;
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::campaign::part::{Part, Seeds};
 use crate::campaign::{Campaign, Candidate, WorldKey, Worlds};
@@ -86,13 +86,13 @@ impl Study {
         let is_larger =
             |place: &usize| *place > 0 && self.designs[*place].0.name == self.designs[*place - 1].0.name;
         let (larger, mut kept): (Vec<usize>, Vec<usize>) = (0..self.designs.len()).partition(is_larger);
-        let of = |places: &[usize]| places.iter().map(|place| variants[*place]).collect::<Vec<_>>();
+        let of = |places: &[usize]| places.iter().map(|place| variants[*place]).collect_vec();
         let mut worlds = Worlds::default();
         worlds.extend(campaign.run(&of(&kept), &seeds));
         let falls_short = |place: &usize| {
             let has_leader = self.designs[*place].0.has_leader();
             let checks = SIZED.into_iter().filter_map(|own| check(&self.needs, own, has_leader));
-            let checks: Vec<CheckSpec> = checks.collect();
+            let checks: Vec<CheckSpec> = checks.collect_vec();
             let mut own = self
                 .plan
                 .seeds
@@ -100,7 +100,7 @@ impl Study {
                 .filter_map(|seed| worlds.get(WorldKey { seed, candidate: *place - 1 }));
             own.any(|world| checks.iter().any(|check| !is_met(world, check)))
         };
-        let larger: Vec<usize> = larger.into_iter().filter(falls_short).collect();
+        let larger: Vec<usize> = larger.into_iter().filter(falls_short).collect_vec();
         worlds.extend(campaign.run(&of(&larger), &seeds));
         kept.extend(larger);
         kept.order();
@@ -111,7 +111,7 @@ impl Study {
 
     /// The study of some of its candidates, with their runs.
     fn only(&self, kept: &[usize], worlds: &Worlds) -> (Study, Worlds) {
-        let candidates = kept.iter().map(|place| self.plan.candidates[*place].clone()).collect();
+        let candidates = kept.iter().map(|place| self.plan.candidates[*place].clone()).collect_vec();
         let plan = Plan { candidates, ..self.plan.clone() };
         let mut own = Worlds::default();
         for seed in plan.seeds.clone() {
@@ -119,9 +119,9 @@ impl Study {
                 let world = worlds.get(WorldKey { seed, candidate: *before })?;
                 Some((WorldKey { seed, candidate }, world.clone()))
             });
-            own.extend(worlds.collect());
+            own.extend(worlds.collect_vec());
         }
-        let designs = kept.iter().map(|place| self.designs[*place].clone()).collect();
+        let designs = kept.iter().map(|place| self.designs[*place].clone()).collect_vec();
         (Study { needs: self.needs.clone(), designs, plan }, own)
     }
 
@@ -146,7 +146,7 @@ impl Study {
             let checks =
                 Subject::ALL.into_iter().filter_map(|subject| check(&self.needs, subject, has_leader));
             let scenario =
-                Scenario { checks: checks.collect(), ..architecture.scenario(&self.needs, *size)? };
+                Scenario { checks: checks.collect_vec(), ..architecture.scenario(&self.needs, *size)? };
             let name = format!("{}-{size}.ron", slug(&architecture.name));
             let opening = format!("// {}: {}.\n", candidate.label, architecture.about);
             if !is_choice || architecture.guarantees >= self.needs.consistency {
@@ -154,14 +154,14 @@ impl Study {
             }
             scenarios.push((name, opening + &scenario.to_brief_text() + "\n"));
         }
-        let metrics: Vec<&str> = self.plan.metrics.iter().map(|metric| metric.name.as_str()).collect();
+        let metrics: Vec<&str> = self.plan.metrics.iter().map(|metric| metric.name.as_str()).collect_vec();
         let about = if self.needs.about.is_empty() { "Architectures" } else { &self.needs.about };
         let seeds = self.plan.seeds.end - self.plan.seeds.start;
         let comparison = format!(
             "// Architectures for the same requirements, as `squall advise` made them.\n(\n    about: {about:?},\n    \
              candidates: [\n{list}    ],\n    metrics: {metrics:?},\n    seeds: {seeds},\n)\n"
         );
-        Ok([("compare.ron".to_string(), comparison)].into_iter().chain(scenarios).collect())
+        Ok([("compare.ron".to_string(), comparison)].into_iter().chain(scenarios).collect_vec())
     }
 }
 
@@ -171,5 +171,5 @@ const SIZED: [Subject; 4] = [Subject::Load, Subject::Reads, Subject::Writes, Sub
 /// A name as files have it: `primary-read-replicas`.
 fn slug(name: &str) -> String {
     let words = name.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    words.map(str::to_lowercase).collect::<Vec<_>>().join("-")
+    words.map(str::to_lowercase).collect_vec().join("-")
 }

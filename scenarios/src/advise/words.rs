@@ -1,6 +1,7 @@
 //! An answer in sentences and as a document.
 
 use serde_json::{Value, json};
+use sim_core::lists::CollectVec as _;
 
 use super::answer::{Advice, Change, Evidence};
 use super::needs::Consistency;
@@ -83,7 +84,7 @@ impl Advice {
             let reason = reason(&study.needs, own, *subject);
             if *count == all { reason } else { format!("{reason}, in {count} of {all} runs (seed {seed})") }
         };
-        own.misses.iter().map(words).collect()
+        own.misses.iter().map(words).collect_vec()
     }
 
     /// The candidates that cannot be chosen, with the reasons. An architecture whose candidates fail alike has one line.
@@ -162,8 +163,8 @@ impl Advice {
             "requirements": study.needs,
             "worlds": self.comparison.seeds.len(),
             "recommended": self.choice.map(|place| self.labels[place].clone()),
-            "candidates": (0..self.labels.len()).map(candidate).collect::<Vec<_>>(),
-            "changes": self.changes.iter().map(change).collect::<Vec<_>>(),
+            "candidates": (0..self.labels.len()).map(candidate).collect_vec(),
+            "changes": self.changes.iter().map(change).collect_vec(),
             "stopped": self.stopped,
         })
     }

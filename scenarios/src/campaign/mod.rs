@@ -22,7 +22,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::iter::{ParallelBridge, ParallelIterator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use self::folder::Folder;
 use self::log::Log;
@@ -187,7 +187,7 @@ impl<'a> Campaign<'a> {
             match rayon::ThreadPoolBuilder::new().num_threads(self.jobs.min(JOBS_MAX)).build() {
                 Ok(pool) => pool.install(|| wanted.par_bridge().map(attempt).collect()),
                 // No threads to be had: one after another.
-                Err(_) => wanted.map(attempt).collect(),
+                Err(_) => wanted.map(attempt).collect_vec(),
             };
         runs.order_by_key(|(key, _)| *key);
         runs

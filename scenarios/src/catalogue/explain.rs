@@ -4,6 +4,7 @@ use checks::foreign::CATALOGUE;
 use checks::{anomalies, metrics};
 use indexmap::IndexSet;
 use sim_core::describe::{Describe as _, Description, Shape};
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
 
 use super::spoken::said_by_nodes;
@@ -50,7 +51,7 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
         said = fields_called(&types, name);
     }
     // A type may be reached by its own name and by that of a variant.
-    let said: Vec<String> = said.into_iter().collect::<IndexSet<String>>().into_iter().collect();
+    let said: Vec<String> = said.into_iter().collect::<IndexSet<String>>().into_iter().collect_vec();
     if !said.is_empty() {
         return Ok(said.join("\n\n"));
     }
@@ -106,7 +107,7 @@ fn at_path(of: Shape, prefix: &str, path: &str) -> Vec<String> {
         return Vec::new();
     };
     let line = field_line(&format!("{prefix}{path}"), &field);
-    [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect()
+    [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect_vec()
 }
 
 /// The variants of this name in all types but the list of models, each with its settings.
@@ -144,7 +145,7 @@ fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
     };
     let found = |name: &str, text: &str| {
         let sentence = text.split_inclusive(". ").find(|sentence| has_word(sentence))?;
-        Some(item(name, sentence.split_whitespace().collect::<Vec<_>>().join(" ")))
+        Some(item(name, sentence.split_whitespace().collect_vec().join(" ")))
     };
     let mut all: Vec<Item> = Vec::new();
     for own in types.iter().filter(|own| !types::is_models(own)) {
@@ -165,9 +166,9 @@ fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
 
 /// The names like this one, nearest first.
 fn near(name: &str) -> Vec<String> {
-    let mut names: Vec<String> = Kind::ALL.into_iter().flat_map(list).map(|item| item.name).collect();
+    let mut names: Vec<String> = Kind::ALL.into_iter().flat_map(list).map(|item| item.name).collect_vec();
     let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_string();
-    let mut found: Vec<String> = names.iter().filter(|own| last(own) == name).cloned().collect();
+    let mut found: Vec<String> = names.iter().filter(|own| last(own) == name).cloned().collect_vec();
     while found.len() < 5 {
         let Some(best) = nearest(name, names.iter().map(String::as_str)).map(str::to_string) else { break };
         names.retain(|own| *own != best);

@@ -14,6 +14,7 @@ use checks::metrics;
 use models::model::Words;
 use sim_core::describe::{Describe as _, Shape};
 use sim_core::fault::Fault;
+use sim_core::lists::CollectVec as _;
 
 pub use self::explain::explain;
 use crate::library;
@@ -93,33 +94,33 @@ pub(crate) fn first_sentence(text: &str) -> String {
 #[must_use]
 pub fn list(kind: Kind) -> Vec<Item> {
     match kind {
-        Kind::Models => models().iter().map(|model| item(model.name, model.summary)).collect(),
+        Kind::Models => models().iter().map(|model| item(model.name, model.summary)).collect_vec(),
         Kind::Faults => {
             let named = PRESETS.iter().map(|preset| item(preset.name, format!("a plan: {}", preset.about)));
-            variants(Fault::SHAPE).into_iter().chain(named).collect()
+            variants(Fault::SHAPE).into_iter().chain(named).collect_vec()
         }
         Kind::Checks => {
             let asked = |(name, about): &(&str, &str)| item(*name, format!("check --model: {about}"));
-            variants(CheckSpec::SHAPE).into_iter().chain(CATALOGUE.iter().map(asked)).collect()
+            variants(CheckSpec::SHAPE).into_iter().chain(CATALOGUE.iter().map(asked)).collect_vec()
         }
         Kind::Scenarios => {
             let about = |name: &str| library::about(name).unwrap_or_default();
-            library::names().into_iter().map(|name| item(name, about(name))).collect()
+            library::names().into_iter().map(|name| item(name, about(name))).collect_vec()
         }
         Kind::Comparisons => {
             let about = |name: &str| library::about(name).unwrap_or_default();
-            library::comparisons().into_iter().map(|name| item(name, about(name))).collect()
+            library::comparisons().into_iter().map(|name| item(name, about(name))).collect_vec()
         }
-        Kind::Metrics => metrics::all().map(|metric| item(metric.name, metric.text)).collect(),
+        Kind::Metrics => metrics::all().map(|metric| item(metric.name, metric.text)).collect_vec(),
         Kind::Fields => {
             let all = types::fields(Scenario::SHAPE).into_iter();
-            all.map(|(path, field)| item(path, first_sentence(field.text))).collect()
+            all.map(|(path, field)| item(path, first_sentence(field.text))).collect_vec()
         }
     }
 }
 
 fn variants(of: Shape) -> Vec<Item> {
-    of.members().iter().map(|variant| item(variant.name, first_sentence(variant.text))).collect()
+    of.members().iter().map(|variant| item(variant.name, first_sentence(variant.text))).collect_vec()
 }
 
 /// The roles, marks and kinds of messages of each model that names them.

@@ -1,6 +1,7 @@
 //! The words of models, for `explain`: roles, marks and kinds of messages.
 
 use models::model::Words;
+use sim_core::lists::CollectVec as _;
 
 use super::models;
 use crate::schema::registry::Entry;
@@ -9,7 +10,7 @@ use crate::schema::registry::Entry;
 pub(super) fn said_by_nodes(name: &str) -> Vec<String> {
     let about = |kind: &str, words: fn(&Words) -> &[&str], uses: &str| {
         let says = |model: &&Entry| model.words.is_some_and(|all| words(&all).contains(&name));
-        let models: Vec<&str> = models().iter().filter(says).map(|model| model.name).collect();
+        let models: Vec<&str> = models().iter().filter(says).map(|model| model.name).collect_vec();
         let uses = uses.replace("NAME", &format!("\"{name}\""));
         (!models.is_empty()).then(|| format!("{kind} \"{name}\" of {}: {uses}.", models.join(", ")))
     };
@@ -21,5 +22,5 @@ pub(super) fn said_by_nodes(name: &str) -> Vec<String> {
         about("mark", |own| own.marks, mark),
         about("message", |own| own.messages, message),
     ];
-    all.into_iter().flatten().collect()
+    all.into_iter().flatten().collect_vec()
 }

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::campaign::world::{AVAILABILITY, ERROR_RATE};
@@ -41,7 +42,7 @@ pub(crate) fn check_metrics(
         let own = world.map_or_else(|_| SortedMap::new(), |world| world.metrics);
         let rates =
             own.keys().filter_map(|name| Some(format!("{ERROR_RATE}{}", name.strip_prefix(AVAILABILITY)?)));
-        there.extend(rates.collect::<Vec<_>>());
+        there.extend(rates.collect_vec());
         there.extend(own.into_keys());
         if missing(&there).is_none() {
             return Ok(());

@@ -4,6 +4,7 @@
 
 use std::ops::Range;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 use sim_core::random::distribution::Distribution;
 use sim_core::sorted::SortedMap;
@@ -82,9 +83,9 @@ impl Trial {
         let loaded = load("solo/restart", &[]).expect("in the library");
         let candidate = |i: usize| Candidate { label: i.to_string(), loaded: loaded.clone() };
         Plan {
-            candidates: (0..self.candidates).map(candidate).collect(),
+            candidates: (0..self.candidates).map(candidate).collect_vec(),
             baseline: 0,
-            metrics: (0..self.metrics).map(|m| Metric::known(&m.to_string())).collect(),
+            metrics: (0..self.metrics).map(|m| Metric::known(&m.to_string())).collect_vec(),
             bounds: Vec::new(),
             seeds: 0..self.first_stage,
             precision: self.precision,
@@ -96,11 +97,11 @@ impl Trial {
 
     fn fill(self, known: &mut Worlds, rng: &mut Rng, seeds: Range<u64>) {
         for seed in seeds {
-            let shared: Vec<f64> = (0..self.metrics).map(|_| self.shape.shared(rng)).collect();
+            let shared: Vec<f64> = (0..self.metrics).map(|_| self.shape.shared(rng)).collect_vec();
             for candidate in 0..self.candidates {
                 let gain = if candidate == 0 { 0.0 } else { self.gain };
                 let value = |m: usize| (m.to_string(), shared[m] + self.shape.own(candidate, rng) + gain);
-                let metrics: SortedMap<String, f64> = (0..self.metrics).map(value).collect();
+                let metrics: SortedMap<String, f64> = (0..self.metrics).map(value).collect_vec();
                 let (fingerprint, verdict) = (String::new(), "pass".into());
                 let world =
                     World { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };
@@ -120,7 +121,7 @@ impl Trial {
     fn repeat(self, repetitions: u64, key: u64) -> Tally {
         let (plan, mut tally) = (self.plan(), Tally::default());
         let once = |repetition| self.once(&plan, &mut Rng::from_key(key + repetition));
-        let all: Vec<u64> = (0..repetitions).collect();
+        let all: Vec<u64> = (0..repetitions).collect_vec();
         for (found, worlds) in mapped(&all, |repetition| once(*repetition)) {
             let first = &found.metrics["0"].differences[1];
             tally.covered += u64::from((first.mean - self.gain).abs() <= first.ci95);

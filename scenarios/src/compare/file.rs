@@ -7,6 +7,7 @@
 use std::path::Path;
 
 use serde::Deserialize;
+use sim_core::lists::CollectVec as _;
 use sim_core::units::Ratio;
 
 use super::grid::Source;
@@ -148,11 +149,11 @@ fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError
     for (i, policy) in file.candidates.into_iter().enumerate() {
         let scenario = beside(name, &policy.scenario);
         if library::text(&scenario).is_none() && !Path::new(&scenario).is_file() {
-            let names: Vec<String> = library::names().into_iter().map(str::to_string).collect();
+            let names: Vec<String> = library::names().into_iter().map(str::to_string).collect_vec();
             let message = format!("there is no scenario \"{}\"", policy.scenario);
             return Err(document.wrong(&format!("candidates[{i}].scenario"), &message, &names).into());
         }
-        let overrides = file.set.iter().cloned().chain(policy.set).collect();
+        let overrides = file.set.iter().cloned().chain(policy.set).collect_vec();
         sources.push(Source { label: policy.label, scenario, overrides, vary: vary.clone() });
     }
     let settings = Settings {
@@ -160,7 +161,7 @@ fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError
             .metrics
             .iter()
             .map(|text| text.parse().unwrap_or_else(|never| match never {}))
-            .collect(),
+            .collect_vec(),
         bounds,
         baseline: file.baseline,
         precision: file.precision.map(Ratio::get),

@@ -10,6 +10,7 @@ use std::str::FromStr;
 use checks::metrics::direction::{Better, better};
 use checks::statistics::paired::Difference;
 use serde_json::{Value, json};
+use sim_core::lists::CollectVec as _;
 
 use super::judge::Comparison;
 use super::{WorldKey, Worlds};
@@ -110,7 +111,7 @@ impl Gate {
     #[must_use]
     pub fn judge(&self, found: &Comparison, known: &Worlds) -> Vec<Passage> {
         let others = (0..found.labels.len()).filter(|candidate| *candidate != found.baseline);
-        others.map(|candidate| self.passage(found, known, candidate)).collect()
+        others.map(|candidate| self.passage(found, known, candidate)).collect_vec()
     }
 
     fn passage(&self, found: &Comparison, known: &Worlds, candidate: usize) -> Passage {
@@ -135,7 +136,7 @@ impl Gate {
         // is in the interval.
         let allowed = |base: f64| base + if self.relative { self.bound * base } else { self.bound };
         let sign = if self.below { 1.0 } else { -1.0 };
-        let beyond: Vec<f64> = own.iter().zip(&base).map(|(a, b)| sign * (a - allowed(*b))).collect();
+        let beyond: Vec<f64> = own.iter().zip(&base).map(|(a, b)| sign * (a - allowed(*b))).collect_vec();
         let excess = Difference::of(&beyond, &vec![0.0; beyond.len()]);
         let baseline = base.iter().sum::<f64>() / (base.len() as f64).max(1.0);
         // A sum of rounded numbers may miss the bound by a hair.

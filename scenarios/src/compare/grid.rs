@@ -1,5 +1,7 @@
 //! Candidates: scenarios, each under every combination of the values of `--vary path=v1,v2,…`.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::campaign::Candidate;
 use crate::error::ScenarioError;
 use crate::open::load;
@@ -42,8 +44,8 @@ pub fn candidates(
 ) -> Result<Vec<Candidate>, ScenarioError> {
     let mut list: Vec<Candidate> = Vec::new();
     for source in sources {
-        let fields: Vec<Vary> = source.vary.iter().chain(vary).cloned().collect();
-        let paths: Vec<&str> = fields.iter().map(|field| field.path.as_str()).collect();
+        let fields: Vec<Vary> = source.vary.iter().chain(vary).cloned().collect_vec();
+        let paths: Vec<&str> = fields.iter().map(|field| field.path.as_str()).collect_vec();
         paths.iter().try_for_each(|path| refuse_idle(path))?;
         let several = fields.iter().map(|field| field.values.len()).product::<usize>() + list.len();
         if several > CANDIDATES_MAX {
@@ -52,11 +54,13 @@ pub fn candidates(
             )));
         }
         for combination in combinations(&fields) {
-            let mut all: Vec<String> = source.overrides.iter().chain(overrides).cloned().collect();
+            let mut all: Vec<String> = source.overrides.iter().chain(overrides).cloned().collect_vec();
             all.extend(combination.iter().map(|(path, value)| format!("{path}={value}")));
             let loaded = load(&source.scenario, &all)?;
-            let values: Vec<String> =
-                combination.iter().map(|(path, value)| format!("{}={value}", short(path, &paths))).collect();
+            let values: Vec<String> = combination
+                .iter()
+                .map(|(path, value)| format!("{}={value}", short(path, &paths)))
+                .collect_vec();
             let named = source.label.as_ref().unwrap_or(&loaded.name);
             let label = match (sources.len(), values.is_empty()) {
                 (_, true) => named.clone(),
@@ -88,7 +92,7 @@ fn suggested(
     let mut list: Vec<Candidate> = Vec::new();
     for change in written.loaded.opening().changes {
         let Action::Set(set) = change.action else { continue };
-        let all: Vec<String> = source.overrides.iter().chain(overrides).chain(&set).cloned().collect();
+        let all: Vec<String> = source.overrides.iter().chain(overrides).chain(&set).cloned().collect_vec();
         let loaded = load(&source.scenario, &all)?;
         let is_known = |own: &Candidate| own.loaded.hash == loaded.hash;
         if is_known(written) || list.iter().any(is_known) {
@@ -98,7 +102,7 @@ fn suggested(
             Some((path, value)) => format!("{}={value}", short(path, &[])),
             None => set.clone(),
         };
-        let label = set.iter().map(named).collect::<Vec<_>>().join(" ");
+        let label = set.iter().map(named).collect_vec().join(" ");
         let is_taken = list.iter().any(|own| own.label == label);
         list.push(Candidate { label: if is_taken { set.join(" ") } else { label }, loaded });
     }
@@ -151,7 +155,7 @@ fn combinations(vary: &[Vary]) -> Vec<Vec<(&str, &str)>> {
                     longer
                 })
             })
-            .collect();
+            .collect_vec();
     }
     list
 }

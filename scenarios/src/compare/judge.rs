@@ -5,6 +5,7 @@ use checks::statistics::paired::{Difference, LEVEL, holm};
 use checks::statistics::summary::Summary;
 use indexmap::IndexMap;
 use serde_json::{Value, json};
+use sim_core::lists::CollectVec as _;
 
 use super::gate::{Gate, Passage};
 use super::{Plan, World, WorldKey, Worlds, outage, size, words};
@@ -118,14 +119,14 @@ pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, stopped: bool) -> C
     let all = plan.seeds.start..until;
     // Of a run that was stopped only the seeds without a gap: those behind it ended early because they were short.
     let seeds: Vec<u64> =
-        if stopped { all.take_while(complete).collect() } else { all.filter(complete).collect() };
+        if stopped { all.take_while(complete).collect_vec() } else { all.filter(complete).collect_vec() };
     let those = |candidate: usize, is_meant: fn(&World) -> bool| {
         let meant = move |seed: &&u64| known.get(WorldKey { seed: **seed, candidate }).is_some_and(is_meant);
-        seeds.iter().filter(meant).copied().collect::<Vec<u64>>()
+        seeds.iter().filter(meant).copied().collect_vec()
     };
-    let bad: Vec<Vec<u64>> = (0..count).map(|c| those(c, |world| !world.as_expected)).collect();
-    let failed: Vec<u64> = (0..count).map(|c| those(c, World::has_failed).len() as u64).collect();
-    let unexpected: Vec<u64> = bad.iter().map(|own| own.len() as u64).collect();
+    let bad: Vec<Vec<u64>> = (0..count).map(|c| those(c, |world| !world.as_expected)).collect_vec();
+    let failed: Vec<u64> = (0..count).map(|c| those(c, World::has_failed).len() as u64).collect_vec();
+    let unexpected: Vec<u64> = bad.iter().map(|own| own.len() as u64).collect_vec();
     let mut metrics = IndexMap::new();
     for wanted in wanted(plan, known, &seeds) {
         if let Some(comparison) = metric(plan, known, &seeds, &wanted) {
@@ -134,11 +135,11 @@ pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, stopped: bool) -> C
     }
     let mut panicked = vec![false; count];
     known.panics().for_each(|(key, _)| panicked[key.candidate] = true);
-    let outages: Vec<Vec<u64>> = (0..count).map(|c| outage::seeds(known, &seeds, c)).collect();
+    let outages: Vec<Vec<u64>> = (0..count).map(|c| outage::seeds(known, &seeds, c)).collect_vec();
     let kept = promises(seeds.len() as u64, &unexpected, &failed, &outages);
-    let sound: Vec<bool> = (0..count).map(|c| !panicked[c] && is_sound(&kept, kept[c])).collect();
+    let sound: Vec<bool> = (0..count).map(|c| !panicked[c] && is_sound(&kept, kept[c])).collect_vec();
     adjust(&mut metrics, plan.baseline, &sound);
-    let labels: Vec<String> = plan.candidates.iter().map(|candidate| candidate.label.clone()).collect();
+    let labels: Vec<String> = plan.candidates.iter().map(|candidate| candidate.label.clone()).collect_vec();
     let costs = (0..count).map(|c| size::cost(known, &seeds, c)).collect();
     let mut found = Comparison {
         title: String::new(),
@@ -147,19 +148,19 @@ pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, stopped: bool) -> C
             .candidates
             .iter()
             .map(|c| (c.loaded.name.clone(), c.loaded.overrides.clone(), c.loaded.hash.clone()))
-            .collect(),
+            .collect_vec(),
         labels,
         baseline: plan.baseline,
-        larger: size::larger(&plan.candidates.iter().map(|own| &own.loaded).collect::<Vec<_>>()),
+        larger: size::larger(&plan.candidates.iter().map(|own| &own.loaded).collect_vec()),
         seeds,
-        unexpected_first: bad.iter().map(|own| own.first().copied()).collect(),
+        unexpected_first: bad.iter().map(|own| own.first().copied()).collect_vec(),
         unexpected,
         failed,
         outages,
         costs,
         margin: plan.margin,
         panicked,
-        bounds: plan.bounds.iter().map(|bound| self::bound(bound, &metrics, count)).collect(),
+        bounds: plan.bounds.iter().map(|bound| self::bound(bound, &metrics, count)).collect_vec(),
         metrics,
         passages: Vec::new(),
         conclusions: Vec::new(),
@@ -182,8 +183,8 @@ fn bound(asked: &Requirement, metrics: &IndexMap<String, MetricComparison>, cand
     };
     Bound {
         text: asked.text.clone(),
-        kept: (0..candidates).map(kept).collect(),
-        broken_worlds: (0..candidates).map(broken).collect(),
+        kept: (0..candidates).map(kept).collect_vec(),
+        broken_worlds: (0..candidates).map(broken).collect_vec(),
     }
 }
 
@@ -193,7 +194,7 @@ fn wanted(plan: &Plan, known: &Worlds, seeds: &[u64]) -> Vec<Metric> {
         return plan.all_metrics();
     }
     let first = seeds.first().and_then(|&seed| known.get(WorldKey { seed, candidate: plan.baseline }));
-    first.map(|world| world.metrics.keys().map(|name| Metric::known(name)).collect()).unwrap_or_default()
+    first.map(|world| world.metrics.keys().map(|name| Metric::known(name)).collect_vec()).unwrap_or_default()
 }
 
 /// A metric over the seeds in which every candidate has it; `None` if there are none.
@@ -203,20 +204,21 @@ fn metric(plan: &Plan, known: &Worlds, seeds: &[u64], wanted: &Metric) -> Option
     let lacks = |c: usize| {
         seeds.iter().filter(|seed| known.values(&[**seed], c, &wanted.name).is_none()).count() as u64
     };
-    let missing = (0..count).map(lacks).collect();
-    let seeds: Vec<u64> = seeds.iter().filter(has).copied().collect();
+    let missing = (0..count).map(lacks).collect_vec();
+    let seeds: Vec<u64> = seeds.iter().filter(has).copied().collect_vec();
     if seeds.is_empty() {
         return None;
     }
-    let values: Vec<Vec<f64>> = (0..count).filter_map(|c| known.values(&seeds, c, &wanted.name)).collect();
+    let values: Vec<Vec<f64>> =
+        (0..count).filter_map(|c| known.values(&seeds, c, &wanted.name)).collect_vec();
     // The interval of a run that stopped by its own data is made of the first stage's variance alone.
     let first = plan.precision.map(|_| seeds.iter().filter(|seed| **seed < plan.seeds.end).count());
     let difference = |own: &Vec<f64>, other: &Vec<f64>| difference(own, other, first);
     let base = &values[plan.baseline];
     Some(MetricComparison {
         missing,
-        candidates: values.iter().filter_map(|own| Summary::of(own.clone())).collect(),
-        differences: values.iter().map(|own| difference(own, base)).collect(),
+        candidates: values.iter().filter_map(|own| Summary::of(own.clone())).collect_vec(),
+        differences: values.iter().map(|own| difference(own, base)).collect_vec(),
         p_adjusted: vec![1.0; count],
         values,
         better: wanted.better,
@@ -228,7 +230,7 @@ fn metric(plan: &Plan, known: &Worlds, seeds: &[u64], wanted: &Metric) -> Option
 fn difference(own: &[f64], other: &[f64], first_stage: Option<usize>) -> Difference {
     let plain = Difference::of(own, other);
     let Some(first) = first_stage else { return plain };
-    let each: Vec<f64> = own.iter().zip(other).map(|(a, b)| a - b).collect();
+    let each: Vec<f64> = own.iter().zip(other).map(|(a, b)| a - b).collect_vec();
     plain.stopped(&each, first)
 }
 
@@ -242,8 +244,8 @@ fn adjust(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, sou
         .enumerate()
         .flat_map(|(m, metric)| (0..metric.differences.len()).map(move |c| (m, c)))
         .filter(|(m, c)| *c != baseline && differs(&metrics[*m].differences[*c]))
-        .collect();
-    let p_values: Vec<f64> = family.iter().map(|(m, c)| metrics[*m].differences[*c].p_value).collect();
+        .collect_vec();
+    let p_values: Vec<f64> = family.iter().map(|(m, c)| metrics[*m].differences[*c].p_value).collect_vec();
     for ((m, c), p) in family.into_iter().zip(holm(&p_values)) {
         metrics[m].p_adjusted[c] = p;
     }
@@ -257,7 +259,8 @@ fn adjust(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, sou
 
 /// Candidates whose checks fail more often than another's are not sound and never the best, be it the baseline.
 fn best(metric: &MetricComparison, baseline: usize, sound: &[bool]) -> Option<usize> {
-    let different: Vec<usize> = (0..metric.differences.len()).filter(|c| metric.is_different(*c)).collect();
+    let different: Vec<usize> =
+        (0..metric.differences.len()).filter(|c| metric.is_different(*c)).collect_vec();
     if metric.better == Better::Unknown || different.is_empty() {
         return None;
     }
@@ -280,7 +283,7 @@ fn alike(metric: &MetricComparison, best: usize, metrics: usize, baseline: usize
         }
     };
     // A baseline that is not the best is worse, which is what made the best.
-    (0..count).filter(|c| *c != best && *c != baseline && !told(*c)).collect()
+    (0..count).filter(|c| *c != best && *c != baseline && !told(*c)).collect_vec()
 }
 
 /// A summary as a document has it: of one world there is no interval.
@@ -313,7 +316,7 @@ fn promises(runs: u64, unexpected: &[u64], failed: &[u64], outages: &[Vec<u64>])
         let is_mostly_out = outages * 2 > runs;
         (unexpected + if is_mostly_out { runs } else { 0 }, (*failed).max(outages))
     };
-    unexpected.iter().zip(failed).zip(outages).map(own).collect()
+    unexpected.iter().zip(failed).zip(outages).map(own).collect_vec()
 }
 
 impl Comparison {
@@ -334,7 +337,7 @@ impl Comparison {
     /// Holds the candidates against gates, which then decide.
     #[must_use]
     pub fn gated(mut self, gates: &[Gate], known: &Worlds) -> Comparison {
-        self.passages = gates.iter().flat_map(|gate| gate.judge(&self, known)).collect();
+        self.passages = gates.iter().flat_map(|gate| gate.judge(&self, known)).collect_vec();
         self.conclusions.extend(self.passages.iter().map(Passage::words));
         self
     }
@@ -358,7 +361,7 @@ impl Comparison {
                         "unexpected": unexpected, "unexpected_first": first,
                         "outages": outages.len(), "outages_first": outages.first() })
             })
-            .collect();
+            .collect_vec();
         let metrics: serde_json::Map<String, Value> =
             self.metrics.iter().map(|(name, metric)| (name.clone(), self.metric_json(metric))).collect();
         json!({
@@ -370,8 +373,8 @@ impl Comparison {
             "worlds": self.seeds.len(),
             "seeds": { "first": self.seeds.first(), "last": self.seeds.last() },
             "metrics": metrics,
-            "bounds": self.bounds.iter().map(|bound| self.bound_json(bound)).collect::<Vec<_>>(),
-            "gates": self.passages.iter().map(Passage::to_json).collect::<Vec<_>>(),
+            "bounds": self.bounds.iter().map(|bound| self.bound_json(bound)).collect_vec(),
+            "gates": self.passages.iter().map(Passage::to_json).collect_vec(),
             "conclusions": self.conclusions,
             "stopped": self.stopped,
         })
@@ -380,7 +383,7 @@ impl Comparison {
     fn bound_json(&self, bound: &Bound) -> Value {
         let of = |wanted: Option<bool>| {
             let own = self.labels.iter().zip(&bound.kept).filter(|(_, kept)| **kept == wanted);
-            own.map(|(label, _)| label.clone()).collect::<Vec<_>>()
+            own.map(|(label, _)| label.clone()).collect_vec()
         };
         json!({ "bound": bound.text, "kept": of(Some(true)), "broken": of(Some(false)), "unclear": of(None),
                 "broken_worlds": bound.broken_worlds })
@@ -408,7 +411,7 @@ impl Comparison {
                     "p_adjusted": metric.p_adjusted[c],
                 })
             })
-            .collect();
+            .collect_vec();
         let own: serde_json::Map<String, Value> = self
             .labels
             .iter()
@@ -422,7 +425,7 @@ impl Comparison {
             "candidates": own,
             "pairs": pairs,
             "best": metric.best.as_ref().map(label),
-            "not_told_from_best": metric.alike.iter().map(label).collect::<Vec<_>>(),
+            "not_told_from_best": metric.alike.iter().map(label).collect_vec(),
         })
     }
 }

@@ -20,6 +20,7 @@ mod coverage;
 use std::ops::Range;
 
 use checks::statistics::paired::stein_worlds;
+use sim_core::lists::CollectVec as _;
 
 use crate::campaign::Campaign;
 use crate::campaign::part::{Part, Seeds};
@@ -112,7 +113,7 @@ impl Plan {
     /// # Errors
     /// A metric that none of them has, with the nearest that there is.
     pub fn check_metrics(&self) -> Result<(), ScenarioError> {
-        let names: Vec<String> = self.all_metrics().into_iter().map(|metric| metric.name).collect();
+        let names: Vec<String> = self.all_metrics().into_iter().map(|metric| metric.name).collect_vec();
         if names.is_empty() {
             return Ok(());
         }
@@ -121,21 +122,21 @@ impl Plan {
 
     /// How many worlds every interval of interest needs, from the variance of the first stage alone.
     fn worlds_needed(&self, known: &Worlds, precision: f64) -> u64 {
-        let first: Vec<u64> = self.seeds.clone().collect();
+        let first: Vec<u64> = self.seeds.clone().collect_vec();
         let mut most = first.len() as u64;
         for metric in &self.metrics {
             let has = |seed: &u64| {
                 (0..self.candidates.len()).all(|own| known.values(&[*seed], own, &metric.name).is_some())
             };
             // Where some worlds lack the metric, as many more are needed as their share takes away.
-            let told: Vec<u64> = first.iter().copied().filter(has).collect();
+            let told: Vec<u64> = first.iter().copied().filter(has).collect_vec();
             let values = |candidate: usize| known.values(&told, candidate, &metric.name);
             let Some(base) = values(self.baseline).filter(|base| base.len() > 1) else { continue };
             let share = told.len() as f64 / first.len() as f64;
             let mean = base.iter().sum::<f64>() / base.len() as f64;
             for candidate in (0..self.candidates.len()).filter(|c| *c != self.baseline) {
                 let Some(other) = values(candidate) else { continue };
-                let differences: Vec<f64> = other.iter().zip(&base).map(|(a, b)| a - b).collect();
+                let differences: Vec<f64> = other.iter().zip(&base).map(|(a, b)| a - b).collect_vec();
                 let pairs = stein_worlds(&differences, MARGIN * precision * mean.abs());
                 most = most.max(libm::ceil(pairs as f64 / share) as u64);
             }
@@ -149,5 +150,5 @@ const MARGIN: f64 = 0.95;
 
 /// The candidates as a campaign runs them: by their places.
 pub(crate) fn variants(candidates: &[Candidate]) -> Vec<(usize, &Loaded)> {
-    candidates.iter().enumerate().map(|(place, own)| (place, &own.loaded)).collect()
+    candidates.iter().enumerate().map(|(place, own)| (place, &own.loaded)).collect_vec()
 }

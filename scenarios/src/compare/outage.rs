@@ -1,5 +1,7 @@
 //! Runs in which a candidate fails altogether. A mean or a median over all runs hides a rare one.
 
+use sim_core::lists::CollectVec as _;
+
 use super::judge::Comparison;
 use super::{WorldKey, Worlds};
 use crate::campaign::world::AVAILABILITY;
@@ -10,7 +12,7 @@ const ANSWERED: f64 = 0.5;
 /// The seeds with which a candidate is an outage.
 pub(super) fn seeds(known: &Worlds, seeds: &[u64], candidate: usize) -> Vec<u64> {
     let answered = |seed: u64| known.get(WorldKey { seed, candidate })?.value(AVAILABILITY);
-    seeds.iter().copied().filter(|seed| answered(*seed).is_some_and(|share| share < ANSWERED)).collect()
+    seeds.iter().copied().filter(|seed| answered(*seed).is_some_and(|share| share < ANSWERED)).collect_vec()
 }
 
 impl Comparison {

@@ -7,6 +7,7 @@
 
 use checks::metrics::cost;
 use checks::metrics::direction::Better;
+use sim_core::lists::CollectVec as _;
 
 use super::Worlds;
 use super::judge::{Comparison, MetricComparison};
@@ -34,7 +35,7 @@ pub(crate) fn is_near(better: Better, mean: f64, best: f64, margin: f64) -> bool
 fn lines(own: &Loaded) -> Vec<String> {
     // What a candidate shows is no part of its size: only the scenario as written has it.
     let plain = Scenario { shows: Vec::new(), ..own.scenario.clone() };
-    plain.to_text().lines().map(|line| line.trim().to_string()).collect()
+    plain.to_text().lines().map(|line| line.trim().to_string()).collect_vec()
 }
 
 /// Which of some candidates are the same as one, but smaller.
@@ -44,7 +45,7 @@ pub(crate) fn smaller<'l>(candidates: impl Iterator<Item = &'l Loaded>, than: &L
         .enumerate()
         .filter(|(_, own)| only_larger(&lines(own), &than))
         .map(|(place, _)| place)
-        .collect()
+        .collect_vec()
 }
 
 /// For each candidate, which others are the same but larger.
@@ -52,9 +53,9 @@ pub(super) fn larger(candidates: &[&Loaded]) -> Vec<Vec<usize>> {
     if candidates.windows(2).all(|pair| pair[0].hash == pair[1].hash) {
         return vec![Vec::new(); candidates.len()];
     }
-    let lines: Vec<Vec<String>> = candidates.iter().map(|own| lines(own)).collect();
+    let lines: Vec<Vec<String>> = candidates.iter().map(|own| lines(own)).collect_vec();
     let is_larger = |a: usize, b: usize| a != b && only_larger(&lines[a], &lines[b]);
-    (0..lines.len()).map(|a| (0..lines.len()).filter(|b| is_larger(a, *b)).collect()).collect()
+    (0..lines.len()).map(|a| (0..lines.len()).filter(|b| is_larger(a, *b)).collect_vec()).collect_vec()
 }
 
 /// Whether two texts differ in sizes alone, of which none is smaller in the second.
@@ -90,10 +91,10 @@ impl Comparison {
         if let Some(costs) = &self.costs {
             let least = among.iter().map(|c| costs[*c]).fold(f64::INFINITY, f64::min);
             let is_least = |c: &usize| costs[*c] <= least * (1.0 + SAME_COST);
-            return among.iter().copied().filter(is_least).collect();
+            return among.iter().copied().filter(is_least).collect_vec();
         }
         let has_smaller = |c: &usize| among.iter().any(|other| self.larger[*other].contains(c));
-        among.iter().copied().filter(|c| !has_smaller(c)).collect()
+        among.iter().copied().filter(|c| !has_smaller(c)).collect_vec()
     }
 
     /// The cheapest candidate whose mean is nearly as good, or else the smallest form of the best: larger ones gain less than
@@ -111,7 +112,7 @@ impl Comparison {
             None => self.larger[c].contains(&best),
         };
         let smaller: Vec<usize> =
-            (0..self.labels.len()).filter(|c| is_smaller(*c) && near(*c) && may(*c)).collect();
+            (0..self.labels.len()).filter(|c| is_smaller(*c) && near(*c) && may(*c)).collect_vec();
         self.smallest(&smaller).first().copied().unwrap_or(best)
     }
 
@@ -136,9 +137,9 @@ impl Comparison {
             return None;
         }
         let sound: Vec<usize> =
-            (0..self.labels.len()).filter(|c| self.unexpected[*c] == 0 && self.is_sound(*c)).collect();
+            (0..self.labels.len()).filter(|c| self.unexpected[*c] == 0 && self.is_sound(*c)).collect_vec();
         let smallest: Vec<&str> =
-            self.smallest(&sound).into_iter().map(|c| self.labels[c].as_str()).collect();
+            self.smallest(&sound).into_iter().map(|c| self.labels[c].as_str()).collect_vec();
         Some(match smallest.as_slice() {
             [] => "no candidate passes the scenario's own checks in every run".to_string(),
             labels => format!(

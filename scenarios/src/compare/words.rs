@@ -3,6 +3,7 @@
 use checks::metrics::direction::Better;
 use checks::statistics::paired::LEVEL;
 use checks::statistics::signs::sign_test;
+use sim_core::lists::CollectVec as _;
 
 use super::Plan;
 use super::judge::{Bound, Comparison, MetricComparison, pairs};
@@ -29,7 +30,7 @@ fn worlds_for(pairs: usize) -> u64 {
 pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
     let asked = !plan.metrics.is_empty();
     let missing = plan.metrics.iter().filter(|metric| !found.metrics.contains_key(&metric.name));
-    let mut said: Vec<String> = (0..found.labels.len()).filter_map(|c| unsound(found, c)).collect();
+    let mut said: Vec<String> = (0..found.labels.len()).filter_map(|c| unsound(found, c)).collect_vec();
     said.extend((0..found.labels.len()).filter_map(|c| broken(found, c)));
     said.extend((0..found.labels.len()).filter_map(|c| found.outage(c)));
     said.extend(
@@ -53,7 +54,7 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
         said.extend(too_wide(plan, name, metric));
     }
     // What keeps the checks is the least that will do; what to choose comes after it.
-    said.extend(found.enough(&plan.candidates.iter().map(|own| &own.loaded).collect::<Vec<_>>()));
+    said.extend(found.enough(&plan.candidates.iter().map(|own| &own.loaded).collect_vec()));
     said.extend(found.metrics.iter().map(|(name, metric)| conclude(found, name, metric)));
     said.extend(found.bounds.iter().map(|bound| kept(found, bound)));
     said.extend(if found.bounds.is_empty() { overall(found) } else { bounded(plan, found) });
@@ -110,7 +111,7 @@ fn unasked(found: &Comparison) -> Vec<String> {
     let told = |metric: &MetricComparison| (0..found.labels.len()).any(|c| metric.is_different(c));
     let (clear, other): (Vec<_>, Vec<_>) = found.metrics.iter().partition(|(_, metric)| told(metric));
     let mut said: Vec<String> =
-        clear.into_iter().map(|(name, metric)| conclude(found, name, metric)).collect();
+        clear.into_iter().map(|(name, metric)| conclude(found, name, metric)).collect_vec();
     if !other.is_empty() {
         said.push(format!("no significant difference in the other {} metrics", other.len()));
     }
@@ -123,7 +124,7 @@ fn partial(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<
     let (runs, worlds) = (metric.candidates[found.baseline].runs, found.seeds.len() as u64);
     (runs < worlds).then(|| {
         let lack = found.labels.iter().zip(&metric.missing).filter(|(_, missing)| **missing > 0);
-        let lack: Vec<String> = lack.map(|(label, missing)| format!("{label} lacks it in {missing}")).collect();
+        let lack: Vec<String> = lack.map(|(label, missing)| format!("{label} lacks it in {missing}")).collect_vec();
         format!(
             "{name}: only {runs} of {worlds} seeds have this metric for every candidate ({}); the result ignores the others, \
              which may be the hard cases",
@@ -202,7 +203,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
             "{name}: {worlds} seeds are too few for a significant difference; this comparison requires {least}"
         );
     }
-    let different: Vec<usize> = (0..labels.len()).filter(|c| metric.is_different(*c)).collect();
+    let different: Vec<usize> = (0..labels.len()).filter(|c| metric.is_different(*c)).collect_vec();
     if different.is_empty() {
         return untold(found, name, metric);
     }
@@ -248,7 +249,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
 fn differences(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<String> {
     let different = (0..found.labels.len()).filter(|c| metric.is_different(*c));
     let each: Vec<String> =
-        different.map(|c| format!("{} by {}", found.labels[c], difference(found, metric, c))).collect();
+        different.map(|c| format!("{} by {}", found.labels[c], difference(found, metric, c))).collect_vec();
     let base = &found.labels[found.baseline];
     (!each.is_empty()).then(|| format!("{name}: differences from {base}: {}", each.join("; ")))
 }
@@ -306,7 +307,7 @@ fn mostly(found: &Comparison, metric: &MetricComparison, candidate: usize) -> Op
 
 /// The labels of candidates in a row.
 fn names(found: &Comparison, places: &[usize]) -> String {
-    let labels: Vec<&str> = places.iter().map(|place| found.labels[*place].as_str()).collect();
+    let labels: Vec<&str> = places.iter().map(|place| found.labels[*place].as_str()).collect_vec();
     match labels.as_slice() {
         [] => String::new(),
         [one] => (*one).to_string(),
@@ -318,7 +319,7 @@ fn names(found: &Comparison, places: &[usize]) -> String {
 /// or not told from it.
 fn overall(found: &Comparison) -> Option<String> {
     let known: Vec<(&String, &MetricComparison)> =
-        found.metrics.iter().filter(|(_, metric)| metric.better != Better::Unknown).collect();
+        found.metrics.iter().filter(|(_, metric)| metric.better != Better::Unknown).collect_vec();
     if known.len() < 2 {
         return None;
     }
@@ -340,7 +341,7 @@ fn overall(found: &Comparison) -> Option<String> {
         }
     };
     let in_all: Vec<usize> =
-        (0..found.labels.len()).filter(|c| known.iter().all(|(_, metric)| good(*c, metric))).collect();
+        (0..found.labels.len()).filter(|c| known.iter().all(|(_, metric)| good(*c, metric))).collect_vec();
     Some(match in_all.as_slice() {
         [] => {
             let by = known
@@ -348,7 +349,7 @@ fn overall(found: &Comparison) -> Option<String> {
                 .filter_map(|(name, metric)| Some(format!("{} in {name}", found.labels[metric.best?])));
             format!(
                 "Overall: no candidate is best in every metric: {}; decide which metric matters most",
-                by.collect::<Vec<_>>().join(", ")
+                by.collect_vec().join(", ")
             )
         }
         several => format!(
@@ -367,14 +368,14 @@ fn kept(found: &Comparison, bound: &Bound) -> String {
         _ => found.labels[c].clone(),
     };
     let of = |wanted: Option<bool>| {
-        (0..found.labels.len()).filter(|c| bound.kept[*c] == wanted).map(label).collect()
+        (0..found.labels.len()).filter(|c| bound.kept[*c] == wanted).map(label).collect_vec()
     };
     let parts = [("met by", Some(true)), ("not met by", Some(false)), ("unclear for", None)];
     let words = parts.into_iter().filter_map(|(words, wanted)| {
         let labels: Vec<String> = of(wanted);
         (!labels.is_empty()).then(|| format!("{words} {}", labels.join(", ")))
     });
-    format!("{}: {}", bound.text, words.collect::<Vec<_>>().join("; "))
+    format!("{}: {}", bound.text, words.collect_vec().join("; "))
 }
 
 /// What to choose among the candidates that keep all bounds: the best by the first metric. Where that is bounded itself, more is
@@ -382,7 +383,7 @@ fn kept(found: &Comparison, bound: &Bound) -> String {
 fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
     let keeps =
         |c: &usize| found.is_sound(*c) && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));
-    let among: Vec<usize> = (0..found.labels.len()).filter(keeps).collect();
+    let among: Vec<usize> = (0..found.labels.len()).filter(keeps).collect_vec();
     let name = &plan.metrics.first()?.name;
     let metric = found.metrics.get(name).filter(|metric| metric.better != Better::Unknown)?;
     let gain = |c: &usize| metric.gain(*c);
@@ -392,7 +393,7 @@ fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
     let smallest = found.smallest(&among);
     if smallest.len() < among.len() && plan.bounds.iter().any(|bound| bound.metric == *name) {
         let own = |c: &usize| format!("{} ({name} {})", found.labels[*c], number(metric.candidates[*c].mean));
-        let smallest: Vec<String> = smallest.iter().map(own).collect();
+        let smallest: Vec<String> = smallest.iter().map(own).collect_vec();
         return Some(format!(
             "Overall: choose {}, the {} candidate that meets the bounds; the best in {name} is {}",
             smallest.join(" or "),
@@ -403,7 +404,7 @@ fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
     let best = found.frugal(metric, best, |c| among.contains(&c));
     let pairs = pairs(found.labels.len(), found.metrics.len());
     let alike: Vec<usize> =
-        among.into_iter().filter(|c| *c != best && !metric.are_told_apart(*c, best, pairs)).collect();
+        among.into_iter().filter(|c| *c != best && !metric.are_told_apart(*c, best, pairs)).collect_vec();
     let but = match names(found, &alike) {
         none if none.is_empty() => String::new(),
         alike => format!("; no significant difference from {alike}"),

@@ -1,8 +1,9 @@
 //! The Informal Trace Format of Apalache and Quint: a state for each change of a node's role, epoch or process.
 
 use serde_json::{Value, json};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Life;
-use sim_core::sorted::{Order as _, SortedSet};
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 
 use super::Run;
@@ -17,7 +18,7 @@ pub(super) fn write(run: &Run<'_>) -> String {
     let (mut roles, mut epochs) = (vec![String::new(); count], vec![0_u64; count]);
     let mut running: SortedSet<usize> = SortedSet::new();
     let lives = record.lives.iter().map(|change| change.at);
-    let mut instants: Vec<Time> = lives.chain(record.statuses.iter().map(|change| change.at)).collect();
+    let mut instants: Vec<Time> = lives.chain(record.statuses.iter().map(|change| change.at)).collect_vec();
     instants.retain(|at| *at <= run.until);
     instants.order();
     instants.dedup();
@@ -37,14 +38,14 @@ pub(super) fn write(run: &Run<'_>) -> String {
         }
         let map = |value: &dyn Fn(usize) -> Value| {
             let pairs = record.nodes.iter().enumerate().map(|(node, info)| json!([info.name, value(node)]));
-            json!({ "#map": pairs.collect::<Vec<_>>() })
+            json!({ "#map": pairs.collect_vec() })
         };
         states.push(json!({
             "#meta": { "index": index },
             "time_ns": number(at.0),
             "role": map(&|node| roles[node].clone().into()),
             "epoch": map(&|node| number(epochs[node])),
-            "running": { "#set": running.iter().map(|node| &record.nodes[*node].name).collect::<Vec<_>>() },
+            "running": { "#set": running.iter().map(|node| &record.nodes[*node].name).collect_vec() },
         }));
     }
     let document = json!({

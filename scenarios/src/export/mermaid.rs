@@ -3,7 +3,8 @@
 
 use super::{Exported, Run};
 use crate::past::past;
-use sim_core::sorted::{Order as _, SortedSet};
+use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::sorted::SortedSet;
 use sim_core::trace::Line;
 
 /// The most characters that Mermaid reads.
@@ -17,7 +18,7 @@ pub(super) fn write(run: &Run<'_>) -> Exported {
     // What a failed check reports, and as much of its causal past as fits.
     let blamed = past(run.loaded, run.seed, None).ok().and_then(|causes| causes.last().map(|line| line.id));
     let end = blamed.map_or(0, |id| run.lines.partition_point(|line| line.id <= id));
-    let lines = if end > 0 { influences(&run.lines[..end]) } else { run.lines.iter().collect() };
+    let lines = if end > 0 { influences(&run.lines[..end]) } else { run.lines.iter().collect_vec() };
     let part = |count: usize| if end > 0 { &lines[lines.len() - count..] } else { &lines[..count] };
     let (mut fits, mut too_many) = (0, lines.len() + 1);
     while fits + 1 < too_many {
@@ -58,7 +59,7 @@ fn influences(lines: &[Line]) -> Vec<&Line> {
 }
 
 fn diagram<'l>(run: &Run<'_>, lines: impl Iterator<Item = &'l Line> + Clone) -> String {
-    let all: Vec<String> = run.record().nodes.iter().map(|node| node.name.clone()).collect();
+    let all: Vec<String> = run.record().nodes.iter().map(|node| node.name.clone()).collect_vec();
     let alias = |name: &str| match all.iter().position(|own| own == name) {
         Some(place) => format!("n{place}"),
         None => name.to_string(),
@@ -69,7 +70,7 @@ fn diagram<'l>(run: &Run<'_>, lines: impl Iterator<Item = &'l Line> + Clone) -> 
     }
     let mut text = String::from("sequenceDiagram\n");
     let nodes = all.iter().map(String::as_str).filter(|name| seen.contains(name));
-    let mut people: Vec<&str> = nodes.collect();
+    let mut people: Vec<&str> = nodes.collect_vec();
     seen.retain(|name| !people.contains(name));
     seen.order();
     seen.dedup();

@@ -4,6 +4,7 @@
 use serde_json::{Value, json};
 use sim_core::fingerprint::content;
 use sim_core::history::Outcome;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
@@ -72,5 +73,5 @@ pub(super) fn write(run: &Run<'_>) -> String {
             "scopeSpans": [{ "scope": { "name": "squall" }, "spans": spans }],
         })
     });
-    format!("{:#}\n", json!({ "resourceSpans": resources.collect::<Vec<_>>() }))
+    format!("{:#}\n", json!({ "resourceSpans": resources.collect_vec() }))
 }

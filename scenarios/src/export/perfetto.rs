@@ -2,8 +2,8 @@
 //! and its messages as arrows; one for clients, whose operations follow each other, and one for faults.
 
 use serde_json::{Value, json};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Life;
-use sim_core::sorted::Order as _;
 use sim_core::time::Time;
 
 use super::Run;
@@ -50,10 +50,10 @@ fn states(run: &Run<'_>, node: usize, events: &mut Vec<Value>) {
         };
         (change.at, word.to_string())
     });
-    let mut changes: Vec<(Time, String)> = lives.chain(statuses).collect();
+    let mut changes: Vec<(Time, String)> = lives.chain(statuses).collect_vec();
     changes.order_by_key(|(at, _)| *at);
     changes.insert(0, (Time::ZERO, "starting".to_string()));
-    let ends = changes.iter().skip(1).map(|(at, _)| *at).chain([record.ended]).collect::<Vec<_>>();
+    let ends = changes.iter().skip(1).map(|(at, _)| *at).chain([record.ended]).collect_vec();
     let of_length = changes.iter().zip(ends).filter(|((from, _), to)| from < to);
     events.extend(of_length.map(|((from, what), to)| slice(what, (node + 1, 1), (*from, to))));
 }
@@ -111,7 +111,7 @@ fn injected(run: &Run<'_>, pid: usize, events: &mut Vec<Value>) {
             tracks.len() - 1
         });
         tracks[track] = end;
-        let targets: Vec<String> = fault.targets.iter().map(|target| run.name(*target)).collect();
+        let targets: Vec<String> = fault.targets.iter().map(|target| run.name(*target)).collect_vec();
         let name = format!("{} {} {}", fault.fault, targets.join(" "), fault.detail);
         events.push(slice(name.trim(), (pid, track + 1), (fault.at, end)));
     }

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use sim_core::history::Outcome;
+use sim_core::lists::CollectVec as _;
 
 use super::Run;
 
@@ -31,7 +32,7 @@ pub(super) fn write(run: &Run<'_>) -> String {
     let latencies: Vec<f64> = entries()
         .filter(|entry| entry.is_ok())
         .map(|entry| entry.completed.since(entry.invoked).as_secs_f64())
-        .collect();
+        .collect_vec();
     let name = "squall_operation_duration_seconds";
     let _ = writeln!(text, "# HELP {name} Latency of operations that succeeded.\n# TYPE {name} histogram");
     for bound in BOUNDS {

@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::sorted::{SortedMap, SortedSet};
 
@@ -26,7 +27,7 @@ pub fn reached<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) -> (us
 /// The traits of a run. Nodes are told apart only from each other.
 pub(super) fn of(record: &Record) -> SortedSet<Trait> {
     let mut traits = of_marks(&record.marks);
-    let changes: Vec<_> = record.statuses.iter().filter(|change| change.at.0 > 0).collect();
+    let changes = record.statuses.iter().filter(|change| change.at.0 > 0).collect_vec();
     for three in changes.windows(3) {
         let [a, b, c] = three else { continue };
         let same = (a.node == b.node, b.node == c.node, a.node == c.node);

@@ -1,6 +1,7 @@
 //! Random fault lines, aimed at what the system itself does: its roles, its marks, its restarts.
 
 use sim_core::fault::{Crash, Event, Fault, PlannedFault, Shape, Target, Trigger};
+use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -24,7 +25,7 @@ const LINES_MAX: u64 = 3;
 
 /// A plan of a few lines. It holds only faults that a sound system must survive: no lost disks, no flipped bits.
 pub(super) fn plan(aims: &Aims, rng: &mut Rng) -> Vec<PlannedFault> {
-    (0..=rng.below(LINES_MAX)).map(|_| line(aims, rng)).collect()
+    (0..=rng.below(LINES_MAX)).map(|_| line(aims, rng)).collect_vec()
 }
 
 /// Other surroundings, in which races are more frequent: links about as slow as the system's own time-outs, and fewer nodes.

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use sim_core::change::Change;
 use sim_core::fault::{Crash, Fault, PlannedFault, Target, Trigger};
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::recording::Recording;
 use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
@@ -75,8 +76,8 @@ pub fn search(
             let children: Vec<Vec<Line>> = lines_of(&run, &names(&outcome))
                 .into_iter()
                 .filter(|line| parent.last().is_none_or(|last| last.order() < line.order()))
-                .map(|line| parent.iter().cloned().chain([line]).collect())
-                .collect();
+                .map(|line| parent.iter().cloned().chain([line]).collect_vec())
+                .collect_vec();
             for children in children.chunks(AT_ONCE) {
                 let run = |lines: &Vec<Line>| (!stop.load(Ordering::Relaxed)).then(|| trial(lines).run())?;
                 let outcomes: Vec<Option<Outcome>> = mapped(children, run);
@@ -129,7 +130,7 @@ fn with(base: &Scenario, lines: &[Line]) -> Scenario {
 }
 
 fn names(outcome: &Outcome) -> Vec<String> {
-    outcome.record.nodes.iter().map(|node| node.name.clone()).collect()
+    outcome.record.nodes.iter().map(|node| node.name.clone()).collect_vec()
 }
 
 fn recorded(trial: Trial) -> Option<Recording> {
@@ -169,7 +170,7 @@ fn events(run: &Recording) -> Vec<Event<'_>> {
             arrived: columns.arrived[place].checked_sub(1).map(Span),
         }
     };
-    (0..columns.len()).map(event).collect()
+    (0..columns.len()).map(event).collect_vec()
 }
 
 /// Whether a node does some work in an event.

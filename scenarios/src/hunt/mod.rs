@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
+use sim_core::lists::CollectVec as _;
 
 use self::behaviour::Seen;
 pub use self::behaviour::reached;
@@ -101,7 +102,7 @@ pub fn hunt(
                 let by = by.unwrap_or_else(|| Strategy::of(place));
                 by.trial(&base, &aims, &corpus, seed.wrapping_add(found.runs + place))
             })
-            .collect();
+            .collect_vec();
         let outcomes = mapped(&trials, |trial| trial.clone().run_watched());
         for (trial, outcome) in trials.into_iter().zip(outcomes) {
             found.runs += 1;
@@ -172,7 +173,7 @@ impl Aims {
             }
         }
         if self.nodes.is_empty() {
-            self.nodes = outcome.record.nodes.iter().map(|node| node.name.clone()).collect();
+            self.nodes = outcome.record.nodes.iter().map(|node| node.name.clone()).collect_vec();
         }
         for name in outcome.record.marks.keys() {
             if !self.marks.contains(name) {

@@ -6,6 +6,7 @@
 //! lower one come later. A node whose priority falls pauses too, so that its timers are late.
 
 use sim_core::fault::{Fault, PlannedFault, Target, Trigger};
+use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -20,7 +21,7 @@ const POINTS_MAX: u64 = 3;
 /// Fault lines that give each node its priority, and lower some of them on the way.
 pub(super) fn plan(aims: &Aims, rng: &mut Rng) -> Vec<PlannedFault> {
     let step = span(Span::us(100), Span::ms(50), rng);
-    let mut nodes: Vec<&String> = aims.nodes.iter().collect();
+    let mut nodes: Vec<&String> = aims.nodes.iter().collect_vec();
     for place in (1..nodes.len()).rev() {
         nodes.swap(place, rng.below(place as u64 + 1) as usize);
     }
@@ -31,7 +32,7 @@ pub(super) fn plan(aims: &Aims, rng: &mut Rng) -> Vec<PlannedFault> {
     let later = |rank: usize| Fault::Delay(Distribution::Fixed(Span(step.0 * rank as u64)));
     // The node with the highest priority has no delay of its own.
     let ranked = nodes.iter().enumerate().skip(1);
-    let mut plan: Vec<_> = ranked.map(|(rank, node)| line(Span::ZERO, node, later(rank))).collect();
+    let mut plan = ranked.map(|(rank, node)| line(Span::ZERO, node, later(rank))).collect_vec();
     if nodes.is_empty() {
         return plan;
     }

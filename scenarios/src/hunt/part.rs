@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 
 use super::{Bug, Hunt, ROUND};
 use crate::campaign::part::Part;

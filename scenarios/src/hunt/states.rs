@@ -8,11 +8,12 @@ use std::ops::ControlFlow;
 
 use sim_core::any::AnyNode;
 use sim_core::fingerprint::content;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::machine::Machine;
 use sim_core::node::Effect;
 use sim_core::observer::{Observer, Step};
 use sim_core::record::Violation;
-use sim_core::sorted::{Order as _, SortedSet};
+use sim_core::sorted::SortedSet;
 
 use super::behaviour::Trait;
 
@@ -55,7 +56,7 @@ impl Observer<AnyNode> for States {
                     let (role, epoch) = self.statuses.get(node.index()).copied().unwrap_or_default();
                     (role, epoch, state.progress())
                 })
-                .collect();
+                .collect_vec();
             if nodes.len() <= NODES_MAX {
                 let actor = self.statuses.get(step.node.index());
                 self.seen.insert(content(&("state", mark, actor.map(|status| status.0), abstracted(&nodes))));
@@ -69,11 +70,11 @@ impl Observer<AnyNode> for States {
 fn abstracted<'a>(nodes: &[(&'a str, u64, u64)]) -> Vec<(&'a str, usize, usize)> {
     let ranks = |of: fn(&(&str, u64, u64)) -> u64| {
         let all: SortedSet<u64> = nodes.iter().map(of).collect();
-        nodes.iter().map(|node| all.range(..of(node)).count()).collect::<Vec<_>>()
+        nodes.iter().map(|node| all.range(..of(node)).count()).collect_vec()
     };
     let (epochs, data) = (ranks(|node| node.1), ranks(|node| node.2));
-    let mut all: Vec<_> =
-        nodes.iter().zip(epochs).zip(data).map(|((node, epoch), data)| (node.0, epoch, data)).collect();
+    let mut all =
+        nodes.iter().zip(epochs).zip(data).map(|((node, epoch), data)| (node.0, epoch, data)).collect_vec();
     all.order();
     all
 }

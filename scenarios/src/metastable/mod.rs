@@ -13,6 +13,7 @@ pub mod setup;
 pub mod size;
 pub mod verdict;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use self::setup::Setup;
@@ -83,20 +84,20 @@ impl<'a, 'b> Search<'a, 'b> {
     /// A point of the map that is no valid scenario; a metric that is not there; a world that a limit ended, of which nobody knows
     /// whether it recovers.
     pub fn run(&mut self) -> Result<Map, ScenarioError> {
-        let mut brackets: Vec<Bracket> = self.sites().into_iter().map(Bracket::at).collect();
+        let mut brackets: Vec<Bracket> = self.sites().into_iter().map(Bracket::at).collect_vec();
         let range = &self.setup.duration;
         // First without the trigger, then its extremes, then ever closer.
-        let all: Vec<(usize, Option<f64>)> = (0..brackets.len()).map(|i| (i, None)).collect();
+        let all: Vec<(usize, Option<f64>)> = (0..brackets.len()).map(|i| (i, None)).collect_vec();
         for (i, share) in self.probe(&brackets, &all)? {
             brackets[i].unwell = share;
         }
         for extreme in [range.high, range.low] {
-            let wanted: Vec<_> = (0..brackets.len())
+            let wanted = (0..brackets.len())
                 .filter(|i| {
                     brackets[*i].unwell < MAJORITY && (extreme == range.high || brackets[*i].stuck.is_some())
                 })
                 .map(|i| (i, Some(extreme)))
-                .collect();
+                .collect_vec();
             for (i, share) in self.probe(&brackets, &wanted)? {
                 if extreme == range.high && share < MAJORITY {
                     brackets[i].tips = brackets[i].any();
@@ -111,7 +112,7 @@ impl<'a, 'b> Search<'a, 'b> {
         while !self.campaign.is_stopped() {
             let wanted: Vec<(usize, Option<f64>)> = (0..brackets.len())
                 .filter_map(|i| Some((i, Some(brackets[i].middle(self.setup)?))))
-                .collect();
+                .collect_vec();
             if wanted.is_empty() {
                 break;
             }
@@ -136,7 +137,7 @@ impl<'a, 'b> Search<'a, 'b> {
         let wanted: Vec<(usize, Option<f64>)> = open
             .flat_map(|i| (0..4).map(move |quarter| (i, quarter)))
             .map(|(i, q)| (i, Some(step(q))))
-            .collect();
+            .collect_vec();
         let shares = self.probe(brackets, &wanted)?;
         let mut recovers = None;
         for ((i, share), (_, duration)) in shares.into_iter().zip(&wanted) {
@@ -155,13 +156,13 @@ impl<'a, 'b> Search<'a, 'b> {
     fn sites(&self) -> Vec<Site> {
         let values = |of: &Option<(String, Vec<Value>)>| match of {
             None => vec![None],
-            Some((_, values)) => values.iter().cloned().map(Some).collect(),
+            Some((_, values)) => values.iter().cloned().map(Some).collect_vec(),
         };
         let (loads, sizes) = (values(&self.setup.load), values(&self.setup.size));
         loads
             .iter()
             .flat_map(|load| sizes.iter().map(|size| Site { load: load.clone(), size: size.clone() }))
-            .collect()
+            .collect_vec()
     }
 
     /// The scenario at a site with a trigger this long, or without it.
@@ -200,7 +201,7 @@ impl<'a, 'b> Search<'a, 'b> {
         let is_new =
             |loaded: &Loaded| !self.known.contains_key(&(loaded.hash.clone(), self.setup.seeds.start));
         let new: Vec<(usize, &Loaded)> =
-            scenarios.iter().enumerate().filter(|(_, loaded)| is_new(loaded)).collect();
+            scenarios.iter().enumerate().filter(|(_, loaded)| is_new(loaded)).collect_vec();
         for (key, world) in self.campaign.run::<World>(&new, &seeds) {
             let loaded = &scenarios[key.candidate];
             if let Some(why) = &world.limit {
@@ -214,7 +215,7 @@ impl<'a, 'b> Search<'a, 'b> {
         for ((i, _), loaded) in wanted.iter().zip(&scenarios) {
             let (hash, seeds) = (&loaded.hash, self.setup.seeds.clone());
             let own = self.known.range((hash.clone(), seeds.start)..(hash.clone(), seeds.end));
-            let worlds: Vec<&World> = own.map(|(_, world)| world).collect();
+            let worlds: Vec<&World> = own.map(|(_, world)| world).collect_vec();
             if (worlds.len() as u64) < seeds.end - seeds.start {
                 break;
             }

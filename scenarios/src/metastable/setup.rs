@@ -5,6 +5,7 @@ use std::ops::Range as Seeds;
 
 use sim_core::client::load::Load;
 use sim_core::fault::Trigger;
+use sim_core::lists::CollectVec as _;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
@@ -180,7 +181,7 @@ fn values(parameter: Parameter) -> (String, Vec<Value>) {
         Values::List(list) => {
             let numbers = crate::sweep::design::numbers(list);
             let number = |i: usize| numbers.as_ref().map_or(i as f64, |numbers| numbers[i]);
-            list.iter().enumerate().map(|(i, value)| (number(i), value.clone())).collect()
+            list.iter().enumerate().map(|(i, value)| (number(i), value.clone())).collect_vec()
         }
     };
     (parameter.path, all)
@@ -210,7 +211,7 @@ fn duration_of(own: &Scenario) -> Result<Parameter, ScenarioError> {
             Some(Distribution::Fixed(span)) if *span > Span::ZERO => Some((i, *span)),
             _ => None,
         })
-        .collect();
+        .collect_vec();
     let [(i, span)] = lasting.as_slice() else {
         if own.faults.is_empty() {
             return refuse("it has no fault that could trigger a lasting failure; add one to `faults`");

@@ -4,7 +4,7 @@
 //! Deliberately absent: sizes that are a list of values, between which nothing lies.
 
 use serde::Serialize;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::setup::Setup;
 use super::{Bracket, MAJORITY, Search, Site, Value};
@@ -33,16 +33,16 @@ impl Search<'_, '_> {
                 .iter()
                 .enumerate()
                 .filter_map(|(i, own)| Some((i, own.middle(range, setup.tolerance)?)))
-                .collect();
+                .collect_vec();
             if asked.is_empty() {
                 break;
             }
             let at = |(i, size): &(usize, Value)| {
                 Bracket::at(Site { load: found[*i].load.clone(), size: Some(size.clone()) })
             };
-            let probes: Vec<Bracket> = asked.iter().map(at).collect();
+            let probes: Vec<Bracket> = asked.iter().map(at).collect_vec();
             let longest: Vec<(usize, Option<f64>)> =
-                (0..probes.len()).map(|i| (i, Some(setup.duration.high))).collect();
+                (0..probes.len()).map(|i| (i, Some(setup.duration.high))).collect_vec();
             let shares = self.probe(&probes, &longest)?;
             for ((i, size), (_, share)) in asked.into_iter().zip(&shares) {
                 if *share >= tips[i] {
@@ -62,8 +62,10 @@ impl Search<'_, '_> {
 /// Where the map says that the smallest size lies: by load, the smallest that tips and the next below it, if that does not; each
 /// with the share of worlds that counts as tipping.
 fn around(brackets: &[Bracket]) -> Vec<(LeastSize, f64)> {
-    let mut sorted: Vec<&Bracket> =
-        brackets.iter().filter(|bracket| bracket.site.size.is_some() && bracket.unwell < MAJORITY).collect();
+    let mut sorted: Vec<&Bracket> = brackets
+        .iter()
+        .filter(|bracket| bracket.site.size.is_some() && bracket.unwell < MAJORITY)
+        .collect_vec();
     let number = |bracket: &Bracket| bracket.site.size.as_ref().map_or(0.0, |(number, _)| *number);
     sorted.order_by(|a, b| number(a).total_cmp(&number(b)));
     let mut found: Vec<(LeastSize, f64)> = Vec::new();

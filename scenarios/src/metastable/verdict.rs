@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde_json::{Value as Json, json};
+use sim_core::lists::CollectVec as _;
 
 use super::setup::Setup;
 use super::size::LeastSize;
@@ -108,7 +109,7 @@ pub(super) fn map(setup: &Setup, brackets: &[Bracket], least_sizes: Vec<LeastSiz
             threshold: threshold(bracket),
             unwell_share: bracket.unwell,
         })
-        .collect();
+        .collect_vec();
     let mut regions: Vec<(Option<Value>, Region)> = Vec::new();
     for column in &columns {
         let region = match column.threshold {
@@ -189,7 +190,7 @@ fn conclude(setup: &Setup, columns: &[Column], regions: &[(Option<Value>, Region
         (Region::Vulnerable, "vulnerable: healthy, but some triggers cause a lasting failure"),
         (Region::Overloaded, "overloaded: unhealthy without any trigger"),
     ] {
-        if let Some(loads) = span(of(region).map(|(load, _)| name(load)).collect()) {
+        if let Some(loads) = span(of(region).map(|(load, _)| name(load)).collect_vec()) {
             said.push(format!("{words} — {loads}"));
         }
     }
@@ -232,7 +233,7 @@ impl Map {
             .regions
             .iter()
             .map(|(load, region)| json!({ "load": load.as_ref().map(|l| &l.1), "region": region }))
-            .collect();
+            .collect_vec();
         let columns: Vec<Json> = self
             .columns
             .iter()
@@ -244,7 +245,7 @@ impl Map {
                     "unwell_share": column.unwell_share,
                 })
             })
-            .collect();
+            .collect_vec();
         json!({
             "schema": 1,
             "version": VERSION,

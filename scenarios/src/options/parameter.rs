@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 
 use super::vary::Vary;
@@ -147,7 +148,7 @@ impl Range {
     #[must_use]
     pub fn grid(&self) -> Vec<(f64, String)> {
         let last = (self.levels - 1) as f64;
-        let mut values: Vec<(f64, String)> = (0..self.levels).map(|i| self.at(i as f64 / last)).collect();
+        let mut values: Vec<(f64, String)> = (0..self.levels).map(|i| self.at(i as f64 / last)).collect_vec();
         values.dedup_by(|a, b| a.1 == b.1);
         values
     }

@@ -31,6 +31,7 @@ use models::swim::{Memberlist, Swim};
 use models::transaction::Transactions;
 use models::zab::Zab;
 use sim_core::describe::{Member, Shape};
+use sim_core::lists::CollectVec as _;
 
 use super::CheckSpec;
 use super::check::OwnCheck;
@@ -102,14 +103,14 @@ impl Entry {
 
 impl<T> Registry<T> {
     fn of(all: Vec<(Entry, Reader<T>)>) -> Registry<T> {
-        let names = all.iter().map(|(entry, _)| entry.name).collect();
+        let names = all.iter().map(|(entry, _)| entry.name).collect_vec();
         let (entries, readers) = all.into_iter().unzip();
         Registry { entries, names, readers }
     }
 
     fn with(&self, entry: Entry, reader: Reader<T>) -> Registry<T> {
         let known = self.entries.iter().copied().zip(self.readers.iter().copied());
-        Registry::of(known.chain([(entry, reader)]).collect())
+        Registry::of(known.chain([(entry, reader)]).collect_vec())
     }
 
     /// The names in scenario files.

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
+use sim_core::lists::CollectVec as _;
 
 use crate::campaign::part::Part;
 use crate::compare::file::sources;
@@ -78,8 +79,8 @@ impl Job {
         let of_comparison = self.comparison.iter().flat_map(|own| &own.vary);
         let compared = of_comparison.map(|(path, values)| format!("{path}={}", values.join(",")));
         let swept = self.sweep.iter().flat_map(|own| own.parameters.clone());
-        let words: Vec<String> = compared.chain(swept).collect();
-        let hashes = self.hashes.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
+        let words: Vec<String> = compared.chain(swept).collect_vec();
+        let hashes = self.hashes.iter().take(2).cloned().collect_vec().join(", ");
         if words.is_empty() { hashes } else { format!("{} ({hashes}, …)", words.join(" ")) }
     }
 
@@ -88,7 +89,7 @@ impl Job {
         if let [only] = self.scenarios.as_slice() {
             return only.clone();
         }
-        let mut names: Vec<&str> = plan.candidates.iter().map(|own| own.loaded.name.as_str()).collect();
+        let mut names: Vec<&str> = plan.candidates.iter().map(|own| own.loaded.name.as_str()).collect_vec();
         names.dedup();
         names.join(" and ")
     }
@@ -105,10 +106,10 @@ impl Job {
         for (path, values) in &comparison.vary {
             option("--vary", format!("{path}={}", values.join(",")));
         }
-        if comparison.metrics != own.metrics.iter().map(|metric| metric.text.clone()).collect::<Vec<_>>() {
+        if comparison.metrics != own.metrics.iter().map(|metric| metric.text.clone()).collect_vec() {
             option("--metric", comparison.metrics.join(","));
         }
-        if comparison.bounds != own.bounds.iter().map(|bound| bound.text.clone()).collect::<Vec<_>>() {
+        if comparison.bounds != own.bounds.iter().map(|bound| bound.text.clone()).collect_vec() {
             comparison.bounds.iter().for_each(|bound| option("--require", bound.clone()));
         }
         let label = |place: usize| plan.candidates[place].label.clone();
@@ -163,9 +164,9 @@ impl Manifest {
     #[must_use]
     pub fn compare(scenarios: &[String], overrides: &[String], vary: &[Vary], plan: &Plan) -> Manifest {
         let comparison = ComparisonJob {
-            vary: vary.iter().map(|field| (field.path.clone(), field.values.clone())).collect(),
-            metrics: plan.metrics.iter().map(|metric| metric.text.clone()).collect(),
-            bounds: plan.bounds.iter().map(|bound| bound.text.clone()).collect(),
+            vary: vary.iter().map(|field| (field.path.clone(), field.values.clone())).collect_vec(),
+            metrics: plan.metrics.iter().map(|metric| metric.text.clone()).collect_vec(),
+            bounds: plan.bounds.iter().map(|bound| bound.text.clone()).collect_vec(),
             baseline: plan.baseline,
             precision: plan.precision,
             seeds_max: plan.seeds_max,
@@ -173,7 +174,7 @@ impl Manifest {
         };
         let job = Job {
             scenarios: scenarios.to_vec(),
-            hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect(),
+            hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect_vec(),
             overrides: overrides.to_vec(),
             seeds: plan.seeds.clone(),
             comparison: Some(comparison),
@@ -188,7 +189,7 @@ impl Manifest {
     pub fn sweep(overrides: &[String], plan: &sweep::Plan) -> Manifest {
         let job = Job {
             scenarios: vec![plan.scenario.clone()],
-            hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect(),
+            hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect_vec(),
             overrides: overrides.to_vec(),
             seeds: plan.seeds.clone(),
             comparison: None,

@@ -4,7 +4,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::sorted::SortedMap;
 
 use super::manifest::{ComparisonJob, Job, MANIFEST, Manifest};
 use crate::campaign::folder::Folder;
@@ -109,9 +110,9 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
     }
     let of = first.part.of;
     let missing: Vec<u64> =
-        (0..of).filter(|i| !parts.contains_key(&Part { index: *i, of })).take(10).collect();
+        (0..of).filter(|i| !parts.contains_key(&Part { index: *i, of })).take(10).collect_vec();
     if !missing.is_empty() {
-        let names: Vec<String> = missing.iter().map(|i| format!("{i}/{of}")).collect();
+        let names: Vec<String> = missing.iter().map(|i| format!("{i}/{of}")).collect_vec();
         let count = of - parts.len() as u64;
         let more = if count > 10 { ", …" } else { "" };
         return refuse(format!("{count} of {of} parts are missing: {}{more}", names.join(", ")));
@@ -245,7 +246,7 @@ fn merge_exploration(job: &Job, recipe: &Recipe, gathered: &mut Gathered) -> Res
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
     let mut runs = gathered.runs::<Ended>(&job.hashes, seeds)?;
     runs.order_by_key(|(key, _)| *key);
-    let runs = runs.into_iter().map(|(key, ended)| ended.of_seed(key.seed)).collect();
+    let runs = runs.into_iter().map(|(key, ended)| ended.of_seed(key.seed)).collect_vec();
     let exploration = Exploration::of(&loaded, runs, !gathered.are_all);
     Ok(Found::Exploration(Box::new(loaded), Box::new(exploration)))
 }
@@ -272,15 +273,15 @@ fn merge_comparison(
         .vary
         .iter()
         .map(|(path, values)| Vary { path: path.clone(), values: values.clone() })
-        .collect();
+        .collect_vec();
     let candidates = candidates(&sources(&job.scenarios)?.0, &job.overrides, &vary)?;
-    let here: Vec<&str> = candidates.iter().map(|candidate| candidate.loaded.hash.as_str()).collect();
+    let here: Vec<&str> = candidates.iter().map(|candidate| candidate.loaded.hash.as_str()).collect_vec();
     same_here(&job.scenarios, &here, &job.hashes)?;
     let read = |text: &String| text.parse().unwrap_or_else(|never| match never {});
     let plan = Plan {
         candidates,
         baseline: comparison.baseline,
-        metrics: comparison.metrics.iter().map(read).collect(),
+        metrics: comparison.metrics.iter().map(read).collect_vec(),
         bounds: comparison
             .bounds
             .iter()
@@ -304,7 +305,8 @@ fn merge_comparison(
 fn merge_sweep(job: &Job, spec: &sweep::Spec, gathered: &mut Gathered) -> Result<Found, ScenarioError> {
     let name = job.scenarios.first().cloned().unwrap_or_default();
     let plan = sweep::Plan::new(&name, &job.overrides, spec.clone(), job.seeds.clone())?;
-    let here: Vec<&str> = plan.candidates.iter().map(|candidate| candidate.loaded.hash.as_str()).collect();
+    let here: Vec<&str> =
+        plan.candidates.iter().map(|candidate| candidate.loaded.hash.as_str()).collect_vec();
     same_here(&job.scenarios, &here, &job.hashes)?;
     let mut worlds = Worlds::default();
     worlds.extend(gathered.runs(&job.hashes, |part| Seeds::of(part, job.seeds.start, job.seeds.clone()))?);

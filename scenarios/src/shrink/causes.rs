@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use sim_core::any::AnyNode;
 use sim_core::fault::{Event, PlannedFault, Target, Trigger};
+use sim_core::lists::CollectVec as _;
 use sim_core::machine::Machine;
 use sim_core::node::{Effect, Work};
 use sim_core::observer::{Happening, Observer, Step};
@@ -89,5 +90,5 @@ fn candidates<'a>(
         let when = Trigger::On { event: event.clone(), after: Span::ZERO, skip, times: 1, from: Span::ZERO };
         PlannedFault { when, ..line.clone() }
     });
-    caused.collect()
+    caused.collect_vec()
 }

@@ -6,10 +6,10 @@ use sim_core::client::load::Load;
 use sim_core::client::script::Scripted;
 use sim_core::client::workload::Ask;
 use sim_core::fault::{Fault, PlannedFault, Shape, Target, Trigger};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::network::link::LinkConfig;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 use sim_core::value::{Call, Operation, Value};
@@ -32,7 +32,7 @@ pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Sc
         asked[client as usize] += 1;
         (group, scripted(&entry.operation, place, number, Span(entry.invoked.0)))
     };
-    record.history.entries.iter().map(entry).collect()
+    record.history.entries.iter().map(entry).collect_vec()
 }
 
 /// An operation as a line of a script. What a line cannot state comes from the same draws as before.
@@ -67,7 +67,7 @@ pub(super) fn asking(scenario: &Scenario, operations: &[(usize, Scripted)]) -> S
     let mut scenario = scenario.clone();
     for (group, clients) in scenario.clients.iter_mut().enumerate() {
         let own = operations.iter().filter(|(of, _)| *of == group);
-        clients.load = Load::Script(own.map(|(_, step)| step.clone()).collect());
+        clients.load = Load::Script(own.map(|(_, step)| step.clone()).collect_vec());
         // Steps at the times of the run are easier to read.
         clients.start = Default::default();
     }
@@ -89,7 +89,7 @@ pub(super) fn script(clients: &[ClientConfig]) -> Option<Vec<(usize, Scripted)>>
 /// The strikes of a run, each a fault line at its time, on its targets.
 pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault> {
     let name = |peer: &Peer| record.nodes.get(peer.index()).map(|node| node.name.clone());
-    let named = |peers: &[Peer]| peers.iter().filter(|peer| !peer.is_client()).filter_map(name).collect();
+    let named = |peers: &[Peer]| peers.iter().filter(|peer| !peer.is_client()).filter_map(name).collect_vec();
     let strike = |(place, injection): (usize, &sim_core::record::Injection)| {
         let line = scenario.faults.get(injection.line)?;
         if injection.no_effect().is_some() {
@@ -106,7 +106,7 @@ pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault>
             && let Some(parted) = record.parted.iter().find(|parted| parted.fault == place)
         {
             // The clients of the smaller side are cut off: those of the first group.
-            let mut groups: Vec<Vec<String>> = parted.groups.iter().map(|group| named(group)).collect();
+            let mut groups: Vec<Vec<String>> = parted.groups.iter().map(|group| named(group)).collect_vec();
             groups.order_by_key(Vec::len);
             *shape = Shape::Groups(groups);
         }
@@ -118,7 +118,7 @@ pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault>
             None => line,
         })
     };
-    record.faults.iter().enumerate().filter_map(strike).collect()
+    record.faults.iter().enumerate().filter_map(strike).collect_vec()
 }
 
 /// Ways to make a group of scripted clients simpler.
@@ -127,7 +127,7 @@ pub(super) const SIMPLER: [fn(&mut ClientConfig); 3] = [only_active, only_needed
 /// Clients that ask something, numbered without gaps.
 fn only_active(group: &mut ClientConfig) {
     let Load::Script(steps) = &mut group.load else { return };
-    let mut active: Vec<u32> = steps.iter().map(|step| step.client).collect();
+    let mut active: Vec<u32> = steps.iter().map(|step| step.client).collect_vec();
     active.sort_unstable();
     active.dedup();
     for step in steps.iter_mut() {

@@ -1,6 +1,7 @@
 //! The fewest items that still fail.
 
 use rayon::iter::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
+use sim_core::lists::CollectVec as _;
 
 /// How many stretches are tried at most before the rest is taken as needed, if runs are short.
 pub(super) const STRETCHES_MAX: u64 = 64;
@@ -20,10 +21,10 @@ pub(super) fn fewer<T: Clone + Send + Sync>(
     let mut size = items.len().div_ceil(2);
     loop {
         // What comes late hangs on what came before it, so the last stretch goes first.
-        let ends: Vec<usize> = (1..=items.len()).rev().step_by(size).collect();
+        let ends: Vec<usize> = (1..=items.len()).rev().step_by(size).collect_vec();
         let found = ends.into_par_iter().by_exponential_blocks().find_map_first(|end| {
             let start = end.saturating_sub(size);
-            let rest: Vec<T> = items[..start].iter().chain(&items[end..]).cloned().collect();
+            let rest: Vec<T> = items[..start].iter().chain(&items[end..]).cloned().collect_vec();
             (rest.len() < items.len() && !rest.is_empty() && fails(&rest)).then_some(rest)
         });
         match found {

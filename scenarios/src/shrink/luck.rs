@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use sim_core::change::Change;
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 
 use super::{explicit, weight};
@@ -25,7 +26,7 @@ pub(super) fn fewer_nodes(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Sce
     };
     let tries = judge.tries(SEEDS * u64::from(sizes.end)).div_ceil(u64::from(sizes.end)).max(1);
     let seeds = |nodes| (0..tries).map(move |further| (nodes, judge.seed.wrapping_add(further)));
-    let candidates: Vec<(u32, u64)> = sizes.flat_map(seeds).collect();
+    let candidates: Vec<(u32, u64)> = sizes.flat_map(seeds).collect_vec();
     let found = first(candidates, |(nodes, seed)| judge.fails_with(&sized(*nodes), *seed));
     found.map(|(nodes, seed)| (sized(nodes), seed))
 }
@@ -40,7 +41,8 @@ pub(super) fn earliest(judge: &Judge<'_>, scenario: &Scenario) -> Option<u64> {
     if judge.is_figure {
         return None;
     }
-    let seeds: Vec<u64> = (0..judge.tries(EARLIER)).map(|further| judge.seed.wrapping_add(further)).collect();
+    let seeds: Vec<u64> =
+        (0..judge.tries(EARLIER)).map(|further| judge.seed.wrapping_add(further)).collect_vec();
     let proven = mapped(&seeds, |seed| judge.proven_with(scenario, *seed));
     let proven = proven.into_iter().zip(seeds).filter_map(|(at, seed)| Some((at?, seed)));
     let (at, seed) = proven.min_by_key(|(at, seed)| (*at, seed.wrapping_sub(judge.seed)))?;
@@ -86,7 +88,7 @@ pub(super) fn luckier(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenari
             smaller = found;
             continue;
         }
-        let seeds: Vec<u64> = (0..tries).map(|further| seed.wrapping_add(further)).collect();
+        let seeds: Vec<u64> = (0..tries).map(|further| seed.wrapping_add(further)).collect_vec();
         if let Some(found) = first(seeds, |seed| judge.fails_with(&candidate, *seed)) {
             (smaller, seed) = (candidate, found);
         }
@@ -106,12 +108,12 @@ pub(super) fn latest(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenario
     let with_faults =
         |left: usize| Scenario { faults: scenario.faults[struck - left..].to_vec(), ..scenario.clone() };
     let shorter: Vec<Scenario> =
-        shares(asked).map(with_operations).chain(shares(struck).map(with_faults)).collect();
+        shares(asked).map(with_operations).chain(shares(struck).map(with_faults)).collect_vec();
     let tries = judge.tries(SEEDS_OF_LINE * shorter.len() as u64).div_ceil(shorter.len().max(1) as u64);
     let candidates: Vec<(&Scenario, u64)> = shorter
         .iter()
         .flat_map(|own| (0..tries).map(move |further| (own, judge.seed.wrapping_add(further))))
-        .collect();
+        .collect_vec();
     let found = first(candidates, |(shorter, seed)| judge.fails_with(shorter, *seed));
     found.map(|(shorter, seed)| (shorter.clone(), seed))
 }

@@ -1,5 +1,7 @@
 //! Smaller numbers in the settings of a model. With a snapshot after 50 entries, a story needs 50 operations before one.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::failure::Judge;
 use crate::parallel::first;
 use crate::schema::Scenario;
@@ -14,7 +16,7 @@ const LEAST: u64 = 10;
 /// The scenario with the smallest numbers with which it still fails.
 pub(super) fn smaller_numbers(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let (mut root, mut smaller) = (tree(&scenario.to_brief_text())?, scenario.clone());
-    for path in fields(&root).into_iter().filter(|path| is_setting(&root, path)).collect::<Vec<_>>() {
+    for path in fields(&root).into_iter().filter(|path| is_setting(&root, path)).collect_vec() {
         let Some(number) = at(&root, &path).and_then(number).filter(|number| *number >= LEAST) else {
             continue;
         };
@@ -23,7 +25,7 @@ pub(super) fn smaller_numbers(judge: &Judge<'_>, scenario: &Scenario) -> Option<
             at_mut(&mut root, &path)?.kind = Kind::Number(own.to_string());
             Some((read_node::<Scenario>(&root)?, root))
         });
-        let candidates: Vec<(Scenario, Node)> = candidates.collect();
+        let candidates: Vec<(Scenario, Node)> = candidates.collect_vec();
         if let Some(found) = first(candidates, |(own, _)| judge.fails(own)) {
             (smaller, root) = found;
         }

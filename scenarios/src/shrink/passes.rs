@@ -5,8 +5,8 @@ use sim_core::change::Change;
 use sim_core::client::load::Load;
 use sim_core::client::script::Scripted;
 use sim_core::fault::{Crash, Fault, PlannedFault, Target, Trigger};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::random::distribution::Distribution;
-use sim_core::sorted::Order as _;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
@@ -65,7 +65,7 @@ fn shorter(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
             let steps = [Span::secs(1), Span::ms(100), Span::ms(10), Span::ms(1)];
             steps.map(|step| Span((at.0 / step.0 + 1) * step.0)).to_vec()
         }
-        None => (1..8).map(|halvings| Span(end.0 >> halvings)).collect(),
+        None => (1..8).map(|halvings| Span(end.0 >> halvings)).collect_vec(),
     };
     let mut candidates = Vec::new();
     for until in ends.into_iter().filter(|until| *until < end && *until > Span::ZERO) {
@@ -150,11 +150,11 @@ fn fewer_operations(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> 
 /// The operations that the violation names, and all on the same objects: often nothing else is needed.
 fn told(judge: &Judge<'_>, scenario: &Scenario, all: &[(usize, Scripted)]) -> Vec<Vec<(usize, Scripted)>> {
     let named = judge.witnessed(scenario);
-    let named: Vec<&(usize, Scripted)> = named.iter().filter_map(|place| all.get(*place)).collect();
+    let named: Vec<&(usize, Scripted)> = named.iter().filter_map(|place| all.get(*place)).collect_vec();
     let is_like = |own: &&(usize, Scripted)| named.iter().any(|(_, other)| other.key == own.1.key);
-    let alike = all.iter().filter(is_like).cloned().collect();
-    let lists = [named.iter().map(|own| (*own).clone()).collect(), alike];
-    lists.into_iter().filter(|few: &Vec<_>| !few.is_empty() && few.len() < all.len()).collect()
+    let alike = all.iter().filter(is_like).cloned().collect_vec();
+    let lists = [named.iter().map(|own| (*own).clone()).collect_vec(), alike];
+    lists.into_iter().filter(|few: &Vec<_>| !few.is_empty() && few.len() < all.len()).collect_vec()
 }
 
 /// Links lose nothing but the messages that must be lost.
@@ -162,7 +162,7 @@ fn fewer_losses(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let reliable = explicit::reliable(scenario);
     let with = |changes: &[Change]| Scenario { changes: changes.to_vec(), ..reliable.clone() };
     let noted = if reliable == *scenario { Vec::new() } else { judge.observed(scenario).1 };
-    let all: Vec<_> = scenario.changes.iter().cloned().chain(noted).collect();
+    let all = scenario.changes.iter().cloned().chain(noted).collect_vec();
     if all.is_empty() && reliable == *scenario || !judge.fails(&with(&all)) {
         return None;
     }
@@ -217,7 +217,7 @@ fn weaker(scenario: &Scenario, place: usize) -> Vec<Scenario> {
     {
         lines.extend((0..nodes.len()).map(|one| {
             let rest = nodes.iter().enumerate().filter(|(own, _)| *own != one).map(|(_, name)| name.clone());
-            PlannedFault { target: Target::Nodes(rest.collect()), ..line.clone() }
+            PlannedFault { target: Target::Nodes(rest.collect_vec()), ..line.clone() }
         }));
     }
     if let Some(Distribution::Fixed(span)) = &line.lasts
@@ -231,7 +231,7 @@ fn weaker(scenario: &Scenario, place: usize) -> Vec<Scenario> {
         scenario.faults[place] = line;
         scenario
     };
-    lines.into_iter().map(with).collect()
+    lines.into_iter().map(with).collect_vec()
 }
 
 /// The field of the scenario that a place belongs to.
@@ -272,7 +272,7 @@ fn fewer_settings(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
         let mut candidates = if tells(&root, &path) { Vec::new() } else { vec![without(&root, &path)] };
         candidates.extend(averaged(&root, &path));
         let fitting = candidates.into_iter().filter_map(|tree| Some((read_node(&tree)?, tree)));
-        let found = parallel::first(fitting.collect(), |(own, _)| judge.fails(own));
+        let found = parallel::first(fitting.collect_vec(), |(own, _)| judge.fails(own));
         if let Some((scenario, tree)) = found {
             (smaller, root) = (scenario, tree);
         }
@@ -313,7 +313,8 @@ fn rounder_times(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
             candidate
         });
         // Those that change nothing are as round already.
-        let candidates: Vec<Scenario> = candidates.take_while(|candidate| *candidate != smaller).collect();
+        let candidates: Vec<Scenario> =
+            candidates.take_while(|candidate| *candidate != smaller).collect_vec();
         if let Some(found) = first(judge, candidates) {
             smaller = found;
         }

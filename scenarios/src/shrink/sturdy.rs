@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
 
 use super::explicit::with_latency;
@@ -36,8 +37,9 @@ pub(super) fn sturdiest(judge: &Judge<'_>, scenario: &Scenario) -> u64 {
     let seeds = (EVENTS / events.max(1)).clamp(SEEDS.0, SEEDS.1);
     let (mut best, mut sturdiest) = (own, judge.seed);
     for round in (1..=seeds).step_by(ROUND as usize) {
-        let others: Vec<u64> =
-            (round..(round + ROUND).min(seeds + 1)).map(|further| judge.seed.wrapping_add(further)).collect();
+        let others: Vec<u64> = (round..(round + ROUND).min(seeds + 1))
+            .map(|further| judge.seed.wrapping_add(further))
+            .collect_vec();
         let failing = filtered(others, |seed| judge.fails_with(scenario, *seed));
         let tried = mapped(&failing, |seed| survived(judge, scenario, *seed));
         for (survived, seed) in tried.into_iter().zip(failing) {

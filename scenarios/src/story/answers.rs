@@ -1,6 +1,7 @@
 //! The stories of wrong answers: what clients were told, which nodes knew what at that time, and where a value was lost.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 use sim_core::value::{Call, Value};
@@ -15,7 +16,8 @@ impl Teller<'_> {
     /// What clients were told, and what nodes knew; answers the last line that matters.
     pub(super) fn answers(&mut self, subject: &Subject) -> u64 {
         let entries = &self.record.history.entries;
-        let all: Vec<&Entry> = subject.operations.iter().filter_map(|place| entries.get(*place)).collect();
+        let all: Vec<&Entry> =
+            subject.operations.iter().filter_map(|place| entries.get(*place)).collect_vec();
         let traced = all.iter().find_map(|entry| brought(entry));
         let (mut first, mut last, mut by) = (u64::MAX, 0, Vec::new());
         for entry in &all {
@@ -42,7 +44,7 @@ impl Teller<'_> {
         let leader = latest.map(|line| line.who.as_str());
         if by.len() > 1 || leader.is_some_and(|leader| by != [leader]) {
             by.extend(leader.filter(|leader| !by.contains(leader)));
-            let leading: Vec<u64> = by.iter().filter_map(|node| self.leading(node, first)).collect();
+            let leading: Vec<u64> = by.iter().filter_map(|node| self.leading(node, first)).collect_vec();
             leading.into_iter().for_each(|line| self.leads(Rank::Context, line));
         }
         self.leaders(first, last);
@@ -73,7 +75,7 @@ impl Teller<'_> {
             .flat_map(|entry| brought(entry).into_iter().chain(told(entry)))
             .filter(|value| **value != Value::Nil)
             .map(Value::to_string)
-            .collect();
+            .collect_vec();
         let is_known = |change: &Change| {
             change.field.0 == "value"
                 && (first..=last).contains(&change.line)
@@ -138,7 +140,7 @@ impl Teller<'_> {
             .iter()
             .filter(|line| line.what == "send" && line.who == node && facts.kind(line.id) == kind);
         let times: Vec<Time> =
-            [came.at].into_iter().chain(others.map(|line| line.at)).chain([next.first.at]).collect();
+            [came.at].into_iter().chain(others.map(|line| line.at)).chain([next.first.at]).collect_vec();
         let longest = times.windows(2).map(|pair| (pair[1].since(pair[0]), pair[0])).max();
         let Some((span, since)) = longest.filter(|(span, _)| times.len() > 2 && *span > Span::secs(1)) else {
             return;
@@ -154,7 +156,7 @@ impl Teller<'_> {
 
     /// Who led when the next step happened.
     fn leaders(&mut self, first: u64, last: u64) {
-        let told: Vec<u64> = self.lines().into_iter().collect();
+        let told: Vec<u64> = self.lines().into_iter().collect_vec();
         let mut leading: Vec<u64> = Vec::new();
         let lines: &[Line] = &self.seen.lines[first as usize - 1..last as usize];
         for line in lines.iter().filter(|line| self.seen.facts.is_leading(line.id)) {

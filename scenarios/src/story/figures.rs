@@ -1,7 +1,8 @@
 //! The stories of figures that are out of bounds: of many operations, elections or measurements, the one that stands for all.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::node::Status;
-use sim_core::sorted::{Order as _, SortedMap};
+use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 
@@ -71,8 +72,8 @@ impl Teller<'_> {
             return;
         }
         let wants = |line: &&Line| facts.status(line.id).is_some_and(|own| own.role.contains("candidate"));
-        let all: Vec<&Line> = lines.iter().filter(wants).collect();
-        let mut nodes: Vec<&str> = all.iter().map(|line| line.who.as_str()).collect();
+        let all: Vec<&Line> = lines.iter().filter(wants).collect_vec();
+        let mut nodes: Vec<&str> = all.iter().map(|line| line.who.as_str()).collect_vec();
         nodes.order();
         nodes.dedup();
         if let Some(first) = all.first() {
@@ -91,7 +92,7 @@ impl Teller<'_> {
         let first = self.record.effective_faults().next().map_or(Time::ZERO, |fault| fault.at);
         let is_leading = |line: &Line| seen.facts.is_leading(line.id);
         let statuses: Vec<&Line> =
-            seen.lines.iter().filter(|line| line.what == "status" && line.at >= first).collect();
+            seen.lines.iter().filter(|line| line.what == "status" && line.at >= first).collect_vec();
         let mut won = 0;
         let mut candidates: SortedMap<&str, u64> = SortedMap::new();
         for line in &statuses {

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 
 use sim_core::any::AnyNode;
 use sim_core::fingerprint::Fingerprint;
+use sim_core::lists::CollectVec as _;
 use sim_core::node::Work;
 use sim_core::observer::{Happening, Observer, Step};
 use sim_core::record::Violation;
@@ -122,7 +123,7 @@ impl Seen {
         let mut by_belief: SortedMap<&str, Vec<String>> = SortedMap::new();
         latest.into_iter().for_each(|(node, belief)| by_belief.entry(belief).or_default().push(node.into()));
         let differ = by_belief.len() > 1;
-        differ.then(|| by_belief.into_iter().map(|(belief, nodes)| (belief.to_string(), nodes)).collect())
+        differ.then(|| by_belief.into_iter().map(|(belief, nodes)| (belief.to_string(), nodes)).collect_vec())
     }
 
     /// Whether a node has come to remember the same before, as after a restart.
@@ -206,7 +207,7 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
             return ControlFlow::Continue(());
         };
         let glance = (self.look)(state);
-        let headlines: Vec<&str> = glance.headlines().collect();
+        let headlines: Vec<&str> = glance.headlines().collect_vec();
         // Numbers that change all the time, such as a queue's length, say nothing of one failure.
         let own = glance.fields().filter(|(name, item, _)| {
             (!item.is_empty() || headlines.contains(name)) && (self.wanted)(name, item)
@@ -219,7 +220,7 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
         let name = || self.lines.borrow()[line as usize - 1].who.clone();
         let (node, before) = self.shown.entry(step.node.index()).or_insert_with(|| (name(), now.clone()));
         let belief: Vec<String> =
-            glance.agreements().iter().map(|(name, own)| format!("{name} {own}")).collect();
+            glance.agreements().iter().map(|(name, own)| format!("{name} {own}")).collect_vec();
         let belief = belief.join(", ");
         let last =
             self.beliefs.iter().rev().find(|(_, own, _)| own == node).map(|(.., belief)| belief.as_str());

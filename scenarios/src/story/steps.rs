@@ -1,6 +1,7 @@
 //! The sentences of a story.
 
 use sim_core::history::{Entry, Outcome, Reason};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Injection;
 use sim_core::time::Time;
 use sim_core::trace::Line;
@@ -21,7 +22,7 @@ pub(super) fn at(time: Time) -> String {
 /// Names in a sentence: `n1, n2 and n4`.
 pub(super) fn names<N: AsRef<str>>(all: &[N]) -> String {
     const SHOWN: usize = 6;
-    let all: Vec<&str> = all.iter().map(AsRef::as_ref).collect();
+    let all: Vec<&str> = all.iter().map(AsRef::as_ref).collect_vec();
     match all.as_slice() {
         [] => String::new(),
         [one] => (*one).to_string(),
@@ -85,7 +86,7 @@ fn is_nothing(value: &str) -> bool {
 /// What nodes believe of what they should agree on.
 pub(super) fn beliefs(all: &[(String, Vec<String>)]) -> String {
     let own = all.iter().map(|(belief, nodes)| format!("{belief} for {}", names(nodes)));
-    format!("the nodes differ: {}", own.collect::<Vec<_>>().join("; "))
+    format!("the nodes differ: {}", own.collect_vec().join("; "))
 }
 
 /// A fault, with its end.

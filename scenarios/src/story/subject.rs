@@ -2,8 +2,8 @@
 
 use checks::verdict::{Verdict, Witness};
 use sim_core::history::{Answer, Entry, Outcome};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Micro, Value};
 
@@ -62,7 +62,7 @@ impl Subject {
             kind: Kind::Answers,
             operations: Vec::new(),
             keys: Vec::new(),
-            nodes: nodes.filter(is_named).cloned().collect(),
+            nodes: nodes.filter(is_named).cloned().collect_vec(),
             entries: Vec::new(),
             measure: None,
         };
@@ -82,16 +82,18 @@ impl Subject {
                 subject.kind = Kind::Replicas;
                 let text = witness.story.join(" ");
                 let names = record.nodes.iter().map(|node| node.name.clone());
-                subject.nodes = names.filter(|name| words(&text).any(|word| word == name)).take(1).collect();
+                subject.nodes =
+                    names.filter(|name| words(&text).any(|word| word == name)).take(1).collect_vec();
             }
             Some(CheckSpec::Share { from, until, .. }) => {
                 subject.kind = Kind::Failures;
-                subject.operations = not_ok(Time::ZERO + *from, Time::ZERO + *until).into_iter().collect();
+                subject.operations =
+                    not_ok(Time::ZERO + *from, Time::ZERO + *until).into_iter().collect_vec();
             }
             Some(CheckSpec::Metric(name, _, most)) => subject.measured(record, name, *most),
             Some(spec) if spec.is_figure() => {
                 subject.kind = Kind::Failures;
-                subject.operations = witness.entries.first().copied().into_iter().collect();
+                subject.operations = witness.entries.first().copied().into_iter().collect_vec();
             }
             _ => subject.operations = telling(&record.history.entries, &witness.entries),
         }
@@ -120,7 +122,7 @@ impl Subject {
             Some(_) => None,
         };
         let sought: Vec<(Option<Key>, Value)> =
-            reads.filter_map(|read| Some((read.operation.key, sought(read)?))).collect();
+            reads.filter_map(|read| Some((read.operation.key, sought(read)?))).collect_vec();
         let wrote = |(key, value): &(Option<Key>, Value)| {
             all.iter().position(|entry| entry.operation.key == *key && brought(entry) == Some(value))
         };
@@ -146,7 +148,7 @@ impl Subject {
             let entries = record.history.entries.iter().enumerate();
             let took =
                 entries.filter_map(|(place, entry)| Some((done(entry)?.at.since(entry.invoked), place)));
-            self.operations = took.max().map(|(_, place)| place).into_iter().collect();
+            self.operations = took.max().map(|(_, place)| place).into_iter().collect_vec();
             return;
         }
         let name = match metric.strip_prefix("measure_").and_then(|name| name.rsplit_once('_')) {
@@ -170,7 +172,7 @@ impl Subject {
     /// The values that its operations brought, or were told.
     pub(super) fn values(&self, all: &[Entry]) -> Vec<Value> {
         let own = self.operations.iter().filter_map(|place| all.get(*place));
-        own.flat_map(|entry| brought(entry).into_iter().chain(told(entry))).cloned().collect()
+        own.flat_map(|entry| brought(entry).into_iter().chain(told(entry))).cloned().collect_vec()
     }
 
     /// Whether a field of a node matters: its name, and which of several.
@@ -187,7 +189,7 @@ fn telling(all: &[Entry], told: &[usize]) -> Vec<usize> {
     if told.len() <= OPERATIONS_MAX {
         return told.to_vec();
     }
-    let mut last: Vec<usize> = told.iter().copied().filter(|place| all[*place].is_ok()).collect();
+    let mut last: Vec<usize> = told.iter().copied().filter(|place| all[*place].is_ok()).collect_vec();
     last.order_by_key(|place| all[*place].completed);
     let took = |place: &usize| all[*place].completed.since(all[*place].invoked);
     let mut telling = last.split_off(last.len().saturating_sub(OPERATIONS_MAX - 1));
@@ -205,7 +207,7 @@ fn keys(entry: &Entry) -> Vec<Option<Key>> {
             .map(|step| match step {
                 Micro::Append(key, _) | Micro::Write(key, _) | Micro::Read(key, _) => Some(*key),
             })
-            .collect(),
+            .collect_vec(),
         _ => vec![entry.operation.key],
     }
 }
@@ -231,7 +233,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 /// The numbers of the entries that a sentence names.
 fn numbered(text: &str) -> Vec<u64> {
     let mut found: Vec<u64> = Vec::new();
-    let all: Vec<&str> = words(text).collect();
+    let all: Vec<&str> = words(text).collect_vec();
     for pair in all.windows(2) {
         let names = ["entry", "at", "instance", "index", "position", "slot", "sequence", "applied"];
         if let Ok(number) = pair[1].parse()

@@ -1,8 +1,9 @@
 //! Chooses what a story tells.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::node::Status;
 use sim_core::record::Record;
-use sim_core::sorted::{Order as _, SortedSet};
+use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
@@ -51,7 +52,7 @@ impl<'a> Teller<'a> {
 
     /// Adds a step that happens in a line. `behind` are the lines that a diagram shows for it.
     pub(super) fn add(&mut self, rank: Rank, line: u64, text: String, behind: impl IntoIterator<Item = u64>) {
-        let behind = behind.into_iter().collect();
+        let behind = behind.into_iter().collect_vec();
         self.told.push(Told { rank, line, said: Said::Text(text), behind });
     }
 
@@ -85,7 +86,7 @@ impl<'a> Teller<'a> {
             Kind::Step => {
                 self.remember(Rank::Subject, |change| !change.field.1.is_empty() && !seen.is_again(change));
                 let leaders: Vec<u64> =
-                    subject.nodes.iter().filter_map(|node| self.leading(node, end)).collect();
+                    subject.nodes.iter().filter_map(|node| self.leading(node, end)).collect_vec();
                 leaders.iter().for_each(|line| self.elected(*line));
                 if self.told.is_empty() {
                     self.past(end);
@@ -120,7 +121,7 @@ impl<'a> Teller<'a> {
             steps.remove(place);
         }
         let ids: SortedSet<u64> = steps.iter().flat_map(|told| told.behind.iter().copied()).collect();
-        let lines = ids.into_iter().map(|id| self.seen.line(id).clone()).collect();
+        let lines = ids.into_iter().map(|id| self.seen.line(id).clone()).collect_vec();
         let step = |told: Told<'a>| {
             let at = self.seen.line(told.line).at;
             let text = match told.said {
@@ -133,7 +134,7 @@ impl<'a> Teller<'a> {
             };
             Step { at, line: told.line, text }
         };
-        Story { steps: steps.into_iter().map(step).collect(), lines }
+        Story { steps: steps.into_iter().map(step).collect_vec(), lines }
     }
 
     /// The line in which a node began to lead for the last time before another.
@@ -201,7 +202,7 @@ impl<'a> Teller<'a> {
         let first = told.first().map_or(Time::ZERO, |line| self.seen.line(*line).at);
         let from = if kind == Kind::Leaders { Time::ZERO } else { first };
         let until = self.seen.lines.get(end as usize - 1).map_or(Time::NEVER, |line| line.at);
-        let lines: Vec<&Line> = self.seen.lines.iter().filter(|line| line.what == "fault").collect();
+        let lines: Vec<&Line> = self.seen.lines.iter().filter(|line| line.what == "fault").collect_vec();
         let struck = self.record.faults.iter().zip(lines);
         let mut before: Option<(&sim_core::record::Injection, u64)> = None;
         for (fault, line) in struck {
@@ -216,7 +217,7 @@ impl<'a> Teller<'a> {
             before = Some((fault, line.id));
             if !is_again {
                 let targets: Vec<String> =
-                    fault.targets.iter().map(|peer| self.record.name_of(*peer)).collect();
+                    fault.targets.iter().map(|peer| self.record.name_of(*peer)).collect_vec();
                 self.add(Rank::Cause, line.id, steps::fault(fault, &targets), [line.id]);
             }
         }
@@ -241,7 +242,7 @@ impl<'a> Teller<'a> {
             .iter()
             .filter(|line| line.what == "mark" && is_rare(&line.text) && !is_known(&line.text))
             .filter(|line| nodes.contains(line.who.as_str()) && seen.insert((&line.who, &line.text)))
-            .collect();
+            .collect_vec();
         let mut marks = marks;
         marks.order_by_key(|line| self.record.marks.get(&line.text));
         for line in marks.iter().take(MARKS_MAX) {

@@ -1,5 +1,6 @@
 //! The ways of one operation through the network: where its value went, and what became of its attempts.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 use sim_core::trace::Line;
@@ -77,7 +78,7 @@ pub(super) fn ways<'a>(seen: &'a Seen, sent: impl Iterator<Item = &'a Line>) -> 
                 lost,
                 count: 1,
                 last: line.at,
-                behind: behind.into_iter().collect(),
+                behind: behind.into_iter().collect_vec(),
             }),
         }
     }
@@ -93,5 +94,5 @@ pub(super) fn following(seen: &Seen, line: u64, until: u64) -> Vec<&Line> {
         let follows = own.what != "arm" && own.cause.is_some_and(|cause| found.contains(&cause));
         follows && found.insert(own.id)
     });
-    own.collect()
+    own.collect_vec()
 }

@@ -5,6 +5,7 @@
 //! path, so that another parameter changes nobody's values.
 
 use sim_core::fingerprint::content;
+use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 
 use super::parameter::{Parameter, Values, quantity};
@@ -33,7 +34,7 @@ pub fn grid(parameters: &[Parameter]) -> Vec<Point> {
             .iter()
             .flat_map(|point| levels.iter().map(move |level| with(point, level)))
             .take(CANDIDATES_MAX + 1)
-            .collect();
+            .collect_vec();
     }
     points
 }
@@ -50,7 +51,7 @@ fn levels(parameter: &Parameter) -> Vec<(f64, String)> {
     match &parameter.values {
         Values::Range(range) => range.grid(),
         Values::List(list) => {
-            list.iter().cloned().enumerate().map(|(i, value)| (place(list, i), value)).collect()
+            list.iter().cloned().enumerate().map(|(i, value)| (place(list, i), value)).collect_vec()
         }
     }
 }
@@ -66,24 +67,24 @@ pub fn numbers(list: &[String]) -> Option<Vec<f64>> {
     let all: Vec<_> =
         list.iter().map(|value| quantity(value.trim_matches('"')).ok()).collect::<Option<_>>()?;
     let same = all.windows(2).all(|pair| pair[0].1 == pair[1].1);
-    same.then(|| all.into_iter().map(|(number, _)| number).collect())
+    same.then(|| all.into_iter().map(|(number, _)| number).collect_vec())
 }
 
 /// The points of a Latin hypercube.
 #[must_use]
 pub fn latin(parameters: &[Parameter], count: usize, seed: u64) -> Vec<Point> {
-    let columns: Vec<Vec<(f64, String)>> = parameters.iter().map(|p| column(p, count, seed)).collect();
+    let columns: Vec<Vec<(f64, String)>> = parameters.iter().map(|p| column(p, count, seed)).collect_vec();
     (0..count)
         .map(|i| Point {
-            values: columns.iter().map(|column| column[i].1.clone()).collect(),
-            coordinates: columns.iter().map(|column| column[i].0).collect(),
+            values: columns.iter().map(|column| column[i].1.clone()).collect_vec(),
+            coordinates: columns.iter().map(|column| column[i].0).collect_vec(),
         })
-        .collect()
+        .collect_vec()
 }
 
 fn column(parameter: &Parameter, count: usize, seed: u64) -> Vec<(f64, String)> {
     let mut rng = Rng::from_key(content(&format!("latin hypercube {seed} {}", parameter.path)));
-    let mut parts: Vec<usize> = (0..count).collect();
+    let mut parts: Vec<usize> = (0..count).collect_vec();
     rng.shuffle(&mut parts);
     let value = |part: &usize| {
         let share = (*part as f64 + rng.unit()) / count as f64;
@@ -95,7 +96,7 @@ fn column(parameter: &Parameter, count: usize, seed: u64) -> Vec<(f64, String)> 
             }
         }
     };
-    parts.iter().map(value).collect()
+    parts.iter().map(value).collect_vec()
 }
 
 /// The scenarios at the points. Points that say the same, after rounding, are one.
@@ -114,7 +115,7 @@ pub fn candidates(
         );
         return Err(ScenarioError::Comparison(message));
     }
-    let paths: Vec<&str> = parameters.iter().map(|parameter| parameter.path.as_str()).collect();
+    let paths: Vec<&str> = parameters.iter().map(|parameter| parameter.path.as_str()).collect_vec();
     paths.iter().try_for_each(|path| refuse_idle(path))?;
     if let Some(twice) = paths.iter().enumerate().find(|(i, path)| paths[..*i].contains(path)) {
         return Err(ScenarioError::Comparison(format!("--vary names {} twice; remove one", twice.1)));
@@ -131,7 +132,7 @@ pub fn candidates(
             .iter()
             .zip(&point.values)
             .map(|(path, value)| format!("{}={value}", short(path, &paths)))
-            .collect();
+            .collect_vec();
         list.push(Candidate { label: named.join(" "), loaded });
         kept.push(point);
     }

@@ -10,6 +10,7 @@ pub mod verdict;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
+use sim_core::lists::CollectVec as _;
 
 use self::design::Point;
 use self::goal::{Objective, Requirement};
@@ -165,7 +166,7 @@ impl Plan {
         let fresh = until..until.saturating_add(self.confirm);
         if self.confirm > 0 && !campaign.is_stopped() {
             let order = verdict::ranked(self, &known, &self.everyone(), self.seeds.start..until);
-            let finalists: Vec<usize> = order.into_iter().take(2).collect();
+            let finalists: Vec<usize> = order.into_iter().take(2).collect_vec();
             self.stage(&finalists, fresh.clone(), &mut known, campaign);
         }
         // Seeds that never ran are not looked for.
@@ -182,12 +183,12 @@ impl Plan {
 
     /// All candidates by place.
     pub(super) fn everyone(&self) -> Vec<usize> {
-        (0..self.candidates.len()).collect()
+        (0..self.candidates.len()).collect_vec()
     }
 
     fn stage(&self, which: &[usize], seeds: Range<u64>, known: &mut Worlds, campaign: &mut Campaign) {
         let all = variants(&self.candidates);
-        let chosen: Vec<_> = which.iter().map(|place| all[*place]).collect();
+        let chosen = which.iter().map(|place| all[*place]).collect_vec();
         known.extend(campaign.run(&chosen, &Seeds::of(self.part, self.seeds.start, seeds)));
     }
 }

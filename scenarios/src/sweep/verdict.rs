@@ -10,7 +10,7 @@ use checks::statistics::summary::Summary;
 use indexmap::IndexMap;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::Plan;
 use super::design::numbers;
@@ -87,7 +87,7 @@ fn mean(known: &Worlds, seeds: &Range<u64>, candidate: usize, metric: &str) -> O
 
 /// A candidate's values of a metric over those of the seeds that have it.
 fn values(known: &Worlds, seeds: &Range<u64>, candidate: usize, metric: &str) -> Vec<f64> {
-    seeds.clone().filter_map(|seed| known.values(&[seed], candidate, metric)).flatten().collect()
+    seeds.clone().filter_map(|seed| known.values(&[seed], candidate, metric)).flatten().collect_vec()
 }
 
 /// In how many worlds of these seeds a candidate surprised, and in how many a check failed.
@@ -102,7 +102,7 @@ fn promises(known: &Worlds, seeds: &Range<u64>, candidate: usize) -> (u64, u64) 
 /// The candidates, the best first: those that keep the bounds by the objective, then the others by how far they are off.
 pub(super) fn ranked(plan: &Plan, known: &Worlds, which: &[usize], seeds: Range<u64>) -> Vec<usize> {
     let Some(objective) = &plan.spec.objective else { return which.to_vec() };
-    let kept: Vec<(u64, u64)> = which.iter().map(|c| promises(known, &seeds, *c)).collect();
+    let kept: Vec<(u64, u64)> = which.iter().map(|c| promises(known, &seeds, *c)).collect_vec();
     let off = |candidate: usize| {
         let excess = |r: &Requirement| {
             mean(known, &seeds, candidate, &r.metric).map_or(f64::INFINITY, |mean| r.excess(mean))
@@ -115,9 +115,9 @@ pub(super) fn ranked(plan: &Plan, known: &Worlds, which: &[usize], seeds: Range<
     let cost = |candidate: usize| {
         mean(known, &seeds, candidate, &objective.metric).map_or(f64::INFINITY, |mean| objective.cost(mean))
     };
-    let mut scored: Vec<(f64, f64, usize)> = which.iter().map(|&c| (off(c), cost(c), c)).collect();
+    let mut scored: Vec<(f64, f64, usize)> = which.iter().map(|&c| (off(c), cost(c), c)).collect_vec();
     scored.order_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(a.2.cmp(&b.2)));
-    scored.into_iter().map(|(_, _, candidate)| candidate).collect()
+    scored.into_iter().map(|(_, _, candidate)| candidate).collect_vec()
 }
 
 /// The seeds up to `until` that a candidate has, from the first on without a gap: its rounds.
@@ -132,13 +132,13 @@ pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, fresh: Range<u64>, 
     let metrics = plan.metrics();
     let points: Vec<PointResult> = (0..plan.candidates.len())
         .map(|c| point(plan, known, c, reach(plan, known, c, until), &metrics))
-        .collect();
+        .collect_vec();
     // Of those that went furthest: what was dropped early was dropped for a reason.
     let most = points.iter().map(|point| point.worlds).max().unwrap_or(0);
-    let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == most).collect();
+    let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == most).collect_vec();
     let order = ranked(plan, known, &last, plan.seeds.start..plan.seeds.start + most);
     // A point that keeps its promises worse than another is no candidate for the best.
-    let kept: Vec<(u64, u64)> = last.iter().map(|c| (points[*c].unexpected, points[*c].failed)).collect();
+    let kept: Vec<(u64, u64)> = last.iter().map(|c| (points[*c].unexpected, points[*c].failed)).collect_vec();
     let panicked = |c: usize| known.panics().any(|(key, _)| key.candidate == c);
     let keeps = |c: &usize| {
         let own = &points[*c];
@@ -191,7 +191,7 @@ fn point(
             .filter(|_| seeds.end > seeds.start)
             .filter(broken)
             .map(|r| r.text.clone())
-            .collect(),
+            .collect_vec(),
         unexpected,
         failed,
         metrics,
@@ -205,12 +205,12 @@ fn front(points: &[PointResult], a: &Objective, b: &Objective) -> Vec<usize> {
         point.breaks.is_empty().then(|| (a.cost(x.mean), b.cost(y.mean)))
     };
     let all: Vec<(usize, (f64, f64))> =
-        points.iter().enumerate().filter_map(|(place, point)| Some((place, costs(point)?))).collect();
+        points.iter().enumerate().filter_map(|(place, point)| Some((place, costs(point)?))).collect_vec();
     let beats = |(ax, ay): (f64, f64), (bx, by): (f64, f64)| ax <= bx && ay <= by && (ax < bx || ay < by);
     let mut front: Vec<&(usize, (f64, f64))> =
-        all.iter().filter(|(_, own)| !all.iter().any(|(_, other)| beats(*other, *own))).collect();
+        all.iter().filter(|(_, own)| !all.iter().any(|(_, other)| beats(*other, *own))).collect_vec();
     front.order_by(|(_, x), (_, y)| x.0.total_cmp(&y.0));
-    front.into_iter().map(|(place, _)| *place).collect()
+    front.into_iter().map(|(place, _)| *place).collect_vec()
 }
 
 /// Over the first round's seeds, which every point has run on.
@@ -219,14 +219,14 @@ fn sensitivity(plan: &Plan, known: &Worlds, metric: &str) -> Option<Sensitivity>
     // Seeds that never ran are not looked for.
     let seeds = plan.seeds.start..plan.seeds.end.min(known.end());
     let outcome: Vec<f64> = (0..count).map(|c| mean(known, &seeds, c, metric)).collect::<Option<_>>()?;
-    let column = |i: usize| plan.points.iter().map(|point| point.coordinates[i]).collect::<Vec<f64>>();
+    let column = |i: usize| plan.points.iter().map(|point| point.coordinates[i]).collect_vec();
     let is_number = |i: &usize| match &plan.parameters[*i].values {
         Values::Range(_) => true,
         Values::List(list) => numbers(list).is_some(),
     };
     let balanced = plan.spec.latin.is_none();
-    let places: Vec<usize> = (0..plan.parameters.len()).filter(is_number).collect();
-    let line = regression(&places.iter().map(|i| column(*i)).collect::<Vec<_>>(), &outcome);
+    let places: Vec<usize> = (0..plan.parameters.len()).filter(is_number).collect_vec();
+    let line = regression(&places.iter().map(|i| column(*i)).collect_vec(), &outcome);
     let mut coefficients = vec![None; plan.parameters.len()];
     if let Some(line) = &line {
         for (place, coefficient) in places.iter().zip(&line.coefficients) {
@@ -238,7 +238,7 @@ fn sensitivity(plan: &Plan, known: &Worlds, metric: &str) -> Option<Sensitivity>
         r_squared: line.map(|line| line.r_squared),
         first_order: (0..plan.parameters.len())
             .map(|i| first_order(&levels(&column(i), balanced), &outcome, balanced))
-            .collect(),
+            .collect_vec(),
     })
 }
 
@@ -257,7 +257,7 @@ fn levels(column: &[f64], grid: bool) -> Vec<usize> {
             sorted.partition_point(|other| other < value) * parts / sorted.len()
         }
     };
-    column.iter().map(level).collect()
+    column.iter().map(level).collect_vec()
 }
 
 /// What to choose, or why nothing can be chosen.
@@ -318,7 +318,8 @@ fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
 /// A sentence where a metric is there in some of a point's worlds only: the mean is then of those, which flatters.
 fn partial(sweep: &Sweep, metric: &str) -> Option<String> {
     let runs = |point: &PointResult| point.metrics.get(metric).map_or(0, |own| own.runs);
-    let lacking: Vec<&PointResult> = sweep.points.iter().filter(|point| runs(point) < point.worlds).collect();
+    let lacking: Vec<&PointResult> =
+        sweep.points.iter().filter(|point| runs(point) < point.worlds).collect_vec();
     let worst = lacking.iter().min_by_key(|point| runs(point))?;
     Some(format!(
         "{metric}: at {} of {} points some runs lack this metric ({}: {} of {} have it); the means ignore them, and they may be \
@@ -354,13 +355,13 @@ fn smaller(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Op
 fn choice(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> String {
     let point = &sweep.points[best];
     let own = point.metrics.get(&objective.metric).map_or((0.0, 0.0), |own| (own.mean, own.ci95));
-    let kept: Vec<&str> = plan.requirements.iter().map(|r| r.text.as_str()).collect();
+    let kept: Vec<&str> = plan.requirements.iter().map(|r| r.text.as_str()).collect_vec();
     let under = if kept.is_empty() { String::new() } else { format!(" under {}", kept.join(", ")) };
     let unclear = |r: &&Requirement| {
         let ends = |own: &Summary| r.holds(own.mean - own.ci95) != r.holds(own.mean + own.ci95);
         point.metrics.get(&r.metric).is_some_and(ends)
     };
-    let unclear: Vec<&str> = plan.requirements.iter().filter(unclear).map(|r| r.text.as_str()).collect();
+    let unclear: Vec<&str> = plan.requirements.iter().filter(unclear).map(|r| r.text.as_str()).collect_vec();
     let perhaps = if unclear.is_empty() {
         String::new()
     } else {
@@ -371,7 +372,7 @@ fn choice(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Str
         let breaks = |own: &Summary| r.holds(own.mean) && !(r.holds(own.min) && r.holds(own.max));
         point.metrics.get(&r.metric).is_some_and(breaks)
     };
-    let rare: Vec<&str> = plan.requirements.iter().filter(rare).map(|r| r.text.as_str()).collect();
+    let rare: Vec<&str> = plan.requirements.iter().filter(rare).map(|r| r.text.as_str()).collect_vec();
     let rare = match rare.is_empty() {
         true => String::new(),
         false => format!("; its worst run does not meet {}", rare.join(", ")),
@@ -395,7 +396,7 @@ impl Sweep {
     /// The document that `sweep --json` prints.
     #[must_use]
     pub fn to_json(&self, plan: &Plan) -> Value {
-        let paths: Vec<&str> = plan.parameters.iter().map(|parameter| parameter.path.as_str()).collect();
+        let paths: Vec<&str> = plan.parameters.iter().map(|parameter| parameter.path.as_str()).collect_vec();
         let label = |place: usize| &self.points[place].label;
         let confirmed = self.confirmed.as_ref().map(|(other, difference)| {
             json!({ "against": label(*other), "difference": difference.mean, "ci95": difference.ci95,
@@ -411,7 +412,7 @@ impl Sweep {
             "points": self.points,
             "best": self.best.map(label),
             "confirmed": confirmed,
-            "front": self.front.iter().map(|place| label(*place)).collect::<Vec<_>>(),
+            "front": self.front.iter().map(|place| label(*place)).collect_vec(),
             "sensitivity": self.sensitivity,
             "conclusions": self.conclusions,
             "stopped": self.stopped,

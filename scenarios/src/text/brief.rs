@@ -2,6 +2,7 @@
 
 use indexmap::IndexSet;
 use serde::de::DeserializeOwned;
+use sim_core::lists::CollectVec as _;
 
 use crate::text::de;
 use crate::text::tree::{Kind, Name, Node};
@@ -77,10 +78,12 @@ fn own(name: Option<&Name>) -> Option<String> {
 fn kinds(root: &Node) -> IndexSet<Vec<Step>> {
     fn walk(node: &Node, path: &mut Vec<Step>, found: &mut IndexSet<Vec<Step>>) {
         let fields = match &node.kind {
-            Kind::Record(name, fields) => fields.iter().map(|(field, _)| (name.as_ref(), field)).collect(),
+            Kind::Record(name, fields) => {
+                fields.iter().map(|(field, _)| (name.as_ref(), field)).collect_vec()
+            }
             _ => Vec::new(),
         };
-        for (place, child) in children(node).collect::<Vec<_>>().into_iter().enumerate().rev() {
+        for (place, child) in children(node).collect_vec().into_iter().enumerate().rev() {
             let step = fields.get(place).map(|(name, field)| Step::Field(own(*name), field.text.clone()));
             let is_field = step.is_some();
             path.push(step.unwrap_or(Step::Item));

@@ -10,6 +10,7 @@ use serde::de::{
     DeserializeOwned, DeserializeSeed, EnumAccess, Expected, IgnoredAny, MapAccess, SeqAccess, VariantAccess,
     Visitor,
 };
+use sim_core::lists::CollectVec as _;
 
 use crate::text::problem::Problem;
 use crate::text::tree::{Kind, Name, Node, Place};
@@ -210,7 +211,7 @@ impl<'a> De<'a> {
                 return Err(problem.help(format!("it stands without quotes: {text}")));
             }
             _ => {
-                let known: Vec<String> = variants.iter().map(|name| format!("`{name}`")).collect();
+                let known: Vec<String> = variants.iter().map(|name| format!("`{name}`")).collect_vec();
                 let what = kind_of(enum_name);
                 let problem = Problem::new(format!("expected a {what}, found {}", node.describe()));
                 return Err(problem.at(node.head()).expecting(format!("one of {}", known.join(", "))));

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::fmt;
 
 use serde::de::{Error, Expected, Unexpected};
+use sim_core::lists::CollectVec as _;
 
 use crate::text::tree::{Node, Place};
 
@@ -79,7 +80,7 @@ impl Problem {
             [] => problem.expecting(format!("no {what} at all")),
             [only] => problem.expecting(format!("`{only}`")),
             _ => {
-                let list: Vec<String> = known.iter().map(|name| format!("`{name}`")).collect();
+                let list: Vec<String> = known.iter().map(|name| format!("`{name}`")).collect_vec();
                 problem.expecting(format!("one of {}", list.join(", ")))
             }
         };

@@ -1,5 +1,7 @@
 //! Trees as text, on as few lines as fit, and the places in them.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::text::parse;
 use crate::text::tree::{Kind, Node};
 
@@ -38,7 +40,7 @@ pub(super) fn children_mut(node: &mut Node) -> Box<dyn Iterator<Item = &mut Node
 pub(crate) fn fields(root: &Node) -> Vec<Path> {
     fn walk(node: &Node, path: &mut Path, found: &mut Vec<Path>) {
         let is_record = matches!(node.kind, Kind::Record(..));
-        let inside: Vec<&Node> = children(node).collect();
+        let inside: Vec<&Node> = children(node).collect_vec();
         for (place, child) in inside.into_iter().enumerate().rev() {
             path.push(place);
             if is_record {
@@ -102,19 +104,19 @@ pub(super) fn written(node: &Node, indent: usize, column: usize) -> String {
 fn labelled(node: &Node) -> Vec<(String, &Node)> {
     match &node.kind {
         Kind::Record(_, fields) => {
-            fields.iter().map(|(name, value)| (format!("{}: ", name.text), value)).collect()
+            fields.iter().map(|(name, value)| (format!("{}: ", name.text), value)).collect_vec()
         }
         Kind::Map(entries) => {
-            entries.iter().map(|(key, value)| (format!("{}: ", on_one_line(key)), value)).collect()
+            entries.iter().map(|(key, value)| (format!("{}: ", on_one_line(key)), value)).collect_vec()
         }
-        _ => children(node).map(|value| (String::new(), value)).collect(),
+        _ => children(node).map(|value| (String::new(), value)).collect_vec(),
     }
 }
 
 pub(super) fn on_one_line(node: &Node) -> String {
     let inside = || {
         let parts = labelled(node).into_iter().map(|(label, value)| label + &on_one_line(value));
-        parts.collect::<Vec<_>>().join(", ")
+        parts.collect_vec().join(", ")
     };
     match &node.kind {
         Kind::Word(text) | Kind::Number(text) | Kind::Quantity(text) => text.clone(),

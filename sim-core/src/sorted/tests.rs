@@ -1,11 +1,11 @@
-//! Maps, sets and the sort beside those of the standard library, under random operations.
+//! Maps and sets beside those of the standard library, under random operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use proptest::prelude::{ProptestConfig, any, prop, prop_assert_eq, proptest};
 
-use super::{Order, SortedMap, SortedSet};
+use super::{SortedMap, SortedSet};
 use crate::fingerprint::content;
 
 /// Large, so that a chunk holds 16 and a few hundred keys fill many chunks.
@@ -88,14 +88,6 @@ proptest! {
         let text = ron::to_string(&first).expect("text");
         prop_assert_eq!(ron::to_string(&one).expect("text"), text.clone());
         prop_assert_eq!(ron::from_str::<SortedSet<u8>>(&text).expect("a set"), one);
-    }
-
-    #[test]
-    fn the_sort_is_stable(mut list in prop::collection::vec((0..20_u8, any::<u8>()), 0..300)) {
-        let mut twin = list.clone();
-        list.order_by_key(|(key, _)| *key);
-        twin.sort_by_key(|(key, _)| *key);
-        prop_assert_eq!(list, twin);
     }
 }
 

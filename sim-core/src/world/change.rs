@@ -5,13 +5,13 @@ use std::ops::ControlFlow;
 use crate::change::{Change, Entity};
 use crate::fault::Event as Awaited;
 use crate::fingerprint::content;
+use crate::lists::Order as _;
 use crate::machine::Machine;
 use crate::network::{Act, Single, Touch};
 use crate::observer::{Happening, Observer};
 use crate::peer::Peer;
 use crate::random::{Purpose, Streams};
 use crate::record::{Injection, Record};
-use crate::sorted::Order as _;
 use crate::time::{Span, Time};
 use crate::world::{ConfigError, Event, Flow, Kind, World};
 

@@ -5,6 +5,7 @@
 use std::fmt;
 
 use serde::Serialize;
+use sim_core::lists::CollectVec as _;
 
 use crate::transactions::{self, Analysis};
 use crate::verdict::{Verdict, Witness};
@@ -42,13 +43,13 @@ impl From<Verdict> for Answer {
 impl From<Analysis> for Answer {
     fn from(analysis: Analysis) -> Answer {
         let names =
-            |models: &[transactions::Model]| models.iter().map(|model| model.name().to_owned()).collect();
+            |models: &[transactions::Model]| models.iter().map(|model| model.name().to_owned()).collect_vec();
         Answer {
             anomalies: analysis
                 .findings
                 .iter()
                 .map(|finding| (finding.anomaly.name().to_owned(), finding.count))
-                .collect(),
+                .collect_vec(),
             not: names(&analysis.not),
             also_not: names(&analysis.also_not),
             strongest: names(&analysis.strongest),
@@ -68,7 +69,7 @@ impl fmt::Display for Answer {
         }
         if !self.anomalies.is_empty() {
             let found: Vec<String> =
-                self.anomalies.iter().map(|(name, count)| format!("{name} ×{count}")).collect();
+                self.anomalies.iter().map(|(name, count)| format!("{name} ×{count}")).collect_vec();
             writeln!(f, "  anomalies: {}", found.join(", "))?;
         }
         for (label, models) in [("not", &self.not), ("nor", &self.also_not)] {

@@ -1,7 +1,7 @@
 //! All keys of which a history is violated, where each key is judged by itself: a witness shows only one.
 
 use sim_core::history::History;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::Key;
 
 use crate::format::KeyNames;
@@ -19,8 +19,8 @@ pub fn violated(
         parts.entry(entry.operation.key?).or_default().entries.push(entry.clone());
     }
     let mut violated: Vec<Key> =
-        parts.iter().filter(|(_, part)| is_violated(part)).map(|(key, _)| *key).collect();
+        parts.iter().filter(|(_, part)| is_violated(part)).map(|(key, _)| *key).collect_vec();
     violated.order();
-    let keys: Vec<String> = violated.into_iter().map(|key| names.name(key)).collect();
+    let keys: Vec<String> = violated.into_iter().map(|key| names.name(key)).collect_vec();
     (keys.len() > 1).then(|| format!("{} violated keys: {}", keys.len(), keys.join(", ")))
 }

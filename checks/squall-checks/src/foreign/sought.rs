@@ -4,7 +4,7 @@
 //! Deliberately absent: the search itself ([`crate::transactions::unordered`]), and lists, which show the order.
 
 use sim_core::history::{Answer as Told, Entry, Outcome};
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Micro, Value};
 
 use super::Answer;
@@ -88,13 +88,14 @@ fn rule_out(answer: &mut Answer, model: Model) {
     let all = known.chain([model]).collect::<ModelSet>().with_stronger();
     let weakest = all.weakest();
     let names = |models: ModelSet| {
-        let mut names: Vec<String> = models.iter().map(|model| model.name().to_owned()).collect();
+        let mut names: Vec<String> = models.iter().map(|model| model.name().to_owned()).collect_vec();
         names.order();
         names
     };
     answer.not = names(weakest);
     answer.also_not = names(all.iter().filter(|model| !weakest.contains(*model)).collect());
-    let strongest: Vec<Model> = answer.strongest.iter().filter_map(|name| Model::parse(name).ok()).collect();
+    let strongest: Vec<Model> =
+        answer.strongest.iter().filter_map(|name| Model::parse(name).ok()).collect_vec();
     let still = strongest.into_iter().collect::<ModelSet>().with_weaker();
     answer.strongest =
         names(still.iter().filter(|model| !all.contains(*model)).collect::<ModelSet>().strongest());

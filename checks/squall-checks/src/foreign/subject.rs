@@ -2,6 +2,7 @@
 //!
 //! Deliberately absent: asking ([`super`]).
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
 
 use super::nearest::hint;
@@ -162,7 +163,7 @@ fn model_names() -> impl Iterator<Item = &'static str> {
 /// The names of what is no object.
 fn others() -> Vec<&'static str> {
     let transactional = ["list-append", "rw-register", "set-full"];
-    transactional.into_iter().chain(Invariant::NAMES.map(|(name, _)| name)).collect()
+    transactional.into_iter().chain(Invariant::NAMES.map(|(name, _)| name)).collect_vec()
 }
 
 /// The name that was probably meant, else all there are.
@@ -175,7 +176,7 @@ fn listed(name: &str, known: &[&str]) -> String {
 
 fn transactional(workload: Workload, words: &Words<'_>) -> Result<transactions::Options, String> {
     let mut options = transactions::Options::new(workload);
-    let names: Vec<&str> = words.consistency.iter().map(String::as_str).collect();
+    let names: Vec<&str> = words.consistency.iter().map(String::as_str).collect_vec();
     if let (Workload::ListAppend, Some(name)) = (workload, words.assume.first()) {
         return Err(format!(
             "\"{name}\" is for the model rw-register; lists show the order of their versions"
@@ -195,14 +196,13 @@ fn transactional(workload: Workload, words: &Words<'_>) -> Result<transactions::
     if !names.is_empty() || !words.anomalies.is_empty() {
         let known = || Model::names().filter(|name| Model::parse(name).is_ok_and(Model::is_sought));
         for name in &names {
-            Model::parse(name)
-                .map_err(|error| format!("{error}{}", listed(name, &known().collect::<Vec<_>>())))?;
+            Model::parse(name).map_err(|error| format!("{error}{}", listed(name, &known().collect_vec())))?;
         }
         options = options.expecting(&names).map_err(|error| error.to_string())?;
     }
     for name in words.anomalies {
         let known: Vec<&str> =
-            Anomaly::all().filter(|anomaly| anomaly.is_sought()).map(Anomaly::name).collect();
+            Anomaly::all().filter(|anomaly| anomaly.is_sought()).map(Anomaly::name).collect_vec();
         let anomaly = Anomaly::parse(name).map_err(|error| format!("{error}{}", listed(name, &known)))?;
         options.anomalies.push(anomaly);
     }

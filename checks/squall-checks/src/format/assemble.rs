@@ -8,6 +8,7 @@
 
 use indexmap::IndexMap;
 use sim_core::history::{Entry, Outcome, Reason};
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation};
 
@@ -256,7 +257,7 @@ impl Assembly {
             ));
         }
         let call = match &event.payload {
-            Payload::Steps(steps) => Call::Txn(steps.iter().map(asked).collect()),
+            Payload::Steps(steps) => Call::Txn(steps.iter().map(asked).collect_vec()),
             payload => {
                 let kept = payload.clone();
                 let call = call_of(event)?;

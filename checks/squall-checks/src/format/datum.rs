@@ -3,7 +3,7 @@
 //! Deliberately absent: exact numbers that are not whole, characters and tags, which no history needs: they become
 //! text or what they are tags of.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Key, Value};
 
 use super::keys::KeyTable;
@@ -34,15 +34,15 @@ impl Datum {
             Datum::Bool(b) => Value::Bool(b),
             Datum::Int(n) => Value::Int(n),
             Datum::Text(text) | Datum::Word(text) => Value::Text(text),
-            Datum::List(items) => Value::List(items.into_iter().map(Datum::into_value).collect()),
+            Datum::List(items) => Value::List(items.into_iter().map(Datum::into_value).collect_vec()),
             Datum::Map(pairs) => {
                 let pairs = pairs.into_iter().map(|(k, v)| Value::List(vec![k.into_value(), v.into_value()]));
-                let mut pairs: Vec<Value> = pairs.collect();
+                let mut pairs: Vec<Value> = pairs.collect_vec();
                 pairs.order();
                 Value::List(pairs)
             }
             Datum::Set(items) => {
-                let mut items: Vec<Value> = items.into_iter().map(Datum::into_value).collect();
+                let mut items: Vec<Value> = items.into_iter().map(Datum::into_value).collect_vec();
                 items.order();
                 Value::List(items)
             }

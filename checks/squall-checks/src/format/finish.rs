@@ -3,7 +3,7 @@
 //! Deliberately absent: the pairs ([`super::assemble`]).
 
 use sim_core::history::{Answer, Entry, History, Outcome};
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::time::Time;
 use sim_core::value::{Call, Micro, Value};
 
@@ -62,9 +62,9 @@ impl Assembly {
             (repairs.nameless, repairs.all_nameless) = (self.nameless.events, !self.nameless.has_others);
         }
         if self.dialect.ours && !entries.is_sorted_by_key(|entry| entry.invoked_index) {
-            let mut order: Vec<usize> = (0..places.len()).collect();
+            let mut order: Vec<usize> = (0..places.len()).collect_vec();
             order.order_by_key(|&index| entries[index].invoked_index);
-            places = order.into_iter().map(|index| places[index]).collect();
+            places = order.into_iter().map(|index| places[index]).collect_vec();
             entries.order_by_key(|entry| entry.invoked_index);
         }
         if !names.is_empty() && shift > 0 {
@@ -73,7 +73,7 @@ impl Assembly {
         if !self.dialect.ours && reads_lists(&entries) {
             entries.iter_mut().for_each(as_set);
         }
-        let clients = self.named.into_keys().collect();
+        let clients = self.named.into_keys().collect_vec();
         Assembled { history: History { entries }, names, places, repairs, clock, clients }
     }
 }

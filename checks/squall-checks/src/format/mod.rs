@@ -40,6 +40,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use sim_core::history::History;
+use sim_core::lists::CollectVec as _;
 
 pub use sim_core::value::Value;
 
@@ -174,7 +175,7 @@ impl FromStr for Format {
     /// The names there are, when the text is none of them.
     fn from_str(text: &str) -> Result<Format, String> {
         Format::ALL.into_iter().find(|format| format.name() == text).ok_or_else(|| {
-            let names: Vec<&str> = Format::ALL.iter().map(|format| format.name()).collect();
+            let names: Vec<&str> = Format::ALL.iter().map(|format| format.name()).collect_vec();
             format!("no format \"{text}\"; there are {}", names.join(", "))
         })
     }

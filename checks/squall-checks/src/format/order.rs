@@ -2,7 +2,7 @@
 //!
 //! `:index` is the order where all events have one of their own, else `:time`. Deliberately absent: clocks that differ between clients.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::clock::Clock;
 use super::event::{Event, Kind, Process};
@@ -140,9 +140,9 @@ impl Watch {
 /// first, and has clients and keys that the one before it has too. Lines that somebody sorted by client or by key lack one of
 /// these.
 pub(super) fn second_history(events: &[Event], by: By) -> Option<usize> {
-    let told: Vec<&Event> = events.iter().filter(|event| by.place(event) < u64::MAX).collect();
+    let told: Vec<&Event> = events.iter().filter(|event| by.place(event) < u64::MAX).collect_vec();
     let first = by.place(told.first()?);
-    let parts: Vec<&[&Event]> = told.chunk_by(|a, b| by.place(a) <= by.place(b)).collect();
+    let parts: Vec<&[&Event]> = told.chunk_by(|a, b| by.place(a) <= by.place(b)).collect_vec();
     let [one, two, ..] = parts.as_slice() else { return None };
     let is_whole =
         |part: &&[&Event]| part.len() > 1 && by.place(part[0]) <= first && part[0].kind == Some(Kind::Invoke);
@@ -173,11 +173,11 @@ pub(super) fn repeated_index(events: &[Event]) -> Option<usize> {
 /// Whether the events of one client come after all those of another, as in logs of clients that were joined: then the lines tell no
 /// order.
 pub(super) fn is_by_client(events: &[Event]) -> bool {
-    let clients: Vec<_> = events
+    let clients = events
         .iter()
         .filter(|event| event.process != Process::Other)
         .map(|event| (&event.process, &event.client.0))
-        .collect();
+        .collect_vec();
     let stretches = clients.chunk_by(|one, other| one == other).count();
     let all: Table<_, ()> = clients.into_iter().map(|client| (client, ())).collect();
     all.len() > 1 && stretches == all.len()
@@ -215,9 +215,9 @@ pub(super) fn sorted(mut events: Vec<Event>, by: By) -> Vec<Event> {
             .filter(|(_, last)| *last != usize::MAX)
             .for_each(|(_, last)| ranks[*last].1 = u32::MAX);
     }
-    let mut all: Vec<_> = ranks.into_iter().zip(events).collect();
+    let mut all = ranks.into_iter().zip(events).collect_vec();
     all.order_by_key(|(rank, _)| *rank);
-    all.into_iter().map(|(_, event)| event).collect()
+    all.into_iter().map(|(_, event)| event).collect_vec()
 }
 
 impl By {

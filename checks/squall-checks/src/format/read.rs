@@ -4,6 +4,7 @@
 
 use std::path::Path;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Call;
 
 use super::assemble::{Assembly, Dialect, NAMED_FROM};
@@ -158,10 +159,7 @@ fn is_ours_edn(bytes: &[u8]) -> bool {
     let first = lines.find(|line| !line.is_empty()).unwrap_or_default();
     let words = |line: &[u8]| {
         let line = &line[line.iter().take_while(|&&byte| byte == b';').count()..];
-        line.split(u8::is_ascii_whitespace)
-            .filter(|word| !word.is_empty())
-            .map(<[u8]>::to_vec)
-            .collect::<Vec<_>>()
+        line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).map(<[u8]>::to_vec).collect_vec()
     };
     first.starts_with(b";") && words(first) == words(HEADER_EDN.as_bytes())
 }
@@ -191,7 +189,7 @@ fn named(clients: &[Box<str>]) -> Option<String> {
     const SHOWN: usize = 8;
     let told =
         clients.iter().take(SHOWN).zip(NAMED_FROM..).map(|(name, process)| format!("{process} is {name:?}"));
-    let told: Vec<String> = told.collect();
+    let told: Vec<String> = told.collect_vec();
     let more = if clients.len() > SHOWN { ", …" } else { "" };
     (!told.is_empty()).then(|| format!("clients have names: process {}{more}", told.join(", ")))
 }

@@ -2,6 +2,7 @@
 //!
 //! Deliberately absent: line counting while reading. A fault keeps its offset, and the line is counted when it is told.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
 
 /// What is wrong, and at which byte.
@@ -104,7 +105,7 @@ impl<'a> Scanner<'a> {
             }
         }
         if self.bytes[self.at - 1] != gap && self.eat(b']') {
-            return Some(self.numbers.iter().copied().map(Value::Int).collect());
+            return Some(self.numbers.iter().copied().map(Value::Int).collect_vec());
         }
         self.at = start;
         None

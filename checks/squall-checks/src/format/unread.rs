@@ -2,6 +2,8 @@
 //!
 //! Deliberately absent: what they mean.
 
+use sim_core::lists::CollectVec as _;
+
 use super::datum::Datum;
 use crate::intern::Table;
 
@@ -34,6 +36,6 @@ impl Unread {
     /// Those that have several values, each in several events, as an invocation and its end have the same.
     pub(super) fn telling(self) -> Vec<String> {
         let tells = |field: &Field| field.values.len() > 1 && 2 * field.values.len() <= field.events;
-        self.fields.into_iter().filter(|(_, field)| tells(field)).map(|(name, _)| name.into()).collect()
+        self.fields.into_iter().filter(|(_, field)| tells(field)).map(|(name, _)| name.into()).collect_vec()
     }
 }

@@ -9,7 +9,7 @@
 use std::io::{self, Write};
 
 use sim_core::history::{Answer, Entry, History, Outcome};
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 

@@ -3,13 +3,15 @@
 //!
 //! Deliberately absent: the cycle, where there is none; for that a graph is built.
 
+use sim_core::lists::CollectVec as _;
+
 use super::Edge;
 
 /// Nodes in an order that all edges agree with; `None` if they hold a cycle.
 #[must_use]
 pub fn topological(nodes: usize, edges: &[Edge]) -> Option<Vec<u32>> {
     if edges.iter().all(|edge| edge.from < edge.to) {
-        return Some((0..nodes as u32).collect());
+        return Some((0..nodes as u32).collect_vec());
     }
     let mut starts = vec![0u32; nodes + 1];
     let mut waiting = vec![0u32; nodes];
@@ -27,7 +29,7 @@ pub fn topological(nodes: usize, edges: &[Edge]) -> Option<Vec<u32>> {
         targets[*at as usize] = edge.to;
         *at += 1;
     }
-    let mut order: Vec<u32> = (0..nodes as u32).filter(|&node| waiting[node as usize] == 0).collect();
+    let mut order: Vec<u32> = (0..nodes as u32).filter(|&node| waiting[node as usize] == 0).collect_vec();
     let mut next = 0;
     while let Some(&node) = order.get(next) {
         next += 1;

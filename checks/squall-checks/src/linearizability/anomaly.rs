@@ -4,6 +4,7 @@
 //! Deliberately absent: proof. The sentence names what strikes the eye; the story carries the argument.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Value};
 
 use super::Model;
@@ -34,7 +35,7 @@ impl Teller<'_> {
             let object = self.object();
             let words: Vec<String> = (0..self.deeds.len())
                 .map(|index| format!("{} {}", self.process(index), self.act(index)))
-                .collect();
+                .collect_vec();
             let all = if words.len() > 4 { format!("{} operations", words.len()) } else { words.join("; ") };
             let headline = format!("no order of these operations on {object} gives their answers: {all}");
             ("not linearizable".to_owned(), headline)

@@ -1,5 +1,7 @@
 //! The orders of a few operations that cannot go on: what an explanation tells of a violation.
 
+use sim_core::lists::CollectVec as _;
+
 use super::problem::{Deed, PENDING, Spec};
 use super::solve::{Task, specify};
 use super::{Model, Options};
@@ -22,7 +24,7 @@ pub(super) fn dead_ends(model: Model, deeds: &[Deed<'_>], options: &Options) -> 
         type Outcome = Vec<Dead>;
         fn with<S: Spec>(self, spec: &mut S) -> Vec<Dead> {
             let actions: Vec<Option<S::Action>> =
-                self.0.iter().map(|deed| spec.action(deed).ok().flatten()).collect();
+                self.0.iter().map(|deed| spec.action(deed).ok().flatten()).collect_vec();
             let state = spec.initial();
             let mut walk =
                 Walk { spec, deeds: self.0, actions, order: Vec::new(), dead: Vec::new(), steps: 0 };
@@ -52,7 +54,8 @@ impl<S: Spec> Walk<'_, '_, S> {
         if self.steps > WALK_MAX {
             return;
         }
-        let left: Vec<usize> = (0..self.deeds.len()).filter(|index| !self.order.contains(index)).collect();
+        let left: Vec<usize> =
+            (0..self.deeds.len()).filter(|index| !self.order.contains(index)).collect_vec();
         let bound = left.iter().map(|&index| self.deeds[index].returned).min().unwrap_or(PENDING);
         let mut stuck = true;
         let mut blocked = Vec::new();

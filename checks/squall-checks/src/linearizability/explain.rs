@@ -4,6 +4,7 @@
 //! Deliberately absent: pictures. The witness has the operations and arrows that a picture is drawn from.
 
 use sim_core::history::{Entry, History};
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Value};
 
@@ -72,7 +73,7 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
         anomaly,
         headline,
         story,
-        entries: deeds.iter().map(|deed| deed.entry).collect(),
+        entries: deeds.iter().map(|deed| deed.entry).collect_vec(),
         edges: teller.edges(&edges),
     }
 }
@@ -91,7 +92,7 @@ fn last_changes(history: &History, key: Option<Key>, position: u64) -> Vec<usize
     let all = history.entries.iter().enumerate();
     all.filter(|(_, entry)| over(entry) && latest.is_some_and(|latest| entry.completed_index > latest))
         .map(|(at, _)| at)
-        .collect()
+        .collect_vec()
 }
 
 /// One operation in words, as an order of processes needs it: who did what to which object.
@@ -178,7 +179,7 @@ impl Teller<'_> {
                     Some(sim_core::history::Answer::Txn(steps)) => steps,
                     _ => asked,
                 };
-                let words: Vec<String> = steps.iter().map(|step| self.options.names.step(step)).collect();
+                let words: Vec<String> = steps.iter().map(|step| self.options.names.step(step)).collect_vec();
                 format!("did [{}] at once", words.join(" "))
             }
             other => other.name().to_owned(),
@@ -209,7 +210,7 @@ impl Teller<'_> {
             why: why.to_owned(),
         };
         let mut edges: Vec<WitnessEdge> =
-            realtime.iter().map(|&(from, to)| edge(from, to, "realtime")).collect();
+            realtime.iter().map(|&(from, to)| edge(from, to, "realtime")).collect_vec();
         for (to, reader) in self.deeds.iter().enumerate() {
             let Some(seen) = reader.sees() else { continue };
             let mut writers =
@@ -224,7 +225,7 @@ impl Teller<'_> {
     /// The orders that real time allows, and where each comes to nothing.
     fn orders(&self, dead: &[Dead]) -> Vec<String> {
         let numbers = |indexes: &[usize]| {
-            let words: Vec<String> = indexes.iter().map(|index| format!("({})", index + 1)).collect();
+            let words: Vec<String> = indexes.iter().map(|index| format!("({})", index + 1)).collect_vec();
             words.join(", ")
         };
         let mut lines = Vec::new();

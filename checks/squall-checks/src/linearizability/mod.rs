@@ -29,6 +29,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use sim_core::history::History;
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
 
 use crate::format::KeyNames;
@@ -138,7 +139,7 @@ impl FromStr for Model {
     /// The names there are, when the text is none of them.
     fn from_str(text: &str) -> Result<Model, String> {
         Model::NAMES.iter().find(|(name, _)| *name == text).map(|(_, model)| *model).ok_or_else(|| {
-            let names: Vec<&str> = Model::NAMES.iter().map(|(name, _)| *name).collect();
+            let names: Vec<&str> = Model::NAMES.iter().map(|(name, _)| *name).collect_vec();
             format!("no model \"{text}\"; there are {}", names.join(", "))
         })
     }

@@ -7,6 +7,7 @@ use std::hash::Hash;
 
 use indexmap::IndexSet;
 use sim_core::history::{Answer, Entry, History};
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Call;
 
 use super::hash::Quick;
@@ -75,10 +76,10 @@ pub fn check_object<O: Object>(history: &History, object: &O, options: &Options)
 /// The operation whose answer fits no order, and those before it.
 fn witness(history: &History, deeds: &[Deed<'_>], position: u64) -> Witness {
     let before: Vec<usize> =
-        deeds.iter().filter(|deed| deed.invoked < position).map(|deed| deed.entry).collect();
+        deeds.iter().filter(|deed| deed.invoked < position).map(|deed| deed.entry).collect_vec();
     let last = deeds.iter().find(|deed| deed.returned == position).map(|deed| deed.entry);
     let others = before.into_iter().filter(|entry| Some(*entry) != last);
-    let entries: Vec<usize> = others.chain(last).collect();
+    let entries: Vec<usize> = others.chain(last).collect_vec();
     let entries = entries[entries.len().saturating_sub(TOLD)..].to_vec();
     let told = |entry: &Entry| {
         let answer = match entry.value() {
@@ -102,7 +103,7 @@ fn witness(history: &History, deeds: &[Deed<'_>], position: u64) -> Witness {
     Witness {
         anomaly: "not linearizable".into(),
         headline,
-        story: story.collect(),
+        story: story.collect_vec(),
         entries,
         ..Witness::default()
     }

@@ -7,6 +7,7 @@
 
 use indexmap::IndexMap;
 use sim_core::history::{Entry, History};
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Key, Micro, Value};
 
 use super::Model;
@@ -37,7 +38,7 @@ pub fn objects(history: &History) -> usize {
 pub(crate) fn parts(history: &History, model: Model) -> Vec<Part<'_>> {
     match model {
         Model::MultiRegister => groups(history),
-        Model::Set => by(history, |entry| entry.operation.key).into_iter().flat_map(elements).collect(),
+        Model::Set => by(history, |entry| entry.operation.key).into_iter().flat_map(elements).collect_vec(),
         _ => by(history, |entry| entry.operation.key),
     }
 }
@@ -62,7 +63,7 @@ fn by<'a>(history: &'a History, key: impl Fn(&Entry) -> Option<Key>) -> Vec<Part
         all.push((place as u32, deed));
     }
     let part = |(key, count)| Part { key, deeds: Vec::with_capacity(count) };
-    let mut parts: Vec<Part<'a>> = counted.into_iter().map(part).collect();
+    let mut parts: Vec<Part<'a>> = counted.into_iter().map(part).collect_vec();
     for (place, deed) in all {
         parts[place as usize].deeds.push(deed);
     }
@@ -108,7 +109,7 @@ fn groups(history: &History) -> Vec<Part<'_>> {
 
 /// The keys that an operation touches.
 fn keys(entry: &Entry) -> Vec<Key> {
-    let mut keys: Vec<Key> = entry.operation.key.into_iter().collect();
+    let mut keys: Vec<Key> = entry.operation.key.into_iter().collect_vec();
     if let Call::Txn(steps) = &entry.operation.call {
         keys.extend(steps.iter().map(|step| match step {
             Micro::Append(key, _) | Micro::Write(key, _) | Micro::Read(key, _) => *key,
@@ -132,5 +133,5 @@ fn elements(part: Part<'_>) -> Vec<Part<'_>> {
         let name = element(&deed).unwrap_or_default();
         places.entry(name).or_insert_with(|| Part { key: part.key, deeds: Vec::new() }).deeds.push(deed);
     }
-    places.into_values().collect()
+    places.into_values().collect_vec()
 }

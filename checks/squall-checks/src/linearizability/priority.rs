@@ -6,7 +6,7 @@
 use std::cmp::Ordering;
 
 use sim_core::history::History;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Call, Value};
 
 use crate::format::{Decimal, as_written};
@@ -35,7 +35,7 @@ pub(crate) fn unclear(history: &History) -> Option<String> {
         Call::Enqueue(value) => Some(value),
         _ => None,
     });
-    let mut values: Vec<&Value> = added.collect();
+    let mut values: Vec<&Value> = added.collect_vec();
     let is_number = |value: &Value| Decimal::of_value(value).is_some();
     let texts = || values.iter().map(|value| priority(value)).filter(|value| matches!(value, Value::Text(_)));
     let number = texts().find(|value| is_number(value))?;

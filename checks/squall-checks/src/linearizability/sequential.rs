@@ -7,7 +7,7 @@
 
 use indexmap::{IndexMap, IndexSet};
 use sim_core::history::History;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::decide::decide;
 use super::explain::told_entry;
@@ -30,7 +30,7 @@ pub fn check(history: &History, model: Model, options: &Options) -> Verdict {
         return Verdict::Pass;
     }
     let parts = parts(history, model);
-    let entries: Vec<usize> = (0..history.entries.len()).collect();
+    let entries: Vec<usize> = (0..history.entries.len()).collect_vec();
     match solve(history, model, &parts, &entries, options) {
         Solved::Yes => Verdict::Pass,
         Solved::No(_) => Verdict::Fail(Box::new(witness(history, model, &parts, options))),
@@ -58,7 +58,7 @@ fn solve(
         );
     }
     deeds.order_by_key(|(_, deed)| (deed.invoked, deed.entry));
-    let all: Vec<Deed<'_>> = deeds.iter().map(|(_, deed)| *deed).collect();
+    let all: Vec<Deed<'_>> = deeds.iter().map(|(_, deed)| *deed).collect_vec();
     let search = Ordering { history, deeds: &deeds, parts: parts.len(), budget: options.configurations_max };
     specify(model, &all, options, search)
 }
@@ -210,7 +210,7 @@ impl<S: Spec> Search<'_, S> {
 /// The fewest operations that still have no order, found by leaving out what only says what was seen.
 fn witness(history: &History, model: Model, parts: &[Part<'_>], options: &Options) -> Witness {
     let mut kept: Vec<usize> =
-        parts.iter().flat_map(|part| part.deeds.iter().map(|deed| deed.entry)).collect();
+        parts.iter().flat_map(|part| part.deeds.iter().map(|deed| deed.entry)).collect_vec();
     kept.sort_unstable();
     let quick = Options { configurations_max: ATTEMPT_MAX, ..options.clone() };
     let fails = |entries: &[usize]| matches!(solve(history, model, parts, entries, &quick), Solved::No(_));
@@ -222,7 +222,7 @@ fn witness(history: &History, model: Model, parts: &[Part<'_>], options: &Option
             let may_go = |&entry: &usize| history.entries[entry].operation.call.is_read_only();
             let rest =
                 |(at, entry): (usize, &usize)| (at < start || at >= end || !may_go(entry)).then_some(*entry);
-            let trial: Vec<usize> = kept.iter().enumerate().filter_map(rest).collect();
+            let trial: Vec<usize> = kept.iter().enumerate().filter_map(rest).collect_vec();
             if trial.len() < kept.len() && fails(&trial) {
                 kept = trial;
             }

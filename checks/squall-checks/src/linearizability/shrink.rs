@@ -7,6 +7,7 @@
 
 use indexmap::IndexSet;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Micro, Value};
 
 use super::hash::Quick;
@@ -38,7 +39,7 @@ pub(super) struct Shrunk<'a> {
 pub(super) fn shrink<'a>(model: Model, deeds: &[Deed<'a>], position: u64, options: &Options) -> Shrunk<'a> {
     let configurations_max = ATTEMPT_MAX + 4 * deeds.len() as u64;
     let options = Options { configurations_max, ..options.clone() };
-    let cut: Vec<Deed<'a>> = deeds.iter().filter_map(|deed| cut_off(*deed, position)).collect();
+    let cut: Vec<Deed<'a>> = deeds.iter().filter_map(|deed| cut_off(*deed, position)).collect_vec();
     let whole = if fails(model, &cut, &options) { cut } else { deeds.to_vec() };
     let deeds = fewer(model, whole.clone(), &options);
     let from_start = Shrunk { deeds, options, after: None };
@@ -74,15 +75,15 @@ fn fewer<'a>(model: Model, mut left: Vec<Deed<'a>>, options: &Options) -> Vec<De
 /// as well begin there; the latest such moment after which it still fails.
 fn from_quiet_moment<'a>(model: Model, deeds: &[Deed<'a>], options: &Options) -> Option<Shrunk<'a>> {
     let mut ends: Vec<u64> =
-        deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.returned).collect();
+        deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.returned).collect_vec();
     ends.sort_unstable();
     ends.reverse();
     let spans = |deed: &Deed<'_>, end: u64| deed.is_required() && deed.invoked < end && deed.returned > end;
     let quiet = ends.into_iter().filter(|&end| !deeds.iter().any(|deed| spans(deed, end)));
     for end in quiet.take(MOMENTS_MAX) {
-        let earlier: Vec<Deed<'a>> = deeds.iter().filter(|deed| deed.invoked <= end).copied().collect();
+        let earlier: Vec<Deed<'a>> = deeds.iter().filter(|deed| deed.invoked <= end).copied().collect_vec();
         let later: Vec<Deed<'a>> =
-            deeds.iter().filter(|deed| deed.invoked > end || !deed.is_required()).copied().collect();
+            deeds.iter().filter(|deed| deed.invoked > end || !deed.is_required()).copied().collect_vec();
         let Some((initial, words)) = outcome(model, &earlier, options) else { continue };
         let options = Options { initial, ..options.clone() };
         if fails(model, &later, &options) {
@@ -127,7 +128,7 @@ fn without<'a>(
                 let kept = |(index, deed): (usize, &Deed<'a>)| {
                     (index < start || index >= end || !may_go(deed)).then_some(*deed)
                 };
-                let trial: Vec<Deed<'a>> = left.iter().enumerate().filter_map(kept).collect();
+                let trial: Vec<Deed<'a>> = left.iter().enumerate().filter_map(kept).collect_vec();
                 if fails(&trial) {
                     left = trial;
                 }
@@ -181,7 +182,7 @@ fn without_unspoken<'a>(
             let brought = if deed.is_required() || refusals { None } else { brought(deed) };
             brought.is_some_and(|values| values.iter().all(|value| !is_spoken(&spoken, value)))
         };
-        let trial: Vec<Deed<'a>> = left.iter().filter(|deed| !idle(deed)).copied().collect();
+        let trial: Vec<Deed<'a>> = left.iter().filter(|deed| !idle(deed)).copied().collect_vec();
         if trial.len() == left.len() || !fails(&trial) {
             return left;
         }
@@ -209,7 +210,7 @@ fn seen(deed: &Deed<'_>) -> Vec<Value> {
                 Micro::Read(_, value) => value.clone(),
                 _ => None,
             })
-            .collect(),
+            .collect_vec(),
         None => Vec::new(),
     };
     match deed.call {
@@ -268,7 +269,7 @@ fn without_values<'a>(mut left: Vec<Deed<'a>>, fails: &impl Fn(&[Deed<'a>]) -> b
             let start = end.saturating_sub(size);
             let gone: IndexSet<Value, Quick> = values.as_slice()[start..end].iter().cloned().collect();
             let trial: Vec<Deed<'a>> =
-                left.iter().filter(|deed| !gone.contains(&value_of(deed))).copied().collect();
+                left.iter().filter(|deed| !gone.contains(&value_of(deed))).copied().collect_vec();
             if fails(&trial) {
                 left = trial;
                 values.retain(|value| !gone.contains(value));

@@ -5,6 +5,7 @@
 //! judged: no session that met a key twice, no look at replicas after a write. Proofs are in `weak::sessions` and `weak::durability`.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
@@ -76,8 +77,8 @@ impl Lost {
         let fates = fates(record, writers, |_| true);
         let entry = |write: usize| &record.history.entries[write];
         let lost = fates.iter().filter(|(_, lost)| *lost).map(|(write, _)| entry(*write));
-        let all = lost.map(|entry| (entry.invoked, entry.completed)).collect();
-        let judged = fates.iter().map(|(write, _)| entry(*write).invoked).collect();
+        let all = lost.map(|entry| (entry.invoked, entry.completed)).collect_vec();
+        let judged = fates.iter().map(|(write, _)| entry(*write).invoked).collect_vec();
         (!fates.is_empty()).then_some(Lost { all, judged: Some(judged) })
     }
 
@@ -126,7 +127,7 @@ fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
 
 /// The longest stretch from the invocation of a lost write to the completion of another, with no takeover between them.
 fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> Span {
-    let takeovers: Vec<Time> = takeovers(record).map(|change| change.at).collect();
+    let takeovers: Vec<Time> = takeovers(record).map(|change| change.at).collect_vec();
     let mut stretches: SortedMap<usize, (Time, Time)> = SortedMap::new();
     for (asked, ended) in lost {
         let before = takeovers.partition_point(|at| at <= ended);

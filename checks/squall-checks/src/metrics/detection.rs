@@ -11,8 +11,9 @@
 //! their number (mistakes that the end cuts count with what was seen of them), accuracy the share of the time observed
 //! in which the watched is trusted.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::{Life, Measure, Record};
-use sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use super::About;
@@ -196,9 +197,9 @@ fn declarations(record: &Record, outages: &Outages, metrics: &mut Metrics) {
         targets.any(|peer| !peer.is_client() && i64::from(peer.raw()) == node)
     };
     let wrong: Vec<&Measure> =
-        list(record, "declared_dead").iter().filter(|m| is_up(outages, m.value, m.at)).collect();
+        list(record, "declared_dead").iter().filter(|m| is_up(outages, m.value, m.at)).collect_vec();
     metrics.insert("false_positives".into(), wrong.len() as f64);
-    let healthy: Vec<&&Measure> = wrong.iter().filter(|measure| !struck(measure.value)).collect();
+    let healthy: Vec<&&Measure> = wrong.iter().filter(|measure| !struck(measure.value)).collect_vec();
     metrics.insert("false_positives_healthy".into(), healthy.len() as f64);
     let members: SortedSet<i64> = healthy.iter().map(|measure| measure.value).collect();
     metrics.insert("false_positive_members".into(), members.len() as f64);
@@ -215,7 +216,7 @@ fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
                 let matches = move |m: &&Measure| {
                     m.value == *node && (*from..*until).contains(&m.at) && seen.insert(m.node)
                 };
-                list(record, name).iter().filter(matches).map(|m| m.at).collect::<Vec<Time>>()
+                list(record, name).iter().filter(matches).map(|m| m.at).collect_vec()
             };
             let mut put = |name: &'static str, at: Option<Time>, since: Time| {
                 if let Some(at) = at {

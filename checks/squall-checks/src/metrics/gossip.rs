@@ -5,9 +5,10 @@
 //! forgot the rumor in a crash and heard it again counts once, at the first time. Of averages (Kempe, Dobra & Gehrke,
 //! FOCS'03, §2) from `settled` (whether a node is within the tolerance, when that changes) and `error_ppb`.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
 use sim_core::record::{Measure, Record};
-use sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use super::About;
@@ -82,7 +83,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     let rounds: i64 = first.iter().map(|measure| measure.value - start.value).sum();
     put("rounds_mean", rounds as f64 / heard);
     put("rounds_last", (last.value - start.value) as f64);
-    let delays: Vec<u64> = first.iter().map(|measure| measure.at.since(start.at).0).collect();
+    let delays: Vec<u64> = first.iter().map(|measure| measure.at.since(start.at).0).collect_vec();
     let sum: u128 = delays.iter().map(|delay| u128::from(*delay)).sum();
     put("delay_ms_mean", sum as f64 / heard / 1e6);
     put("delay_ms_p99", percentile(&delays, 0.99).unwrap_or(0) as f64 / 1e6);
@@ -98,7 +99,7 @@ pub fn first_hearings(record: &Record) -> Vec<Measure> {
         let place = seen.get_mut(measure.node.index());
         place.is_some_and(|seen| !std::mem::replace(seen, true))
     };
-    list.iter().filter(is_first).copied().collect()
+    list.iter().filter(is_first).copied().collect_vec()
 }
 
 /// One update: when it began, how many nodes got it, the sum of their delays, and when the last one got it.
@@ -142,7 +143,7 @@ pub fn reaches(record: &Record) -> Vec<Reach> {
             reach.nodes += 1;
         }
     }
-    let mut list: Vec<Reach> = reaches.into_values().collect();
+    let mut list: Vec<Reach> = reaches.into_values().collect_vec();
     list.order_by_key(|reach| reach.start);
     list
 }
@@ -188,7 +189,7 @@ fn updates(record: &Record, metrics: &mut Metrics) {
     let shares = spreads.iter().filter_map(|(update, spread)| {
         reliability(record, &outages, spread, |node| seen.contains(&(*update, Peer::node(node as u32))))
     });
-    let shares: Vec<f64> = shares.collect();
+    let shares: Vec<f64> = shares.collect_vec();
     if !shares.is_empty() {
         put("reliability", shares.iter().sum::<f64>() / shares.len() as f64);
         put("reliability_min", shares.iter().copied().fold(1.0, f64::min));
@@ -207,7 +208,7 @@ fn updates(record: &Record, metrics: &mut Metrics) {
     }
     let ended = record.faults.iter().filter_map(|fault| fault.until).max();
     let before: Vec<&Spread> =
-        spreads.values().filter(|spread| ended.is_some_and(|end| spread.start <= end)).collect();
+        spreads.values().filter(|spread| ended.is_some_and(|end| spread.start <= end)).collect_vec();
     let complete = before.iter().all(|spread| spread.nodes == u64::from(record.node_count));
     if let (Some(end), true, Some(last)) = (ended, complete, before.iter().map(|spread| spread.last).max()) {
         put("converged_after_heal_ms", last.since(end).as_ms_f64());

@@ -1,6 +1,7 @@
 //! Consumer groups: the time from publishing a record until a group is done with it, the group's lag, and its mistakes.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::Time;
 
@@ -50,7 +51,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
         let published = |append: &usize| record.history.entries[*append].invoked;
         let since =
             |append: &usize| consumed::done(&fates, *append).map(|done| done.since(published(append)).0);
-        let mut times: Vec<i64> = fates.keys().filter_map(since).map(|ns| ns as i64).collect();
+        let mut times: Vec<i64> = fates.keys().filter_map(since).map(|ns| ns as i64).collect_vec();
         times.sort_unstable();
         for (end, share) in [("_p50", 0.5), ("_p99", 0.99), ("_max", 1.0)] {
             if let Some(ns) = percentile(&times, share) {
@@ -58,7 +59,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
             }
         }
         let waits: Vec<(Time, Time)> =
-            acknowledged().filter_map(|append| wait(record, &fates, append)).collect();
+            acknowledged().filter_map(|append| wait(record, &fates, append)).collect_vec();
         let (mean, max) = lag(&waits, record.ended);
         put("lag", "_mean", mean);
         put("lag", "_max", max);
@@ -80,7 +81,7 @@ fn wait(record: &Record, fates: &Fates<'_>, append: usize) -> Option<(Time, Time
 /// Mean and maximum number of records that wait at the same time.
 fn lag(waits: &[(Time, Time)], ended: Time) -> (f64, f64) {
     let mut changes: Vec<(Time, i64)> =
-        waits.iter().flat_map(|(from, until)| [(*from, 1), (*until, -1)]).collect();
+        waits.iter().flat_map(|(from, until)| [(*from, 1), (*until, -1)]).collect_vec();
     changes.sort_unstable();
     let (mut waiting, mut max) = (0, 0);
     for (_, change) in changes {

@@ -2,6 +2,7 @@
 //! that a service carries out while its client waits. These metrics compare the three.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::Time;
 use sim_core::value::{Call, Value};
@@ -39,12 +40,12 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     };
     let entries = &record.history.entries;
     let jobs: Vec<(&Entry, Option<Time>)> =
-        entries.iter().filter_map(|entry| Some((entry, end(entry)?))).collect();
+        entries.iter().filter_map(|entry| Some((entry, end(entry)?))).collect_vec();
     if jobs.is_empty() {
         return;
     }
     let mut took: Vec<u64> =
-        jobs.iter().filter_map(|(entry, end)| Some((*end)?.since(entry.invoked).0)).collect();
+        jobs.iter().filter_map(|(entry, end)| Some((*end)?.since(entry.invoked).0)).collect_vec();
     took.sort_unstable();
     let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
     for (name, share) in [("job_ms_p50", 0.5), ("job_ms_p99", 0.99), ("job_ms_max", 1.0)] {

@@ -1,7 +1,7 @@
 //! How long operations that ended ok took, overall and by kind.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
-use sim_core::sorted::Order as _;
 
 use super::About;
 use crate::metrics::Metrics;
@@ -51,19 +51,19 @@ pub(super) const METRICS: &[About] = &[
 ];
 
 pub(super) fn measure(record: &Record, kinds: Vec<&'static str>, done: &[Done], metrics: &mut Metrics) {
-    let mut kinds: Vec<(&str, Vec<u64>)> = kinds.into_iter().map(|name| (name, Vec::new())).collect();
+    let mut kinds: Vec<(&str, Vec<u64>)> = kinds.into_iter().map(|name| (name, Vec::new())).collect_vec();
     let mut clients: Vec<Vec<u64>> = vec![Vec::new(); record.clients.len().min(CLIENTS_MAX)];
     let few = (2..=CLIENTS_MAX).contains(&record.clients.len());
     // A client's processes are its index and whole numbers of clients further on.
     let client = |process: u32| if few { process as usize % record.clients.len() } else { 0 };
     // Each with the places of its kind and its client, so that all are sorted at once.
     let mut sorted: Vec<(u64, u32, u32)> =
-        done.iter().map(|one| (one.took().0, one.kind, client(one.process) as u32)).collect();
+        done.iter().map(|one| (one.took().0, one.kind, client(one.process) as u32)).collect_vec();
     if sorted.is_empty() {
         return;
     }
     sort_by_number(&mut sorted, |(took, ..)| *took);
-    let all: Vec<u64> = sorted.iter().map(|(took, ..)| *took).collect();
+    let all: Vec<u64> = sorted.iter().map(|(took, ..)| *took).collect_vec();
     for (took, kind, client) in sorted {
         kinds[kind as usize].1.push(took);
         if few {
@@ -78,10 +78,10 @@ pub(super) fn measure(record: &Record, kinds: Vec<&'static str>, done: &[Done], 
         &all,
         &[("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p999", 0.999), ("max", 1.0)],
     );
-    by_part(record, done, &kinds.iter().map(|(name, _)| *name).collect::<Vec<_>>(), metrics);
+    by_part(record, done, &kinds.iter().map(|(name, _)| *name).collect_vec(), metrics);
     kinds.order_by_key(|(name, _)| *name);
     let named = record.clients.iter().zip(clients).filter(|(_, values)| !values.is_empty());
-    let mut clients: Vec<(&String, Vec<u64>)> = named.collect();
+    let mut clients: Vec<(&String, Vec<u64>)> = named.collect_vec();
     clients.order_by_key(|(name, _)| (name.len(), *name));
     for (client, values) in clients {
         put(metrics, &format!("latency_{client}_ms"), &values, &[("p50", 0.5)]);
@@ -101,7 +101,7 @@ pub(super) const CLIENTS_MAX: usize = 16;
 fn by_part(record: &Record, done: &[Done], kinds: &[&str], metrics: &mut Metrics) {
     for (part, from, to) in parts(record) {
         let within = done.iter().filter(|one| (from..to).contains(&one.invoked));
-        let mut took: Vec<u64> = within.map(|one| one.took().0).collect();
+        let mut took: Vec<u64> = within.map(|one| one.took().0).collect_vec();
         sort_by_number(&mut took, |took| *took);
         put(metrics, "latency_ms", &took, &[(&format!("p50_{part}"), 0.5), (&format!("p99_{part}"), 0.99)]);
         if part != "before" || took.is_empty() {
@@ -111,7 +111,7 @@ fn by_part(record: &Record, done: &[Done], kinds: &[&str], metrics: &mut Metrics
         metrics.insert("latency_ms_mean_before".into(), sum as f64 / took.len() as f64 / 1e6);
         for (place, kind) in kinds.iter().enumerate().filter(|_| kinds.len() > 1) {
             let of_kind = |one: &&Done| one.kind as usize == place && one.invoked < to;
-            let mut took: Vec<u64> = done.iter().filter(of_kind).map(|one| one.took().0).collect();
+            let mut took: Vec<u64> = done.iter().filter(of_kind).map(|one| one.took().0).collect_vec();
             sort_by_number(&mut took, |took| *took);
             put(metrics, &format!("latency_{kind}_ms"), &took, &[("p99_before", 0.99)]);
         }

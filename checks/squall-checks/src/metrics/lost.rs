@@ -2,6 +2,7 @@
 //! a loss that a later write hides.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Measure, Record};
 use sim_core::sorted::SortedMap;
@@ -23,7 +24,7 @@ pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
         let counts = entry.is_ok() && !entry.operation.call.is_read_only();
         counts.then_some(((entry.process, *number), entry.invoked, entry.completed))
     };
-    entries.iter().filter_map(write).collect()
+    entries.iter().filter_map(write).collect_vec()
 }
 
 /// Keeps the lost writes in the record.
@@ -32,14 +33,14 @@ pub fn keep(record: &mut Record, lost: impl Iterator<Item = Write>) {
         let value = i64::try_from(at.since(asked).0).unwrap_or(i64::MAX);
         Measure { at, node: Peer::node(0), value }
     };
-    record.measures.insert(KEPT.to_string(), lost.map(measure).collect());
+    record.measures.insert(KEPT.to_string(), lost.map(measure).collect_vec());
 }
 
 /// When each lost write was asked for and acknowledged; `None` if the model cannot tell.
 pub(crate) fn kept(record: &Record) -> Option<Vec<(Time, Time)>> {
     let list = record.measures.get(KEPT)?;
     let times = |measure: &Measure| (measure.at - Span(measure.value.unsigned_abs()), measure.at);
-    Some(list.iter().map(times).collect())
+    Some(list.iter().map(times).collect_vec())
 }
 
 #[cfg(test)]

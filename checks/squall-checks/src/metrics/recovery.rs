@@ -1,6 +1,7 @@
 //! How long the service takes to come back: from each fault's start, and from the end of all faults.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
@@ -47,7 +48,7 @@ const WINDOW: Span = Span::ms(250);
 const SUSTAINED: f64 = 0.9;
 
 pub(super) fn measure(record: &Record, phases: &Phases, done: &[Done], metrics: &mut Metrics) {
-    let all: Vec<&Entry> = record.history.entries.iter().collect();
+    let all: Vec<&Entry> = record.history.entries.iter().collect_vec();
     if let Some(outage) = longest_among(record, phases, &all, done.iter().map(|one| one.completed)) {
         metrics.insert("outage_ms_longest".into(), outage.as_ms_f64());
     }
@@ -68,7 +69,7 @@ pub(super) fn measure(record: &Record, phases: &Phases, done: &[Done], metrics: 
         .filter_map(|fault| {
             Some(since(&record.history.entries, &firsts, fault.at)?.since(fault.at).as_ms_f64())
         })
-        .collect();
+        .collect_vec();
     if let Some(max) = from_injection.iter().copied().reduce(f64::max) {
         let mean = from_injection.iter().sum::<f64>() / from_injection.len() as f64;
         metrics.insert("recover_injection_ms_mean".into(), mean);
@@ -118,7 +119,7 @@ fn first_success_since(record: &Record) -> Vec<Time> {
             }
             first
         })
-        .collect();
+        .collect_vec();
     times.reverse();
     times
 }
@@ -186,5 +187,5 @@ fn longest_among(
     let until = asked_until(asked).min(phases.stop_at).min(record.ended);
     let waiting = Waiting::of(asked.iter().copied());
     let ends = done.map(|completed| waiting.clock(completed.min(until)).0).chain([waiting.clock(until).0]);
-    Some(Span(widest_gap(first.0, &ends.collect::<Vec<u64>>())))
+    Some(Span(widest_gap(first.0, &ends.collect_vec())))
 }

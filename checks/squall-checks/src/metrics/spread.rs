@@ -4,6 +4,7 @@
 //! Deliberately absent: the numbers that are read off it, which are in [`super::gossip`] and [`super::detection`].
 
 use serde::{Deserialize, Serialize};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::{Life, Record};
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
@@ -39,7 +40,7 @@ impl Curve {
         let (news, mut ages, all) = if record.measures.contains_key(super::gossip::HEARD) {
             let heard = first_hearings(record);
             let start = heard.first()?.at;
-            (News::Rumor, heard.iter().map(|measure| measure.at.since(start).0).collect(), nodes)
+            (News::Rumor, heard.iter().map(|measure| measure.at.since(start).0).collect_vec(), nodes)
         } else if record.measures.contains_key("applied") {
             let (ages, updates) = updates(record);
             (News::Updates, ages, updates * nodes)
@@ -49,7 +50,7 @@ impl Curve {
         };
         ages.sort_unstable();
         let place = |hundredth: usize| (all * hundredth).div_ceil(100).max(1) - 1;
-        let reached_ns = (1..=100).map_while(|hundredth| ages.get(place(hundredth)).copied()).collect();
+        let reached_ns = (1..=100).map_while(|hundredth| ages.get(place(hundredth)).copied()).collect_vec();
         Some(Curve { news, reached_ns })
     }
 }
@@ -63,7 +64,7 @@ fn updates(record: &Record) -> (Vec<u64>, usize) {
     let age = |measure: &sim_core::record::Measure| {
         measure.at.since(*starts.entry(measure.value).or_insert(measure.at)).0
     };
-    (first.map(age).collect(), starts.len())
+    (first.map(age).collect_vec(), starts.len())
 }
 
 /// How long after a crash others declared the crashed one dead, and how many crashes there are.

@@ -3,6 +3,7 @@
 //! Only of registers of unique values; other histories say nothing of the age of an answer.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::value::{Call, Key, Value};
 
@@ -76,7 +77,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
         let near = ages.iter().filter(|age| age.versions < within).count();
         near as f64 / ages.len() as f64
     };
-    let all: Vec<&Age> = ages.iter().collect();
+    let all: Vec<&Age> = ages.iter().collect_vec();
     if all.is_empty() {
         return;
     }
@@ -89,7 +90,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     let clients = record.clients.len();
     for (client, name) in record.clients.iter().enumerate().filter(|_| (2..=CLIENTS_MAX).contains(&clients)) {
         let is_own = |age: &&Age| entries[age.entry].process as usize % clients == client;
-        let own: Vec<&Age> = ages.iter().filter(is_own).collect();
+        let own: Vec<&Age> = ages.iter().filter(is_own).collect_vec();
         if let Some(longest) = own.iter().map(|age| age.time).max() {
             metrics.insert(format!("stale_{name}_share"), 1.0 - share(&own, 1));
             metrics.insert(format!("stale_{name}_ms_max"), longest.as_ms_f64());
@@ -97,7 +98,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     }
     for (name, from, to) in parts(record) {
         let within = |age: &&Age| (from..to).contains(&entries[age.entry].invoked);
-        let ages: Vec<&Age> = ages.iter().filter(within).collect();
+        let ages: Vec<&Age> = ages.iter().filter(within).collect_vec();
         if !ages.is_empty() {
             metrics.insert(format!("stale_share_{name}"), 1.0 - share(&ages, 1));
         }

@@ -2,6 +2,7 @@
 //!
 //! The nodes keep the value of each task whose result is written, and the length of their work.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::record::{Measure, Record};
 use sim_core::time::Time;
 use sim_core::value::{Call, Value};
@@ -35,7 +36,7 @@ pub(super) const METRICS: &[About] = &[
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     let kept = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
     let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
-    let depths: Vec<f64> = kept("queue_depth").iter().map(|measure| measure.value as f64).collect();
+    let depths: Vec<f64> = kept("queue_depth").iter().map(|measure| measure.value as f64).collect_vec();
     let Some(deepest) = depths.iter().copied().reduce(f64::max) else { return };
     put("queue_depth_mean", depths.iter().sum::<f64>() / depths.len() as f64);
     put("queue_depth_max", deepest);
@@ -68,7 +69,7 @@ fn lengths(record: &Record, done: &[Measure]) -> Vec<u64> {
         Call::Enqueue(Value::Int(task)) => Some(ends.get(&task)?.since(entry.invoked).0),
         _ => None,
     });
-    let mut took: Vec<u64> = took.collect();
+    let mut took: Vec<u64> = took.collect_vec();
     took.sort_unstable();
     took
 }

@@ -1,8 +1,8 @@
 //! What the run cost and what befell it: messages, bytes, leaders, faults, and the numbers that nodes kept.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
 use sim_core::record::{Life, Record, StatusChange};
-use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 
 use super::About;
@@ -74,7 +74,7 @@ pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
     put("halts", lives(Life::Halted));
     let quantities = record.measures.iter().filter(|(name, _)| !IDENTITIES.contains(&name.as_str()));
     for (name, list) in quantities {
-        let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect();
+        let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect_vec();
         values.sort_unstable();
         let Some(max) = values.last() else { continue };
         let sum: i128 = values.iter().map(|value| i128::from(*value)).sum();
@@ -119,7 +119,7 @@ fn failovers(record: &Record, put: &mut impl FnMut(&str, f64)) {
 
 /// Who led when. A node leads from when it says so until it says otherwise or goes down.
 fn leaders(record: &Record, put: &mut impl FnMut(&str, f64)) {
-    let won: Vec<_> = record.statuses.iter().filter(|change| leads(&change.role)).collect();
+    let won = record.statuses.iter().filter(|change| leads(&change.role)).collect_vec();
     let Some(first) = won.first() else { return };
     put("elections_won", won.len() as f64);
     put("leader_changes", won.windows(2).filter(|pair| pair[0].node != pair[1].node).count() as f64);
@@ -143,7 +143,7 @@ pub fn leaderless(record: &Record) -> Vec<(Time, Time)> {
         return Vec::new();
     }
     let mut changes: Vec<(Time, Peer, bool)> =
-        record.statuses.iter().map(|change| (change.at, change.node, leads(&change.role))).collect();
+        record.statuses.iter().map(|change| (change.at, change.node, leads(&change.role))).collect_vec();
     let down = record.lives.iter().filter(|change| matches!(change.life, Life::Crashed | Life::Halted));
     changes.extend(down.map(|change| (change.at, change.node, false)));
     changes.order_by_key(|(at, ..)| *at);

@@ -3,6 +3,7 @@
 //!
 //! Deliberately absent: reads by clients, whose staleness is `staleness`.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 
 use super::About;
@@ -28,7 +29,7 @@ pub(super) const METRICS: &[About] = &[
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     let Some(list) = record.measures.get("visibility_ns") else { return };
-    let mut late: Vec<i64> = list.iter().map(|measure| measure.value).collect();
+    let mut late: Vec<i64> = list.iter().map(|measure| measure.value).collect_vec();
     // A measuring read that was open when the run ended is later than what was left of the run; it counts as its length.
     let begun = record.marks.get("measuring read").copied().unwrap_or(0) as usize;
     late.resize(late.len().max(begun), record.ended.0 as i64);

@@ -10,9 +10,10 @@
 pub mod tables;
 
 use indexmap::{IndexMap, IndexSet};
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
 use sim_core::record::{Measure, NodeInfo, Record};
-use sim_core::sorted::{Order as _, SortedMap, SortedSet};
+use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 
 use crate::critical;
@@ -162,11 +163,11 @@ pub fn figures(record: &Record) -> Option<Figures> {
     }
     let whole: f64 = shares.values().sum();
     let mut path: Vec<(String, f64)> =
-        shares.into_iter().map(|(name, time)| (name, time / whole.max(1.0))).collect();
+        shares.into_iter().map(|(name, time)| (name, time / whole.max(1.0))).collect_vec();
     path.order_by(|a, b| b.1.total_cmp(&a.1));
     Some(Figures {
         services: services(record),
-        edges: edges(record).map(edge).collect(),
+        edges: edges(record).map(edge).collect_vec(),
         path,
         traces: traces.len(),
     })
@@ -204,13 +205,14 @@ fn services(record: &Record) -> Vec<ServiceFigures> {
             queue: mean_and_greatest(list("queue")),
         })
     };
-    names.into_iter().filter_map(one).collect()
+    names.into_iter().filter_map(one).collect_vec()
 }
 
 /// When the window began in which a service had ended 99% of its requests: those that work off a queue go on long after the
 /// last question.
 fn served_until(windows: &[Measure]) -> Time {
-    let mut windows: Vec<(Time, i64)> = windows.iter().map(|measure| (measure.at, measure.value)).collect();
+    let mut windows: Vec<(Time, i64)> =
+        windows.iter().map(|measure| (measure.at, measure.value)).collect_vec();
     windows.sort_unstable();
     let most = windows.iter().map(|(_, requests)| requests).sum::<i64>() as f64 * 0.99;
     let (mut sum, mut began) = (0, Time::ZERO);
@@ -225,7 +227,7 @@ fn served_until(windows: &[Measure]) -> Time {
 }
 
 fn middle_and_worst(list: &[Measure]) -> Option<(i64, i64)> {
-    let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect();
+    let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect_vec();
     values.sort_unstable();
     Some((*values.get(values.len() / 2)?, *values.last()?))
 }
@@ -273,7 +275,7 @@ pub(crate) mod tests {
     #[test]
     fn instances_are_one_service_and_windows_one_run() {
         let found = figures(&record()).expect("a graph");
-        let names: Vec<&str> = found.services.iter().map(|service| service.name.as_str()).collect();
+        let names: Vec<&str> = found.services.iter().map(|service| service.name.as_str()).collect_vec();
         assert_eq!(names, ["users", "db"]);
         let (users, db) = (&found.services[0], &found.services[1]);
         assert_eq!((users.requests, users.errors, users.rate), (200, 30, 100.0));
@@ -288,7 +290,7 @@ pub(crate) mod tests {
     fn a_rate_is_over_the_time_in_which_a_service_worked() {
         let tell = |list: &[(u64, i64)]| -> Vec<Measure> {
             let one = |(s, value): &(u64, i64)| Measure { at: Time(*s), node: Peer::node(0), value: *value };
-            list.iter().map(one).collect()
+            list.iter().map(one).collect_vec()
         };
         assert_eq!(
             served_until(&tell(&[(10, 500), (20, 500), (30, 5)])),

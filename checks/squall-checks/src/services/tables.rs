@@ -6,6 +6,7 @@
 use std::fmt::Write as _;
 
 use sim_core::history::Outcome;
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
 use sim_core::sorted::SortedMap;
@@ -46,10 +47,7 @@ fn windows(record: &Record, names: &[String]) -> SortedMap<(Time, usize), Vec<Op
 }
 
 fn cells(row: &[Option<i64>]) -> String {
-    row.iter()
-        .map(|value| value.map_or_else(String::new, |value| value.to_string()))
-        .collect::<Vec<_>>()
-        .join(",")
+    row.iter().map(|value| value.map_or_else(String::new, |value| value.to_string())).collect_vec().join(",")
 }
 
 /// RED and USE of every instance, window by window.
@@ -127,7 +125,7 @@ pub fn loads(record: &Record) -> Vec<Load> {
     let mut list: Vec<Load> = (0..100)
         .map(|i| Load { from: Time(i * width), ..Load::default() })
         .take_while(|l| l.from <= last)
-        .collect();
+        .collect_vec();
     let one = 1e9 / width as f64;
     for entry in &record.history.entries {
         let load = &mut list[(entry.invoked.0 / width) as usize];

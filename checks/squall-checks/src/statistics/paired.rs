@@ -7,7 +7,7 @@
 //! Student's t finds nothing in a mean that a few extreme worlds make uncertain. Several candidates against one baseline are adjusted after Holm (1979).
 
 use serde::Serialize;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::{half_width, mean_variance, signs, student};
 
@@ -36,7 +36,7 @@ impl Difference {
     #[must_use]
     pub fn of(candidate: &[f64], baseline: &[f64]) -> Difference {
         let pairs = || candidate.iter().zip(baseline);
-        let differences: Vec<f64> = pairs().map(|(a, b)| a - b).collect();
+        let differences: Vec<f64> = pairs().map(|(a, b)| a - b).collect_vec();
         let count = differences.len();
         let (mean, variance) = mean_variance(&differences);
         let (_, of_candidate) = mean_variance(&candidate[..count]);
@@ -99,7 +99,7 @@ fn p_value(mean: f64, variance: f64, count: usize) -> f64 {
 /// Holm's step-down adjustment: p-values that may be held against the same level as one alone, in the order given.
 #[must_use]
 pub fn holm(p_values: &[f64]) -> Vec<f64> {
-    let mut order: Vec<usize> = (0..p_values.len()).collect();
+    let mut order: Vec<usize> = (0..p_values.len()).collect_vec();
     order.order_by(|a, b| p_values[*a].total_cmp(&p_values[*b]));
     let mut adjusted = vec![1.0; p_values.len()];
     let mut least: f64 = 0.0;

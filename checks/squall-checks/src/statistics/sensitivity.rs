@@ -5,6 +5,8 @@
 //! the outcome's variance that fixing a parameter would remove on average, needs no line. Deliberately absent:
 //! interactions beyond what the two leave over.
 
+use sim_core::lists::CollectVec as _;
+
 use super::mean_variance;
 
 /// The regression of an outcome on its parameters, all scaled to mean 0 and variance 1.
@@ -29,8 +31,8 @@ pub fn regression(parameters: &[Vec<f64>], outcome: &[f64]) -> Option<Regression
     let product =
         |a: &[f64], b: &[f64]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f64>() / (count - 1) as f64;
     let matrix: Vec<Vec<f64>> =
-        columns.iter().map(|a| columns.iter().map(|b| product(a, b)).collect()).collect();
-    let with_outcome: Vec<f64> = columns.iter().map(|column| product(column, &outcome)).collect();
+        columns.iter().map(|a| columns.iter().map(|b| product(a, b)).collect_vec()).collect_vec();
+    let with_outcome: Vec<f64> = columns.iter().map(|column| product(column, &outcome)).collect_vec();
     let coefficients = solve(matrix, with_outcome.clone())?;
     let explained = coefficients.iter().zip(&with_outcome).map(|(c, r)| c * r).sum::<f64>();
     Some(Regression { coefficients, r_squared: explained.clamp(0.0, 1.0) })
@@ -41,7 +43,7 @@ fn standard(values: &[f64]) -> Option<Vec<f64>> {
     let (mean, variance) = mean_variance(values);
     let size = libm::sqrt(variance);
     (size > 1e-12 * mean.abs().max(1e-300))
-        .then(|| values.iter().map(|value| (value - mean) / size).collect())
+        .then(|| values.iter().map(|value| (value - mean) / size).collect_vec())
 }
 
 /// Gaussian elimination with the greatest pivot; `None` if the matrix has no inverse worth the name.

@@ -6,6 +6,8 @@
 //! two equal policies fall below 0.05 in at most 5% of comparisons, whatever the shape of the differences and however
 //! few they are; Student's t promises that for normal ones only. Deliberately absent: intervals.
 
+use sim_core::lists::CollectVec as _;
+
 /// Of more worlds that differ than this, the normal limit has been reached: the test and Student's t give the same.
 pub const WORLDS_MAX: usize = 400;
 
@@ -16,12 +18,12 @@ const STEPS_A_WORLD: f64 = 64.0;
 /// [`WORLDS_MAX`] differ.
 #[must_use]
 pub fn p_value(differences: &[f64]) -> Option<f64> {
-    let differ: Vec<f64> = differences.iter().copied().filter(|difference| *difference != 0.0).collect();
+    let differ: Vec<f64> = differences.iter().copied().filter(|difference| *difference != 0.0).collect_vec();
     if differ.len() > WORLDS_MAX {
         return None;
     }
     let unit = unit(&differ);
-    let steps: Vec<usize> = differ.iter().map(|size| libm::round(size.abs() / unit) as usize).collect();
+    let steps: Vec<usize> = differ.iter().map(|size| libm::round(size.abs() / unit) as usize).collect_vec();
     let total: usize = steps.iter().sum();
     let up: usize = differ.iter().zip(&steps).filter(|(size, _)| **size > 0.0).map(|(_, steps)| steps).sum();
     // Both tails are alike, and the sums of the lower one are small.

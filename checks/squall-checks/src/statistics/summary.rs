@@ -1,7 +1,7 @@
 //! Summaries of numbers: percentiles, means with confidence intervals, shares with theirs.
 
 use serde::Serialize;
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 
 use super::{half_width, mean_variance};
 

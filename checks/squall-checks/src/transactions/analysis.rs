@@ -5,7 +5,7 @@
 //! inferred.
 
 use serde::Serialize;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::cycles::{self, Cycle, Plan};
 use super::findings::Findings;
@@ -72,7 +72,7 @@ impl Analysis {
     /// The names of the anomalies found, sorted as text.
     #[must_use]
     pub fn anomaly_names(&self) -> Vec<&'static str> {
-        self.findings.iter().map(|finding| finding.anomaly.name()).collect()
+        self.findings.iter().map(|finding| finding.anomaly.name()).collect_vec()
     }
 }
 
@@ -169,7 +169,9 @@ impl Search<'_> {
             }
         }
         match cycles::shorter(&Graph::new(nodes.len(), &edges), plan, anomaly) {
-            Some((short, labels)) => (anomaly, short.iter().map(|i| nodes[*i as usize]).collect(), labels),
+            Some((short, labels)) => {
+                (anomaly, short.iter().map(|i| nodes[*i as usize]).collect_vec(), labels)
+            }
             None => (anomaly, nodes, labels),
         }
     }
@@ -181,7 +183,7 @@ impl Search<'_> {
                 let (anomaly, nodes, labels) = self.shortened(graph, plan, members, cycle);
                 let size = nodes.len();
                 findings.add_of(anomaly, size, || {
-                    let txns: Vec<u32> = nodes.iter().map(|node| members[*node as usize]).collect();
+                    let txns: Vec<u32> = nodes.iter().map(|node| members[*node as usize]).collect_vec();
                     explain::cycle(self.log, self.explainer, anomaly, &txns, &labels)
                 });
             }
@@ -189,7 +191,7 @@ impl Search<'_> {
                 findings.add_of(anomaly, nodes.len(), || {
                     let (cycle, model) = cycles::example(graph, level, &nodes);
                     let labels = cycles::labels_of(graph, &cycle, self.priority);
-                    let txns: Vec<u32> = cycle.iter().map(|node| members[*node as usize]).collect();
+                    let txns: Vec<u32> = cycle.iter().map(|node| members[*node as usize]).collect_vec();
                     let mut witness = explain::cycle(self.log, self.explainer, anomaly, &txns, &labels);
                     witness.headline = format!("{} transactions in a cycle that {model} forbids", txns.len());
                     witness
@@ -218,7 +220,7 @@ fn judge(mut findings: Findings, prohibited: AnomalySet) -> Analysis {
     let findings: Vec<Finding> = {
         let kept = findings.kinds.into_iter().filter(|(a, _)| reported(*a));
         let mut kept: Vec<Finding> =
-            kept.map(|(anomaly, (count, witnesses))| Finding { anomaly, count, witnesses }).collect();
+            kept.map(|(anomaly, (count, witnesses))| Finding { anomaly, count, witnesses }).collect_vec();
         kept.order_by_key(|finding| finding.anomaly.name());
         kept
     };
@@ -260,7 +262,7 @@ fn verdict_of(findings: &[Finding], validity: Validity, prohibited: AnomalySet) 
 }
 
 fn names(models: ModelSet) -> Vec<Model> {
-    let mut names: Vec<Model> = models.iter().collect();
+    let mut names: Vec<Model> = models.iter().collect_vec();
     names.order_by_key(|model| model.name());
     names
 }

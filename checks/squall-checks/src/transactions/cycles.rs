@@ -7,6 +7,7 @@
 //! there is no time-out: where the bound is met, that a cycle exists is still known, only not each of its names.
 //! Deliberately absent: what an edge means in words.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use super::lattice::{Anomaly, AnomalySet, Model, ModelSet, anomaly};
@@ -140,8 +141,8 @@ impl Plan {
         let impossible = LEVELS.iter().map(|level| [model(level.name)].into_iter().collect::<ModelSet>());
         Plan {
             priority,
-            hunts: hunts.collect(),
-            impossible: impossible.map(ModelSet::with_stronger).collect(),
+            hunts: hunts.collect_vec(),
+            impossible: impossible.map(ModelSet::with_stronger).collect_vec(),
             absent: SortedMap::new(),
         }
     }
@@ -228,10 +229,11 @@ pub(crate) fn example(graph: &Graph, level: usize, nodes: &[u32]) -> (Vec<u32>, 
         return (shortest_cycle(graph, nodes, mask, WORK).unwrap_or_else(|| nodes.to_vec()), name);
     }
     let walk = shortest_cycle(&hops(graph, mask), nodes, u8::MAX, WORK).unwrap_or_else(|| nodes.to_vec());
-    let walk: Vec<u32> = walk.into_iter().map(|node| node / 2).collect();
+    let walk: Vec<u32> = walk.into_iter().map(|node| node / 2).collect_vec();
     let allowed = |part: &Vec<u32>| {
         let next = part.iter().cycle().skip(1);
-        let anti: Vec<bool> = part.iter().zip(next).map(|(a, b)| graph.labels(*a, *b) & mask == 0).collect();
+        let anti: Vec<bool> =
+            part.iter().zip(next).map(|(a, b)| graph.labels(*a, *b) & mask == 0).collect_vec();
         part.len() > 1 && (0..anti.len()).all(|i| !(anti[i] && anti[(i + 1) % anti.len()]))
     };
     (simple_parts(&walk).into_iter().find(allowed).unwrap_or(walk), name)
@@ -261,7 +263,7 @@ fn best(labels: u8, priority: [u8; 3]) -> u8 {
 /// The explaining labels along a cycle.
 pub(crate) fn labels_of(graph: &Graph, cycle: &[u32], priority: [u8; 3]) -> Vec<u8> {
     let next = cycle.iter().cycle().skip(1);
-    cycle.iter().zip(next).map(|(a, b)| best(graph.labels(*a, *b), priority)).collect()
+    cycle.iter().zip(next).map(|(a, b)| best(graph.labels(*a, *b), priority)).collect_vec()
 }
 
 /// What kind of cycle edges with these labels make.
@@ -299,7 +301,7 @@ struct Component<'g> {
 impl Component<'_> {
     fn new(raw: &Graph, priority: [u8; 3]) -> Component<'_> {
         let told: Vec<Edge> =
-            raw.edges().map(|e| Edge::new(e.from, e.to, best(e.labels, priority))).collect();
+            raw.edges().map(|e| Edge::new(e.from, e.to, best(e.labels, priority))).collect_vec();
         Component { raw, told: Graph::new(raw.nodes(), &told), graver: std::cell::OnceCell::new() }
     }
 
@@ -402,7 +404,7 @@ impl Component<'_> {
             }
             let limit = shortest.as_ref().map_or(usize::MAX, |(_, nodes, _)| nodes.len());
             let Some(walk) = searcher.path(to, from, limit, |_, _, _| true) else { continue };
-            let walk: Vec<u32> = walk.into_iter().map(|node| node / 2).collect();
+            let walk: Vec<u32> = walk.into_iter().map(|node| node / 2).collect_vec();
             for nodes in simple_parts(&walk) {
                 let shorter = shortest.as_ref().is_none_or(|(_, best, _)| nodes.len() < best.len());
                 shortest = self.accept(nodes, wanted).filter(|_| shorter).or(shortest);
@@ -419,7 +421,7 @@ impl Component<'_> {
 
     fn labels(&self, nodes: &[u32]) -> Vec<u8> {
         let next = nodes.iter().cycle().skip(1);
-        nodes.iter().zip(next).map(|(a, b)| self.told.labels(*a, *b)).collect()
+        nodes.iter().zip(next).map(|(a, b)| self.told.labels(*a, *b)).collect_vec()
     }
 }
 

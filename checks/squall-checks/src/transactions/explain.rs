@@ -3,6 +3,8 @@
 //!
 //! Deliberately absent: pictures; [`crate::verdict::Witness`] has the edges to draw.
 
+use sim_core::lists::CollectVec as _;
+
 use super::Log;
 use super::lattice::Anomaly;
 use super::order::{PROCESS, REALTIME, RW, WR, WW};
@@ -36,7 +38,7 @@ pub(crate) fn cycle(
 ) -> Witness {
     let mut witness = Witness { anomaly: anomaly.name().to_string(), ..Witness::default() };
     witness.headline = format!("{} transactions depend on each other in a circle ({anomaly})", txns.len());
-    witness.entries = txns.iter().map(|txn| log.entry(*txn)).collect();
+    witness.entries = txns.iter().map(|txn| log.entry(*txn)).collect_vec();
     let named = txns.iter().enumerate().map(|(i, txn)| format!("T{} is {}.", i + 1, log.describe(*txn)));
     witness.story.extend(named);
     for (i, label) in labels.iter().enumerate() {

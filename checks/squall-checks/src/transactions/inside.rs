@@ -4,7 +4,7 @@
 //!
 //! Deliberately absent: dependencies between transactions, save lost updates, which need no order of versions.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Micro, Value};
 
 use super::findings::Findings;
@@ -127,7 +127,7 @@ pub(crate) fn internal(log: &Log<'_>, lists: Option<Lists<'_>>, findings: &mut F
 
 /// A read that saw an element which the same transaction appends afterwards.
 fn future_read(log: &Log<'_>, txn: u32, others: &dyn Fn(u32, &Value) -> bool) -> Option<(String, String)> {
-    let steps: Vec<(u32, &Micro)> = log.steps(txn).collect();
+    let steps: Vec<(u32, &Micro)> = log.steps(txn).collect_vec();
     for (at, (key, step)) in steps.iter().enumerate() {
         let Micro::Append(_, value) = step else { continue };
         for (other, earlier) in &steps[..at] {
@@ -168,13 +168,13 @@ pub(crate) fn lost_updates(log: &Log<'_>, findings: &mut Findings) {
             continue;
         }
         findings.add("lost-update", || {
-            let mut txns: Vec<u32> = group.iter().map(|update| update.txn).collect();
+            let mut txns: Vec<u32> = group.iter().map(|update| update.txn).collect_vec();
             txns.sort_unstable();
             let key = log.called(group[0].key);
             let version = shorten(&Value::List(group[0].read.to_vec()).to_string());
             let told =
                 txns.iter().take(4).enumerate().map(|(n, t)| format!("T{} is {}.", n + 1, log.describe(*t)));
-            let mut story: Vec<String> = told.collect();
+            let mut story: Vec<String> = told.collect_vec();
             story.push(format!("Each of them read key {key} as {version} and then wrote it."));
             story.push(
                 "Whichever wrote first, another replaced its version without having seen it.".to_string(),
@@ -186,7 +186,7 @@ pub(crate) fn lost_updates(log: &Log<'_>, findings: &mut Findings) {
                     txns.len()
                 ),
                 story,
-                entries: txns.iter().map(|t| log.entry(*t)).collect(),
+                entries: txns.iter().map(|t| log.entry(*t)).collect_vec(),
                 edges: Vec::new(),
             }
         });

@@ -4,6 +4,7 @@
 //!
 //! Deliberately absent: cycles (see [`super::cycles`]).
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};
 
 use super::elements::{Element, Elements};
@@ -292,7 +293,7 @@ impl<'l> Lists<'l> {
         for group in unseen.chunk_by(|a, b| a.0 == b.0) {
             let key = group[0].0;
             let slot = self.versions[key as usize].order.last().copied().unwrap_or(known + key);
-            let writers: Vec<u32> = group.iter().map(|(_, writer)| *writer).collect();
+            let writers: Vec<u32> = group.iter().map(|(_, writer)| *writer).collect_vec();
             hubs.join(self.readers.row(slot), &writers, edges);
         }
         hubs
@@ -440,7 +441,7 @@ pub(crate) mod tests_support {
                 attempts: 1,
                 answered_by: None,
             })
-            .collect();
+            .collect_vec();
         entries.sort_by_cached_key(|entry| entry.invoked_index);
         History { entries }
     }

@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 
 use sim_core::history::{Answer, Entry, History, Outcome};
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Key, Micro, Value};
 
 use crate::intern::Table;
@@ -187,7 +188,7 @@ impl<'h> Log<'h> {
     /// A transaction in words: who ran it, and its steps, cut where they are long.
     pub fn describe(&self, txn: u32) -> String {
         let it = &self.txns[txn as usize];
-        let steps: Vec<String> = it.steps.iter().map(|step| shorten(&self.step(step))).collect();
+        let steps: Vec<String> = it.steps.iter().map(|step| shorten(&self.step(step))).collect_vec();
         let end = match it.end {
             End::Ok => "",
             End::Unknown => ", its end unknown",

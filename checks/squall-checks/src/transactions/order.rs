@@ -6,7 +6,7 @@
 //! within a component, as the transitive reduction (Elle §6 does the same). Deliberately absent: clocks; only
 //! the positions of events in the history count.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::lattice::AnomalySet;
 use super::{End, Log, lattice};
@@ -70,14 +70,14 @@ pub(crate) fn extend(log: &Log<'_>, kind: Kind, nodes: usize, edges: &mut Vec<Ed
 /// The ok transactions in the order of their ends.
 fn ends(log: &Log<'_>) -> Vec<(u64, u32)> {
     let ok = log.numbered().filter(|(_, txn)| txn.end == End::Ok);
-    let mut ends: Vec<(u64, u32)> = ok.map(|(i, txn)| (txn.completed, i)).collect();
+    let mut ends: Vec<(u64, u32)> = ok.map(|(i, txn)| (txn.completed, i)).collect_vec();
     ends.sort_unstable();
     ends
 }
 
 fn process_edges(log: &Log<'_>, edges: &mut Vec<Edge>) {
     let mut ended: Vec<(u32, u64, u32)> =
-        ends(log).into_iter().map(|(at, i)| (log.txns[i as usize].process, at, i)).collect();
+        ends(log).into_iter().map(|(at, i)| (log.txns[i as usize].process, at, i)).collect_vec();
     ended.sort_unstable();
     for pair in ended.windows(2) {
         if pair[0].0 == pair[1].0 {
@@ -115,7 +115,7 @@ fn chain(log: &Log<'_>, nodes: usize, edges: &mut Vec<Edge>) -> (usize, bool) {
 /// them lies wholly between. Nodes of the edges are positions in `members`.
 pub(crate) fn reduced(log: &Log<'_>, members: &[u32], edges: &mut Vec<Edge>) {
     let txn = |local: u32| &log.txns[members[local as usize] as usize];
-    let mut ends: Vec<u32> = (0..members.len() as u32).filter(|i| txn(*i).end == End::Ok).collect();
+    let mut ends: Vec<u32> = (0..members.len() as u32).filter(|i| txn(*i).end == End::Ok).collect_vec();
     ends.order_by_key(|i| txn(*i).completed);
     let mut open: Vec<u32> = Vec::new();
     let mut at = 0;

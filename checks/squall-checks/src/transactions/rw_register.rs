@@ -5,6 +5,7 @@
 //! Only what a transaction shows to others counts: the first read of a key that it did not write before, and its last
 //! write (Elle §5; Adya's external reads and final writes). Deliberately absent: cycles.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};
 
 use super::explain::Explain;
@@ -159,7 +160,7 @@ impl<'l> Registers<'l> {
         let ok = |e: &&External| self.log.txns[e.txn as usize].end == End::Ok;
         let wrote = self.external.iter().filter(ok).filter_map(|e| e.wrote.map(|v| (v, e.txn)));
         let read = self.external.iter().filter_map(|e| e.read.map(|v| (v, e.txn)));
-        let (wrote, read): (Vec<_>, Vec<_>) = (wrote.collect(), read.collect());
+        let (wrote, read): (Vec<_>, Vec<_>) = (wrote.collect_vec(), read.collect_vec());
         self.writers = Rows::new(self.versions.len(), &wrote);
         self.readers = Rows::new(self.versions.len(), &read);
     }
@@ -243,7 +244,7 @@ impl<'l> Registers<'l> {
         for group in self.pairs.chunk_by(|a, b| a.0 == b.0) {
             let before = group[0].0;
             let late = group.iter().flat_map(|(_, after)| self.writers.row(*after));
-            let late: Vec<u32> = late.copied().collect();
+            let late: Vec<u32> = late.copied().collect_vec();
             for writer in &late {
                 let others = self.writers.row(before).iter().filter(|txn| *txn != writer);
                 edges.extend(others.map(|txn| Edge::new(*txn, *writer, WW)));

@@ -7,7 +7,7 @@
 //! Snapshot Isolation in Databases" (VLDB'23), without their solver. Deliberately absent: long histories; the problem
 //! is NP-complete (Biswas & Enea, OOPSLA'19), and beyond a bound the answer is that it was given up.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::Value;
 
 use super::order;
@@ -100,7 +100,7 @@ fn judge(history: Named<'_>, isolation: Isolation, respect: Respect, initial: &V
 /// question at once, and it is that of most systems that keep their promise.
 fn is_in_order(seen: &Seen<'_>) -> bool {
     let ended = |txn: u32| seen.log.txns[seen.txns[txn as usize] as usize].completed;
-    let mut order: Vec<u32> = (1..seen.len() as u32).collect();
+    let mut order: Vec<u32> = (1..seen.len() as u32).collect_vec();
     order.order_by_key(|txn| (ended(*txn), *txn));
     let mut last = vec![INITIAL; seen.log.keys.len()];
     order.into_iter().all(|txn| {
@@ -114,7 +114,7 @@ fn is_in_order(seen: &Seen<'_>) -> bool {
 /// order of theirs is impossible; what is possible without them is undecided.
 fn leave_out(writers: &mut [Vec<(u32, bool)>], free: bool) -> Option<String> {
     let mut by_pairs: Vec<(usize, usize)> =
-        writers.iter().enumerate().map(|(key, own)| (pairs(own, free), key)).collect();
+        writers.iter().enumerate().map(|(key, own)| (pairs(own, free), key)).collect_vec();
     let all: usize = by_pairs.iter().map(|(pairs, _)| pairs).sum();
     if all <= PAIRS_MAX {
         return None;
@@ -132,7 +132,7 @@ fn leave_out(writers: &mut [Vec<(u32, bool)>], free: bool) -> Option<String> {
 
 /// The known dependencies: the respected order, who read whom, and that the initial state was first.
 fn known(seen: &Seen<'_>, respect: Respect) -> Vec<Edge> {
-    let mut edges: Vec<Edge> = (1..seen.len() as u32).map(|txn| Edge::new(INITIAL, txn, SO)).collect();
+    let mut edges: Vec<Edge> = (1..seen.len() as u32).map(|txn| Edge::new(INITIAL, txn, SO)).collect_vec();
     match respect {
         Respect::Nothing => {}
         Respect::Sessions => {
@@ -196,7 +196,7 @@ fn choices(seen: &Seen<'_>, writers: &[Vec<(u32, bool)>], free: bool) -> Vec<Cho
         let then = |a: u32, b: u32| {
             let late = readers.iter().filter(|(from, reader)| *from == a && *reader != b);
             let anti = late.map(|(_, reader)| Edge::new(*reader, b, RW));
-            std::iter::once(Edge::new(a, b, WW)).chain(anti).collect::<Vec<Edge>>()
+            std::iter::once(Edge::new(a, b, WW)).chain(anti).collect_vec()
         };
         for (i, (a, is_read)) in writers.iter().enumerate() {
             for (b, _) in writers[i + 1..].iter().filter(|(_, other)| !free || *is_read || *other) {
@@ -258,7 +258,7 @@ fn way_back(seen: &Seen<'_>, order: &Order, edge: Edge, witness: &mut Witness) {
             let (arcs, count) = order.arcs(*e);
             arcs.into_iter().take(count).map(|(a, b)| Edge::new(a, b, e.labels))
         })
-        .collect();
+        .collect_vec();
     let graph = Graph::new(order.nodes, &arcs);
     let (wanted, count) = order.arcs(edge);
     let txn = |node: u32| if order.snapshot { node / 2 } else { node };
@@ -355,6 +355,6 @@ fn exhausted(seen: &Seen<'_>, choices: &[Choice], name: &str) -> Witness {
     witness.headline = format!("no order of the writes satisfies {name}");
     witness.story.push(format!("All orders of the {} pairs of writes of one key were tried:", choices.len()));
     witness.story.push("each makes some transaction come before itself.".to_string());
-    witness.entries = (1..seen.len() as u32).filter_map(|txn| seen.entry(txn)).collect();
+    witness.entries = (1..seen.len() as u32).filter_map(|txn| seen.entry(txn)).collect_vec();
     witness
 }

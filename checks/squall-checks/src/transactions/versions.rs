@@ -5,6 +5,8 @@
 //! A source that contradicts the ones before it is reported as `cyclic-versions` and not used, as in Elle. Deliberately
 //! absent: dependencies between transactions.
 
+use sim_core::lists::CollectVec as _;
+
 use super::findings::Findings;
 use super::log::shorten;
 use super::rw_register::{External, Registers};
@@ -44,7 +46,7 @@ pub(super) fn known(registers: &Registers<'_>, options: &Options, findings: &mut
         joined.sort_unstable();
         joined.dedup();
         used.push(name);
-        let edges: Vec<Edge> = joined.iter().map(|(a, b)| Edge::new(*a, *b, 1)).collect();
+        let edges: Vec<Edge> = joined.iter().map(|(a, b)| Edge::new(*a, *b, 1)).collect_vec();
         let cyclic = components(&Graph::new(registers.versions.len(), &edges), 1).cyclic;
         if cyclic.is_empty() {
             pairs = joined;
@@ -62,7 +64,7 @@ pub(super) fn known(registers: &Registers<'_>, options: &Options, findings: &mut
 
 fn contradiction(registers: &Registers<'_>, versions: &[u32], used: &[&str]) -> Witness {
     let key = registers.log.called(registers.versions[versions[0] as usize].key);
-    let values: Vec<String> = versions.iter().map(|v| registers.value(*v).to_string()).collect();
+    let values: Vec<String> = versions.iter().map(|v| registers.value(*v).to_string()).collect_vec();
     let mut story: Vec<String> = vec![format!("Key {key} held {}.", shorten(&values.join(", ")))];
     story.push(format!("If {}, each of these values comes before all the others.", used.join(", and if ")));
     let mut txns: Vec<u32> = Vec::new();
@@ -76,7 +78,7 @@ fn contradiction(registers: &Registers<'_>, versions: &[u32], used: &[&str]) -> 
         anomaly: "cyclic-versions".to_string(),
         headline: format!("the versions of key {key} can be put in no order"),
         story,
-        entries: txns.iter().map(|txn| registers.log.entry(*txn)).collect(),
+        entries: txns.iter().map(|txn| registers.log.entry(*txn)).collect_vec(),
         edges: Vec::new(),
     }
 }
@@ -84,7 +86,7 @@ fn contradiction(registers: &Registers<'_>, versions: &[u32], used: &[&str]) -> 
 /// Every version that was written or read follows the initial one.
 fn initial(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let seen = registers.external.iter().flat_map(|e| [e.read, e.wrote]).flatten();
-    seen.map(|version| (registers.initial(version), version)).collect()
+    seen.map(|version| (registers.initial(version), version)).collect_vec()
 }
 
 /// What each transaction wrote, by the rank the system gave it; those without a rank first.
@@ -97,14 +99,14 @@ fn told(registers: &Registers<'_>, options: &Options) -> Vec<Pair> {
     };
     let wrote =
         registers.external.iter().filter_map(|e| e.wrote.map(|version| (e.key, rank(e.txn), version)));
-    let mut wrote: Vec<(u32, Option<i64>, u32)> = wrote.collect();
+    let mut wrote: Vec<(u32, Option<i64>, u32)> = wrote.collect_vec();
     wrote.sort_by_key(|(key, rank, _)| (*key, *rank));
-    wrote.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| (pair[0].2, pair[1].2)).collect()
+    wrote.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| (pair[0].2, pair[1].2)).collect_vec()
 }
 
 fn writes_follow_reads(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let both = registers.external.iter().filter_map(|e| Some((e.read?, e.wrote?)));
-    both.filter(|(read, _)| !registers.is_initial(*read)).collect()
+    both.filter(|(read, _)| !registers.is_initial(*read)).collect_vec()
 }
 
 /// The last version a transaction left or saw, and the first that another saw or left, if both are known.
@@ -117,24 +119,24 @@ fn pair(registers: &Registers<'_>, earlier: &External, later: &External) -> Opti
 /// Successive ok transactions of a process that touch one key.
 fn sequential(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let txn = |e: &External| &registers.log.txns[e.txn as usize];
-    let mut ok: Vec<&External> = registers.external.iter().filter(|e| txn(e).end == End::Ok).collect();
+    let mut ok: Vec<&External> = registers.external.iter().filter(|e| txn(e).end == End::Ok).collect_vec();
     ok.sort_by_key(|e| (e.key, txn(e).process, txn(e).completed));
     let same = |a: &External, b: &External| a.key == b.key && txn(a).process == txn(b).process;
-    ok.windows(2).filter(|w| same(w[0], w[1])).filter_map(|w| pair(registers, w[0], w[1])).collect()
+    ok.windows(2).filter(|w| same(w[0], w[1])).filter_map(|w| pair(registers, w[0], w[1])).collect_vec()
 }
 
 /// Transactions that follow one another in real time with none between that touches the key.
 fn linearizable(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
-    let mut touches: Vec<&External> = registers.external.iter().collect();
+    let mut touches: Vec<&External> = registers.external.iter().collect_vec();
     touches.sort_by_key(|e| (e.key, e.txn));
-    let keys: Vec<&[&External]> = touches.chunk_by(|a, b| a.key == b.key).collect();
+    let keys: Vec<&[&External]> = touches.chunk_by(|a, b| a.key == b.key).collect_vec();
     let span = |key: &&[&External]| key.last().map_or(0, |last| (last.txn - key[0].txn) as usize);
     let mut pairs = Vec::new();
     if keys.iter().map(span).sum::<usize>() > SPANS_MIN.max(SPANS_SHARE * touches.len()) {
         keys.iter().for_each(|key| next_of_key_alone(registers, key, &mut pairs));
         return pairs;
     }
-    let all: Vec<u32> = (0..registers.log.txns.len() as u32).collect();
+    let all: Vec<u32> = (0..registers.log.txns.len() as u32).collect_vec();
     let mut edges = Vec::new();
     order::reduced(registers.log, &all, &mut edges);
     let graph = Graph::new(all.len(), &edges);
@@ -145,7 +147,7 @@ fn linearizable(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
 /// From each transaction on a key to the next ones on it, as if there were no others; and past those that left another
 /// version than they found, to the next after them: of what was found and what was left nobody says which came first.
 fn next_of_key_alone(registers: &Registers<'_>, key: &[&External], pairs: &mut Vec<Pair>) {
-    let members: Vec<u32> = key.iter().map(|e| e.txn).collect();
+    let members: Vec<u32> = key.iter().map(|e| e.txn).collect_vec();
     let mut edges = Vec::new();
     order::reduced(registers.log, &members, &mut edges);
     let graph = Graph::new(key.len(), &edges);

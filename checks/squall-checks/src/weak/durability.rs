@@ -17,6 +17,7 @@ use crate::metrics::lost::kept as kept_by_log;
 use crate::naming::{Named, moment};
 use crate::transactions::{End, Log, register};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Micro;
 
 /// A write of one key.
@@ -48,7 +49,7 @@ fn hidden(record: &Record) -> Option<Verdict> {
     Some(Verdict::Fail(Box::new(Witness {
         anomaly: "lost write".to_string(),
         headline,
-        entries: record.history.entries.iter().position(entry).into_iter().collect(),
+        entries: record.history.entries.iter().position(entry).into_iter().collect_vec(),
         ..Witness::default()
     })))
 }
@@ -236,7 +237,7 @@ fn vanished(
         anomaly: anomaly.to_string(),
         headline,
         story,
-        entries: involved.map(|txn| log.entry(txn)).collect(),
+        entries: involved.map(|txn| log.entry(txn)).collect_vec(),
         edges: vec![WitnessEdge { from, to, why: "realtime".to_string() }],
     })
 }

@@ -7,6 +7,7 @@
 //! The axioms are those of Biswas & Enea, "On the Complexity of Checking Transactional Consistency" (OOPSLA'19).
 //! Deliberately absent: anything that needs a search.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
 
 use super::seen::{INITIAL, Read, Seen};
@@ -326,7 +327,7 @@ fn tell(seen: &Seen<'_>, graph: &Graph, cyclic: &[Vec<u32>], forced: &[Forced], 
     let mut witness = Witness {
         anomaly: format!("{name} violation"),
         headline: format!("no commit order explains the reads if {promise}"),
-        entries: cycle.iter().filter_map(|txn| seen.entry(*txn)).collect(),
+        entries: cycle.iter().filter_map(|txn| seen.entry(*txn)).collect_vec(),
         ..Witness::default()
     };
     let told = cycle.iter().enumerate().map(|(i, txn)| format!("T{} is {}.", i + 1, seen.describe(*txn)));

@@ -6,6 +6,7 @@
 //! other's began.
 
 use sim_core::history::Entry;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::{Agreed, Record};
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
@@ -85,7 +86,7 @@ pub(crate) fn fates(
         let gone = |versions: &[Version]| versions.iter().all(|version| older(entries, *version, Some(i)));
         Some((i, later.any(|(_, versions)| gone(versions))))
     };
-    entries.iter().enumerate().filter_map(fate).collect()
+    entries.iter().enumerate().filter_map(fate).collect_vec()
 }
 
 /// Judges a run by what its replicas held in the end, for the keys whose last write, like the last fault, had ended at least
@@ -104,7 +105,7 @@ pub fn check(record: &Record, settle: Span) -> Option<Verdict> {
     }
     let is_quiet = |key: &Option<Key>| quiet.get(key).is_none_or(|at| last >= *at + settle);
     let fates = fates(record, &writers, |agreed| agreed.until == last && is_quiet(&agreed.key));
-    let lost: Vec<usize> = fates.iter().filter(|(_, lost)| *lost).map(|(write, _)| *write).collect();
+    let lost: Vec<usize> = fates.iter().filter(|(_, lost)| *lost).map(|(write, _)| *write).collect_vec();
     match lost.last() {
         None => (!fates.is_empty()).then_some(Verdict::Pass),
         Some(gone) => Some(tell(record, last, *gone, lost.len())),
@@ -114,7 +115,8 @@ pub fn check(record: &Record, settle: Span) -> Option<Verdict> {
 fn tell(record: &Record, last: Time, gone: usize, lost: usize) -> Verdict {
     let write = &record.history.entries[gone];
     let held = record.agreed.iter().find(|own| own.key == write.operation.key && own.until == last);
-    let values: Vec<String> = held.into_iter().flat_map(|own| &own.values).map(Value::to_string).collect();
+    let values: Vec<String> =
+        held.into_iter().flat_map(|own| &own.values).map(Value::to_string).collect_vec();
     let holds = if values.is_empty() { "nothing".to_string() } else { values.join(" and ") };
     let more = if lost > 1 { format!(" ({lost} lost writes in total)") } else { String::new() };
     Verdict::Fail(Box::new(Witness {

@@ -5,6 +5,8 @@
 //! list cost as much as the list. Keys whose demands agree with the order in which their writes began are let pass at once.
 //! Linear in the demands. Deliberately absent: which versions these are, and what demands it ([`super::sessions`]).
 
+use sim_core::lists::CollectVec as _;
+
 use crate::graph::{Edge, Graph, components};
 
 /// None: no version, no transaction.
@@ -105,7 +107,7 @@ impl Key {
             edges.push(Edge::new(ends[0], ends[1], 1));
         }
         nodes.iter().for_each(|node| local[*node as usize] = NONE);
-        let is_version = nodes.iter().map(|node| demands.is_version(*node)).collect();
+        let is_version = nodes.iter().map(|node| demands.is_version(*node)).collect_vec();
         Key { number, graph: Graph::new(nodes.len(), &edges), links, nodes, is_version }
     }
 

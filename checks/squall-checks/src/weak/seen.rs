@@ -3,6 +3,7 @@
 //! A transaction whose end is unknown counts as committed if somebody read it, else as if it never was. Deliberately
 //! absent: any order beyond that of the sessions.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Micro, Value};
 
 use crate::intern::Table;
@@ -359,7 +360,7 @@ impl<'l> Writers<'l> {
     /// list, or one of them was never written.
     fn newest_sibling(&self, log: &Log<'_>, key: u32, value: &Value) -> u32 {
         let Value::List(siblings) = value else { return NONE };
-        let writes: Vec<u32> = siblings.iter().map(|own| self.get(key, own)).collect();
+        let writes: Vec<u32> = siblings.iter().map(|own| self.get(key, own)).collect_vec();
         if writes.contains(&NONE) {
             return NONE;
         }
@@ -426,12 +427,12 @@ impl<'l> Writers<'l> {
 
 /// Which transactions happened: those that say so, and those of unknown end that somebody read.
 fn committed(log: &Log<'_>, writers: &Writers<'_>, found: &[u32]) -> Vec<bool> {
-    let mut committed: Vec<bool> = log.txns.iter().map(|txn| txn.end == End::Ok).collect();
+    let mut committed: Vec<bool> = log.txns.iter().map(|txn| txn.end == End::Ok).collect_vec();
     if log.txns.iter().all(|txn| txn.end == End::Ok) {
         return committed;
     }
     // A compare-and-set that happened saw what it replaced, so what it saw happened too, and so on.
-    let mut left: Vec<u32> = (0..log.txns.len() as u32).filter(|&i| committed[i as usize]).collect();
+    let mut left: Vec<u32> = (0..log.txns.len() as u32).filter(|&i| committed[i as usize]).collect_vec();
     while let Some(i) = left.pop() {
         let txn = &log.txns[i as usize];
         for &write in &found[txn.first as usize..][..txn.steps.len()] {

@@ -10,7 +10,7 @@
 
 use std::ops::Range;
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::Value;
 
 use super::older::{Circle, Demands, Link, NONE, circle};
@@ -111,7 +111,7 @@ impl Touches {
             items[fill[*key as usize] as usize] = *touch;
             fill[*key as usize] += 1;
         }
-        let mut ranks: Vec<u32> = items.iter().map(|touch| touch.version).collect();
+        let mut ranks: Vec<u32> = items.iter().map(|touch| touch.version).collect_vec();
         for key in 0..keys {
             for at in starts[key] as usize + 1..starts[key + 1] as usize {
                 if items[at].session == items[at - 1].session {

@@ -7,7 +7,7 @@
 //! Deliberately absent: the least k for which an order of all operations exists, which is larger at times.
 
 use serde::Serialize;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
@@ -67,7 +67,7 @@ fn ages(history: Named<'_>, initial: &Value) -> Result<Vec<Age>, Verdict> {
     let history = seen.log.history;
     let keys = seen.log.keys.len();
     let mut writes: Vec<Vec<Write>> = vec![Vec::new(); keys];
-    let mut queries: Vec<Vec<Query>> = (0..keys).map(|_| Vec::new()).collect();
+    let mut queries: Vec<Vec<Query>> = (0..keys).map(|_| Vec::new()).collect_vec();
     for number in 1..seen.len() as u32 {
         let txn = &seen.log.txns[seen.txns[number as usize] as usize];
         let entry = &history.entries[txn.entry as usize];
@@ -101,7 +101,7 @@ fn of_key(seen: &Seen<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec
         let later = (i + 1 < writes.len()).then(|| first_ended[i + 1]);
         first_ended[i] = later.filter(|j| writes[*j].ended < writes[i].ended).unwrap_or(i);
     }
-    let mut by_end: Vec<usize> = (0..writes.len()).collect();
+    let mut by_end: Vec<usize> = (0..writes.len()).collect_vec();
     by_end.order_by_key(|i| writes[*i].ended);
     queries.order_by_key(|query| query.began);
     // A Fenwick tree over writes by their begin counts those that ended so far.
@@ -176,8 +176,10 @@ fn judge(named: Named<'_>, bound: Bound, initial: &Value) -> Verdict {
             rounded(age.time)
         ),
         story,
-        entries: newer.clone().chain([age.entry]).collect(),
-        edges: newer.map(|from| WitnessEdge { from, to: age.entry, why: "realtime".to_string() }).collect(),
+        entries: newer.clone().chain([age.entry]).collect_vec(),
+        edges: newer
+            .map(|from| WitnessEdge { from, to: age.entry, why: "realtime".to_string() })
+            .collect_vec(),
     }))
 }
 

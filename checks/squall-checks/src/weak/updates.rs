@@ -7,6 +7,7 @@
 //! version a key loses updates even where it is linearizable, for reads and writes alone cannot exchange. O(n).
 //! Deliberately absent: deletions, which leave no name to be known by, and losses that a later write made up for.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Micro, Value};
 
@@ -45,7 +46,7 @@ fn judge(history: Named<'_>, settle: Span, initial: &Value) -> Verdict {
             ok && late[own.key as usize].last.is_some() && !there[*write]
         })
         .map(|(write, _)| write)
-        .collect();
+        .collect_vec();
     let ended = |write: &usize| log.txns[known.writes[*write].txn as usize].completed;
     match lost.iter().max_by_key(|write| ended(write)) {
         None => Verdict::Pass,
@@ -171,7 +172,7 @@ impl<'l> Known<'l> {
     /// These writes and all that they knew, at first hand or through others.
     fn closure(&self, from: impl Iterator<Item = usize>) -> Vec<bool> {
         let mut there = vec![false; self.writes.len()];
-        let mut left: Vec<usize> = from.collect();
+        let mut left: Vec<usize> = from.collect_vec();
         while let Some(write) = left.pop() {
             if !std::mem::replace(&mut there[write], true) {
                 left.extend(&self.knew[write]);
@@ -218,7 +219,7 @@ fn tell(log: &Log<'_>, known: &Known<'_>, late: &[Late], gone: usize, lost: usiz
         anomaly: anomaly.to_string(),
         headline,
         story,
-        entries: involved.into_iter().flatten().map(|txn| log.entry(txn)).collect(),
+        entries: involved.into_iter().flatten().map(|txn| log.entry(txn)).collect_vec(),
         edges: Vec::new(),
     }))
 }

@@ -4,7 +4,8 @@
 //! Deliberately absent: whether the transfers themselves were right; only their sum is.
 
 use sim_core::history::{Answer, Entry, History, Outcome};
-use sim_core::sorted::{Order as _, SortedSet};
+use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::sorted::SortedSet;
 use sim_core::value::{Call, Key, Micro, Value};
 
 use crate::format::as_written;
@@ -42,7 +43,7 @@ impl Bank {
         if accounts.is_empty() {
             accounts.extend((0..listed? as u64).map(Key));
         }
-        let accounts: Vec<Key> = accounts.into_iter().collect();
+        let accounts: Vec<Key> = accounts.into_iter().collect_vec();
         let mut bank = Bank { accounts, total: total.unwrap_or(0), negative_allowed };
         if total.is_none() {
             let first = history.entries.iter().find_map(|entry| balances(entry, &bank, &history.into()))?;
@@ -63,7 +64,7 @@ fn balances<'h>(entry: &'h Entry, bank: &Bank, named: &Named<'_>) -> Option<Vec<
                 Value::List(pair) if pair.len() == 2 => (pair[0].to_string(), &pair[1]),
                 item => (place.to_string(), item),
             };
-            Some(items.iter().enumerate().map(balance).collect())
+            Some(items.iter().enumerate().map(balance).collect_vec())
         }
         _ => None,
     }
@@ -107,7 +108,7 @@ fn judge(named: Named<'_>, bank: &Bank) -> Verdict {
     for (i, entry) in history.entries.iter().enumerate() {
         let Some(balances) = balances(entry, bank, &named) else { continue };
         reads += 1;
-        let mut names: Vec<String> = balances.iter().map(|(name, _)| name.clone()).collect();
+        let mut names: Vec<String> = balances.iter().map(|(name, _)| name.clone()).collect_vec();
         names.order();
         let others = known.get_or_insert_with(|| names.clone());
         let strange =
@@ -121,7 +122,7 @@ fn judge(named: Named<'_>, bank: &Bank) -> Verdict {
         let misnamed = misnamed.map(|headline| ("wrong accounts", headline));
         if let Some((anomaly, headline)) = misnamed.or_else(|| wrong(&balances, bank)) {
             let list: Vec<String> =
-                balances.iter().map(|(name, balance)| format!("{name}: {balance}")).collect();
+                balances.iter().map(|(name, balance)| format!("{name}: {balance}")).collect_vec();
             let mut story = Vec::new();
             if let Some(good) = good {
                 let process = history.entries[good].process;
@@ -139,7 +140,7 @@ fn judge(named: Named<'_>, bank: &Bank) -> Verdict {
                 anomaly: anomaly.to_string(),
                 headline,
                 story,
-                entries: good.into_iter().chain([i]).collect(),
+                entries: good.into_iter().chain([i]).collect_vec(),
                 edges: Vec::new(),
             }));
         }

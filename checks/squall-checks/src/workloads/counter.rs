@@ -4,6 +4,7 @@
 //! other way round. Linear in the events. Deliberately absent: the exact check, which is linearizability of a counter.
 
 use sim_core::history::{Entry, History, Outcome};
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Key, Value};
 
 use crate::intern::Table;
@@ -116,7 +117,7 @@ fn show_additions(history: &History, read: usize, witness: &mut Witness) {
             && other.operation.key == it.operation.key
             && matches!(other.operation.call, Call::Add(n) if n > 0)
     };
-    let mut additions: Vec<(usize, &Entry)> = history.entries.iter().enumerate().filter(speaks).collect();
+    let mut additions: Vec<(usize, &Entry)> = history.entries.iter().enumerate().filter(speaks).collect_vec();
     let more = additions.len().saturating_sub(SHOWN_MAX);
     additions.drain(..more);
     let word = if too_little { "acknowledged before it began" } else { "attempted before it ended" };

@@ -6,6 +6,7 @@
 //! linearizability. After Jepsen's checks of Kafka; linear in what was read.
 
 use sim_core::history::{Entry, History};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
@@ -177,7 +178,7 @@ impl<'h> Log<'h> {
         let missing = acknowledged
             .map(|(value, append)| (*value, *append))
             .filter(|(value, _)| !there.contains_key(value));
-        (last.invoked >= quiet + settle).then(|| missing.collect())
+        (last.invoked >= quiet + settle).then(|| missing.collect_vec())
     }
 
     /// The log lacks an acknowledged record in the end.
@@ -274,8 +275,8 @@ pub(super) fn witness(
     Witness {
         anomaly: anomaly.to_string(),
         headline: format!("{headline} ({log})"),
-        story: steps.iter().map(line).collect(),
-        entries: steps.iter().map(|(i, _)| *i).collect(),
-        edges: steps.windows(2).map(edge).collect(),
+        story: steps.iter().map(line).collect_vec(),
+        entries: steps.iter().map(|(i, _)| *i).collect_vec(),
+        edges: steps.windows(2).map(edge).collect_vec(),
     }
 }

@@ -6,6 +6,7 @@
 //! another, so only their last reads are judged. Linear in what was read.
 
 use sim_core::history::{Entry, History};
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
@@ -116,7 +117,7 @@ fn judge(named: Named<'_>, healed: Time, settle: Span, repeats: bool) -> Verdict
         ));
     }
     let places: Vec<Place<'_>> =
-        reads.iter().map(|(key, read)| Place::of(named.history, *key, *read)).collect();
+        reads.iter().map(|(key, read)| Place::of(named.history, *key, *read)).collect_vec();
     let stray = places.iter().find_map(|place| {
         place.values.keys().find(|value| !orders.contains_key(*value)).map(|value| (place, *value))
     });
@@ -132,11 +133,11 @@ fn judge(named: Named<'_>, healed: Time, settle: Span, repeats: bool) -> Verdict
     let fates: Vec<(Anomaly, usize)> = orders
         .iter()
         .filter_map(|(value, order)| Some((anomaly(&entries[*order], value, &places, repeats)?, *order)))
-        .collect();
+        .collect_vec();
     let worst = Anomaly::ALL.into_iter().find(|kind| fates.iter().any(|(own, _)| own == kind));
     match worst {
         Some(kind) => {
-            let found = fates.iter().filter(|(own, _)| *own == kind).map(|(_, order)| *order).collect();
+            let found = fates.iter().filter(|(own, _)| *own == kind).map(|(_, order)| *order).collect_vec();
             Verdict::Fail(Box::new(told(&named, kind, found, &places)))
         }
         None => Verdict::Pass,
@@ -203,7 +204,7 @@ fn told(named: &Named<'_>, kind: Anomaly, orders: Vec<usize>, places: &[Place<'_
         };
         (place.read, what)
     }));
-    let steps = story.iter().map(|(i, what)| (*i, what.as_str())).collect();
+    let steps = story.iter().map(|(i, what)| (*i, what.as_str())).collect_vec();
     witness(named.history, kind.name(), headline, steps)
 }
 
@@ -217,8 +218,8 @@ fn witness(history: &History, anomaly: &str, headline: String, steps: Vec<(usize
     Witness {
         anomaly: anomaly.to_string(),
         headline,
-        story: steps.iter().map(line).collect(),
-        entries: steps.iter().map(|(i, _)| *i).collect(),
-        edges: steps.windows(2).map(edge).collect(),
+        story: steps.iter().map(line).collect_vec(),
+        entries: steps.iter().map(|(i, _)| *i).collect_vec(),
+        edges: steps.windows(2).map(edge).collect_vec(),
     }
 }

@@ -5,6 +5,7 @@
 //! Otherwise the rules are those of [`super::delivery`]. The cost is the product of reads and appends of a log.
 
 use sim_core::history::History;
+use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -92,7 +93,7 @@ fn judge(
         .values()
         .filter(|append| entries[**append].is_ok())
         .map(|append| (*append, gone(*append)))
-        .collect();
+        .collect_vec();
     let mut has_required = false;
     for read in log.reads.iter().copied() {
         let appends = log.appended(history, read)?;
@@ -134,10 +135,10 @@ impl Followers {
         let mut invoked: Vec<(u64, usize)> = appends
             .filter(|append| !entries[*append].is_failed())
             .map(|append| (entries[append].invoked_index, append))
-            .collect();
+            .collect_vec();
         invoked.sort_unstable();
         let mut completed: Vec<u64> =
-            invoked.iter().map(|(_, append)| entries[*append].completed_index).collect();
+            invoked.iter().map(|(_, append)| entries[*append].completed_index).collect_vec();
         completed.sort_unstable();
         Followers { invoked, completed }
     }

@@ -6,6 +6,7 @@
 
 use serde::Serialize;
 use sim_core::history::{Entry, History};
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Key, Value};
 
 use crate::intern::Table;
@@ -220,8 +221,8 @@ fn tell(anomaly: &str, headline: String, steps: &[(usize, &str)], history: &Hist
     Witness {
         anomaly: anomaly.to_string(),
         headline,
-        story: steps.iter().map(line).collect(),
-        entries: steps.iter().map(|(i, _)| *i).collect(),
-        edges: steps.windows(2).map(edge).collect(),
+        story: steps.iter().map(line).collect_vec(),
+        entries: steps.iter().map(|(i, _)| *i).collect_vec(),
+        edges: steps.windows(2).map(edge).collect_vec(),
     }
 }

@@ -5,6 +5,7 @@
 //! every write. Registers of unique values, and lists. Deliberately absent: longer circles of anti-dependencies (see
 //! [`crate::transactions`]).
 
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};
 
 use crate::intern::Table;
@@ -34,7 +35,7 @@ pub fn check<'h>(history: impl Into<Named<'h>>) -> Verdict {
 
 fn judge(history: Named<'_>) -> Verdict {
     let log = Log::new(history);
-    let all: Vec<External<'_>> = (0..log.txns.len() as u32).map(|txn| external(&log, txn)).collect();
+    let all: Vec<External<'_>> = (0..log.txns.len() as u32).map(|txn| external(&log, txn)).collect_vec();
     let mut writers: Vec<Vec<u32>> = vec![Vec::new(); log.keys.len()];
     let mut replacers: Table<(u32, &Value), Vec<u32>> = Table::default();
     for (txn, its) in all.iter().enumerate() {

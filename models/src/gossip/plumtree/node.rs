@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
@@ -352,7 +353,7 @@ impl PlumtreeNode {
     fn keepalive(&mut self, ctx: &mut impl Port) {
         let now = ctx.now();
         let suspects = self.watches.iter().filter(|(_, watch)| watch.suspects(now));
-        let suspects: Vec<u32> = suspects.map(|(peer, _)| *peer).collect();
+        let suspects: Vec<u32> = suspects.map(|(peer, _)| *peer).collect_vec();
         for peer in suspects {
             ctx.mark("neighbour given up");
             ctx.measure("suspected", i64::from(peer));

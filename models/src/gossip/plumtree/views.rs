@@ -2,6 +2,7 @@
 //!
 //! Pure state: what is sent when is [`super::node`]'s.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 
 /// Whom a node knows.
@@ -41,7 +42,7 @@ impl Views {
 
     /// A random neighbour other than these two.
     pub fn any_active(&self, but: [u32; 2], rng: &mut Rng) -> Option<u32> {
-        let others: Vec<u32> = self.active.iter().copied().filter(|peer| !but.contains(peer)).collect();
+        let others: Vec<u32> = self.active.iter().copied().filter(|peer| !but.contains(peer)).collect_vec();
         others.get(rng.below(others.len() as u64) as usize).copied()
     }
 

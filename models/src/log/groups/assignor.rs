@@ -3,20 +3,23 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
-use sim_core::sorted::{Order as _, SortedSet};
+use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::sorted::SortedSet;
 
 /// Consecutive partitions for each member. The first members get one more if the number is uneven.
 pub(super) fn range(members: usize, partitions: Range<u32>) -> Vec<Vec<u32>> {
     let mut rest = partitions;
     let (each, more) = shares(members, &rest);
-    (0..members).map(|member| rest.by_ref().take(each + usize::from(member < more)).collect()).collect()
+    (0..members)
+        .map(|member| rest.by_ref().take(each + usize::from(member < more)).collect_vec())
+        .collect_vec()
 }
 
 /// An even distribution in which members keep as many of their partitions as possible. Partitions that another member
 /// still has are left out: it must give them up first.
 pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>> {
     let (each, more) = shares(owned.len(), &partitions);
-    let mut order: Vec<usize> = (0..owned.len()).collect();
+    let mut order: Vec<usize> = (0..owned.len()).collect_vec();
     order.order_by_key(|member| (Reverse(owned[*member].len()), *member));
     let mut room = vec![each; owned.len()];
     order.iter().take(more).for_each(|member| room[*member] += 1);
@@ -24,7 +27,8 @@ pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>
     let mut free: SortedSet<u32> = partitions.collect();
     for member in order {
         // Those that it must give up are not free yet.
-        assigned[member] = owned[member].iter().copied().filter(|partition| free.remove(partition)).collect();
+        assigned[member] =
+            owned[member].iter().copied().filter(|partition| free.remove(partition)).collect_vec();
         assigned[member].truncate(room[member]);
     }
     for (member, own) in assigned.iter_mut().enumerate() {

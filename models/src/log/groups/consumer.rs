@@ -7,6 +7,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Node, OwnWork, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
@@ -355,7 +356,7 @@ impl Consumer {
         self.commits += 1;
         self.committed = ctx.now();
         let (life, generation, number) = (ctx.life(), self.generation, self.commits);
-        let offsets = self.fetcher.positions().collect();
+        let offsets = self.fetcher.positions().collect_vec();
         self.tell(GroupMessage::Commit { life, generation, number, offsets }, ctx);
     }
 

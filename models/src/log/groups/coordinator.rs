@@ -10,6 +10,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
@@ -107,7 +108,7 @@ impl Group {
     fn assign(&mut self, terms: &ConsumerGroup, partitions: u32) {
         let partitions = terms.topic * partitions..(terms.topic + 1) * partitions;
         let owned: Vec<Vec<u32>> =
-            self.members.values_mut().map(|member| member.joined.take().unwrap_or_default()).collect();
+            self.members.values_mut().map(|member| member.joined.take().unwrap_or_default()).collect_vec();
         let assigned = match terms.assignor {
             Assignor::Range => assignor::range(owned.len(), partitions),
             Assignor::CooperativeSticky => assignor::sticky(&owned, partitions),
@@ -214,10 +215,10 @@ impl Controller {
         group.assign(&settings.groups[number], settings.partitions);
         ctx.mark("group rebalanced");
         ctx.measure("rebalance_ns", i64::try_from(ctx.now().since(rebalance.since).0).unwrap_or(i64::MAX));
-        let members = group.members.iter().map(|(id, member)| (*id, member.partitions.clone())).collect();
+        let members = group.members.iter().map(|(id, member)| (*id, member.partitions.clone())).collect_vec();
         let change = Change::Generation { generation: group.generation, members };
         self.journal.append(ctx, |out| change.write(number, out));
-        for id in self.groups[number].members.keys().copied().collect::<Vec<MemberId>>() {
+        for id in self.groups[number].members.keys().copied().collect_vec() {
             self.tell_partitions(number, id, ctx);
         }
     }
@@ -227,7 +228,7 @@ impl Controller {
         let group = &self.groups[number];
         let Some(Member { generation, partitions, .. }) = group.members.get(&id) else { return };
         let offset = |partition: &u32| (*partition, group.offsets.get(partition).copied());
-        let partitions = partitions.iter().map(offset).collect();
+        let partitions = partitions.iter().map(offset).collect_vec();
         let (generation, metadata) = (*generation, Arc::new(self.metadata().clone()));
         let joined = GroupMessage::Joined { generation, partitions, metadata };
         self.journal.wait((id.0, Message::Group(joined)), ctx);

@@ -7,6 +7,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
@@ -105,7 +106,7 @@ impl Fetcher {
 
     /// The partitions.
     pub(in crate::log) fn partitions(&self) -> Vec<u32> {
-        self.sources.keys().copied().collect()
+        self.sources.keys().copied().collect_vec()
     }
 
     /// Gives up all partitions but these.
@@ -162,7 +163,7 @@ impl Fetcher {
         }
         self.metadata = metadata;
         let waits = |(partition, source): (&u32, &Source)| source.asked.is_none().then_some(*partition);
-        for partition in self.sources.iter().filter_map(waits).collect::<Vec<u32>>() {
+        for partition in self.sources.iter().filter_map(waits).collect_vec() {
             if self.metadata.leader(partition).is_some() {
                 self.pull(partition, ctx);
             }
@@ -217,7 +218,7 @@ impl Fetcher {
         let has_some = |(_, source): &(&u32, &Source)| !source.entries.is_empty();
         let behind = self.sources.range(self.latest + 1..).filter(has_some);
         let order = behind.chain(self.sources.range(..=self.latest).filter(has_some));
-        for partition in order.map(|(partition, _)| *partition).collect::<Vec<u32>>() {
+        for partition in order.map(|(partition, _)| *partition).collect_vec() {
             let Some(source) = self.sources.get_mut(&partition).filter(|_| left > 0) else { break };
             self.latest = partition;
             while left > 0

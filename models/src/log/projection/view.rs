@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
+use sim_core::lists::CollectVec as _;
 use sim_core::node::{Node, OwnWork, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
@@ -225,7 +226,7 @@ impl View {
     fn reach(&mut self, partition: u32, next: u64, ctx: &mut Ctx<'_>) {
         self.model.positions.insert(partition, next);
         let is_due = |query: &mut Query| query.partition == partition && query.at_least <= next;
-        for query in self.waiting.extract_if(.., is_due).collect::<Vec<Query>>() {
+        for query in self.waiting.extract_if(.., is_due).collect_vec() {
             self.answer(query, ctx);
         }
     }

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
@@ -128,7 +129,7 @@ impl Controller {
     /// Writes the state of a transaction to disk.
     fn note(&mut self, producer: Peer, decision: Option<Decision>, ctx: &mut Ctx<'_>) {
         let Some(own) = self.transactions.get(&producer) else { return };
-        let partitions = own.partitions.iter().copied().collect();
+        let partitions = own.partitions.iter().copied().collect_vec();
         let step = Step { producer, life: own.life, epoch: own.epoch, partitions, decision };
         self.journal.append(ctx, |out| step.write(out));
     }

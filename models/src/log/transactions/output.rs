@@ -6,6 +6,7 @@
 use std::mem;
 use std::sync::Arc;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Span;
 
@@ -122,11 +123,13 @@ impl Output {
         let message = match self.step {
             Step::Idle => return,
             Step::Begin => TransactionMessage::Begin { life },
-            Step::Add => {
-                TransactionMessage::Add { life, epoch, partitions: self.gathered.keys().copied().collect() }
-            }
+            Step::Add => TransactionMessage::Add {
+                life,
+                epoch,
+                partitions: self.gathered.keys().copied().collect_vec(),
+            },
             Step::End => {
-                let (Claim { generation, member }, offsets) = (claim, fetcher.positions().collect());
+                let (Claim { generation, member }, offsets) = (claim, fetcher.positions().collect_vec());
                 TransactionMessage::End { life, epoch, generation, member, offsets }
             }
             Step::Write => {

@@ -5,6 +5,7 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
 
@@ -65,7 +66,7 @@ impl Endpoints {
         let runs = Machine { runs: true, is_taken: true, ready: Some(Time::ZERO), ..Machine::default() };
         let machine = |i: u32| if i < instances { runs } else { Machine::default() };
         let paid = Paid::new(tariff.clone(), instances);
-        let (machines, progress) = ((0..machines).map(machine).collect(), Progress::default());
+        let (machines, progress) = ((0..machines).map(machine).collect_vec(), Progress::default());
         let state = Mutex::new(State { machines, version: 1, uses: 0, progress, paid });
         Endpoints { controller: None, instances, tariff, state }
     }
@@ -131,7 +132,7 @@ impl Endpoints {
             machine.runs && machine.ready.is_some() && state.progress.serves(machine.revision)
         };
         let ready = state.machines.iter().enumerate().filter(|(_, machine)| serves(machine));
-        Some(ready.map(|(place, _)| place as u32).collect())
+        Some(ready.map(|(place, _)| place as u32).collect_vec())
     }
 }
 

@@ -3,9 +3,9 @@
 //! Whatever it decides is stored by the platform (`pod/endpoints.rs`), and told to machines again until they have done it, so that
 //! a lost message delays it at most.
 
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
-use sim_core::sorted::Order as _;
 use sim_core::time::{Span, Time};
 
 use super::config::Strategy;
@@ -122,7 +122,7 @@ impl Controller {
         let is_old = |machine: &&Machine| machine.is_taken && machine.revision != progress.current;
         let leftovers = machines.iter().filter(is_old).count() as u32;
         let orders = progress.orders(&of.strategy(), of.endpoints.instances(), counts, leftovers, now);
-        let mut old: Vec<(u32, &Machine)> = (0..).zip(&machines).collect();
+        let mut old: Vec<(u32, &Machine)> = (0..).zip(&machines).collect_vec();
         old.retain(|(_, machine)| machine.runs && machine.revision != progress.current);
         // Those that are not ready go first, then those that have been ready for the shortest time, as in Kubernetes.
         old.order_by_key(|(place, machine)| {

@@ -1,5 +1,6 @@
 //! How far the rollout of a service is, and what it does next. The platform stores it, so that no crash loses it.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::Time;
 
 use super::config::{Rollback, Rollout, Strategy};
@@ -167,7 +168,7 @@ impl Progress {
                 let new = if self.phase == Phase::Back {
                     instances
                 } else {
-                    let shares: Vec<_> = steps.iter().map(|(share, _)| canaries(*share, instances)).collect();
+                    let shares = steps.iter().map(|(share, _)| canaries(*share, instances)).collect_vec();
                     while let Some((new, (_, pause))) = shares.get(self.step).zip(steps.get(self.step)) {
                         let is_there =
                             (counts.new, counts.new_available, counts.old) == (*new, *new, instances - new);

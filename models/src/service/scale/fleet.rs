@@ -5,6 +5,7 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedSet;
 use sim_core::time::{Span, Time};
@@ -110,7 +111,7 @@ impl Fleet {
             coming: SortedSet::new(),
             used: 0,
         };
-        let members = (0..config.max).map(member).collect();
+        let members = (0..config.max).map(member).collect_vec();
         let mut state = State { members, version: 1, uses: 0, paid: Paid::new(tariff.clone(), 0) };
         state.settle(config, Time::ZERO);
         let state = Mutex::new(state);
@@ -168,7 +169,7 @@ impl Fleet {
             return None;
         }
         let ready = state.members.iter().enumerate().filter(|(_, own)| own.condition == Condition::Ready);
-        Some(ready.map(|(place, _)| place as u32).collect())
+        Some(ready.map(|(place, _)| place as u32).collect_vec())
     }
 
     /// An instance boots; whether it is ready from the start. One that booted before has crashed.

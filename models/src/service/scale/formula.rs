@@ -3,6 +3,8 @@
 //! Target tracking is the algorithm of Kubernetes' HorizontalPodAutoscaler ("Algorithm details" in its documentation, and
 //! `pkg/controller/podautoscaler/replica_calculator.go`). Deliberately absent: how fast the number may change ([`super::pace`]).
 
+use sim_core::lists::CollectVec as _;
+
 use super::config::{Autoscale, Level, ScaleRule};
 
 /// What is known of an instance that was started.
@@ -49,7 +51,7 @@ pub fn wanted(config: &Autoscale, current: u32, seen: &[Seen]) -> Option<u32> {
     match &config.rule {
         ScaleRule::Target(levels) => {
             let each: Vec<Option<u32>> =
-                levels.iter().map(|level| tracked(config, level, current, seen)).collect();
+                levels.iter().map(|level| tracked(config, level, current, seen)).collect_vec();
             let most = each.iter().flatten().copied().max()?;
             // A target without metrics might want more.
             (most >= current || each.iter().all(Option::is_some)).then_some(most)
@@ -63,7 +65,7 @@ pub fn wanted(config: &Autoscale, current: u32, seen: &[Seen]) -> Option<u32> {
 fn tracked(config: &Autoscale, level: &Level, current: u32, seen: &[Seen]) -> Option<u32> {
     let told = |own: &Seen| if let Seen::Load(load) = own { Some(load.at(level)) } else { None };
     let count = |kind: Seen| seen.iter().filter(|own| **own == kind).count();
-    let loads: Vec<f64> = seen.iter().filter_map(told).collect();
+    let loads: Vec<f64> = seen.iter().filter_map(told).collect_vec();
     if loads.is_empty() {
         return None;
     }
@@ -100,7 +102,7 @@ fn mean(level: &Level, sum: f64, instances: usize) -> f64 {
 /// The number after the largest step whose level the mean load is beyond.
 fn stepped(up: &[(Level, u32)], down: &[(Level, u32)], current: u32, seen: &[Seen]) -> Option<u32> {
     let loads = seen.iter().filter_map(|own| if let Seen::Load(load) = own { Some(load) } else { None });
-    let loads: Vec<&Load> = loads.collect();
+    let loads: Vec<&Load> = loads.collect_vec();
     if loads.is_empty() {
         return None;
     }

@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 use sim_core::time::Time;
@@ -46,7 +47,7 @@ impl Scaler {
         let now = ctx.now();
         // Its decisions and the reports of instances are not in step.
         timers.at(now + of.config.every.times(ctx.rng().unit()), Wake::Decide);
-        let known = (0..of.config.max).map(|_| Known { since: now, ..Known::default() }).collect();
+        let known = (0..of.config.max).map(|_| Known { since: now, ..Known::default() }).collect_vec();
         Scaler { known, history: History::begun(now, of.fleet.wanted()) }
     }
 

@@ -1,5 +1,6 @@
 //! Work that an instance gives itself: entries of caches that it computes again, and writes that it has put off.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use super::{Env, Server};
@@ -86,7 +87,7 @@ impl Server {
 
     /// The process is about to end: it writes what is only in memory.
     pub(super) fn write_all(&mut self, env: &mut Env<'_, '_>) {
-        let keys: Vec<(u16, u64)> = self.unwritten.0.keys().copied().collect();
+        let keys: Vec<(u16, u64)> = self.unwritten.0.keys().copied().collect_vec();
         keys.into_iter().for_each(|(number, key)| self.write(number, key, env));
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Deliberately absent: crashes, which are the engine's; only what callers notice of one is here.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
 
@@ -119,7 +120,7 @@ impl Server {
             _ => {
                 self.stage = Stage::Up;
                 let configs = env.program.caches.iter();
-                self.caches = configs.map(|(config, _)| Cache::new(*config)).collect();
+                self.caches = configs.map(|(config, _)| Cache::new(*config)).collect_vec();
                 None
             }
         };

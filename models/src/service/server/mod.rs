@@ -12,6 +12,7 @@ mod scaled;
 
 use std::collections::VecDeque;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::node::OwnWork;
 use sim_core::peer::Peer;
 use sim_core::record::TraceSpan;
@@ -107,8 +108,8 @@ impl Server {
             busy: 0,
             shed: Shed::new(&spec.shed),
             dedup: spec.dedup.map(Dedup::new),
-            caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect(),
-            flights: program.caches.iter().map(|_| Coalesce::default()).collect(),
+            caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect_vec(),
+            flights: program.caches.iter().map(|_| Coalesce::default()).collect_vec(),
             unwritten: Unwritten::default(),
             index: SortedMap::new(),
             off: VecDeque::new(),

@@ -2,6 +2,7 @@
 //!
 //! The kubelet is a part of the instance's machine, so its probes cross no network.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::recording::Glance;
 use sim_core::time::Span;
 
@@ -143,8 +144,8 @@ impl Server {
     /// The process accepts connections. It remembers nothing of an earlier one.
     fn listen(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Up;
-        self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect();
-        self.flights = env.program.caches.iter().map(|_| Coalesce::default()).collect();
+        self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect_vec();
+        self.flights = env.program.caches.iter().map(|_| Coalesce::default()).collect_vec();
         (self.dedup, self.shed) = (env.spec.dedup.map(Dedup::new), Shed::new(&env.spec.shed));
     }
 

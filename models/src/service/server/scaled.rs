@@ -1,5 +1,6 @@
 //! The life of an instance that an autoscaler, or a call, starts and stops; and the load that it reports.
 
+use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
 
 use super::life::Stage;
@@ -115,7 +116,7 @@ impl Server {
         match self.stage {
             Stage::Starting => {
                 env.ctx.mark("instance ready");
-                self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect();
+                self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect_vec();
                 self.is_ready(env);
                 self.serve(env);
             }

@@ -5,7 +5,7 @@
 //! Deliberately absent: removing, asking for one element, and adding one twice, for which the search is there.
 
 use indexmap::IndexMap;
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::Quick;

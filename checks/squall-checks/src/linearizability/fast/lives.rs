@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use indexmap::IndexMap;
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::Quick;

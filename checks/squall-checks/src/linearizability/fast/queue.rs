@@ -4,7 +4,7 @@
 //!
 //! Deliberately absent: repeated values.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 
 use super::lives::{Life, Lives, Span};
 

@@ -5,7 +5,7 @@
 //! verified against all operations, so that it is a linearization. That there is none is said only of a refusal that no
 //! order at all can explain. Deliberately absent: all orders, for which the search is there.
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 
 use super::chain::{Chain, NONE, Refusal, Zone};
 use super::laying::{Prefer, Step, lay};

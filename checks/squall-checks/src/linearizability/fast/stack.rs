@@ -10,7 +10,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use sim_core::sorted::Order as _;
+use sim_core::lists::Order as _;
 
 use super::lives::{Life, Lives};
 use super::queue::{certain, never_empty};

@@ -6,6 +6,7 @@
 
 use indexmap::IndexMap;
 use sim_core::history::Answer;
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Key, Micro, Value};
 
 use crate::format::KeyNames;
@@ -109,7 +110,7 @@ impl Spec for Multi {
             Some(Answer::Txn(told)) if !told.is_empty() => told,
             _ => asked,
         };
-        let steps: Vec<Step> = steps.iter().filter_map(|step| self.translate(step)).collect();
+        let steps: Vec<Step> = steps.iter().filter_map(|step| self.translate(step)).collect_vec();
         let changes = steps.iter().any(|step| !matches!(step, Step::Read(..)));
         if steps.is_empty() {
             return Ok(None);
@@ -144,7 +145,7 @@ impl Spec for Multi {
             .map(|(cell, &value)| {
                 format!("{} = {}", self.names.called(*self.keys.get(cell as u32)), self.values.get(value))
             })
-            .collect();
+            .collect_vec();
         if words.is_empty() {
             format!("all hold {}", self.initial)
         } else {

@@ -5,7 +5,7 @@
 use std::cmp::Ordering;
 
 use indexmap::IndexMap;
-use sim_core::sorted::Order as _;
+use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::{Interner, Quick};
@@ -218,7 +218,7 @@ impl Spec for Sequence {
     }
 
     fn initial(&mut self) -> u32 {
-        let elements = self.initial.iter().map(|item| self.elements.number_of(item)).collect();
+        let elements = self.initial.iter().map(|item| self.elements.number_of(item)).collect_vec();
         self.state(elements)
     }
 
@@ -323,7 +323,7 @@ impl Spec for Sequence {
             self.paths.elements(state)
         };
         let mut elements: Vec<String> =
-            all.into_iter().map(|element| self.elements.get(element).to_string()).collect();
+            all.into_iter().map(|element| self.elements.get(element).to_string()).collect_vec();
         if self.kind == Kind::Priority {
             elements.reverse();
         }

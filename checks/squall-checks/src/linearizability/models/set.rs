@@ -3,6 +3,7 @@
 //! Deliberately absent: the order and the multiplicity of what a read lists.
 
 use indexmap::IndexMap;
+use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::{Interner, Quick};
@@ -87,7 +88,7 @@ impl Spec for Set {
             Call::Read => match deed.value() {
                 Some(Value::List(items)) => {
                     let mut elements: Vec<u32> =
-                        items.iter().map(|item| self.elements.number_of(item)).collect();
+                        items.iter().map(|item| self.elements.number_of(item)).collect_vec();
                     elements.sort_unstable();
                     elements.dedup();
                     Action::Read(self.states.number(elements))
@@ -101,7 +102,8 @@ impl Spec for Set {
     }
 
     fn initial(&mut self) -> u32 {
-        let mut elements: Vec<u32> = self.initial.iter().map(|item| self.elements.number_of(item)).collect();
+        let mut elements: Vec<u32> =
+            self.initial.iter().map(|item| self.elements.number_of(item)).collect_vec();
         elements.sort_unstable();
         elements.dedup();
         self.states.number(elements)
@@ -134,8 +136,12 @@ impl Spec for Set {
     }
 
     fn show(&self, state: u32) -> String {
-        let elements: Vec<String> =
-            self.states.get(state).iter().map(|&element| self.elements.get(element).to_string()).collect();
+        let elements: Vec<String> = self
+            .states
+            .get(state)
+            .iter()
+            .map(|&element| self.elements.get(element).to_string())
+            .collect_vec();
         if elements.is_empty() { "it is empty".to_owned() } else { format!("it has {}", elements.join(" ")) }
     }
 }

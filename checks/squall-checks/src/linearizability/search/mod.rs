@@ -16,6 +16,7 @@ mod plan;
 use super::memory::Memory;
 use super::problem::{Deed, Solved, Spec};
 use plan::{NONE, Plan, Required, plan};
+use sim_core::lists::CollectVec as _;
 
 /// How many configurations the first, short search may try, and four for each operation beside.
 const SHORT: u64 = 20_000;
@@ -114,8 +115,8 @@ impl<'s, S: Spec> Search<'s, S> {
             plan.optional.retain(|operation| operation.twin == NONE);
         }
         let count = plan.required.len() as u32;
-        let next = (0..=count).map(|index| if index == count { 0 } else { index + 1 }).collect();
-        let previous = (0..=count).map(|index| if index == 0 { count } else { index - 1 }).collect();
+        let next = (0..=count).map(|index| if index == count { 0 } else { index + 1 }).collect_vec();
+        let previous = (0..=count).map(|index| if index == 0 { count } else { index - 1 }).collect_vec();
         let memory = Memory::new(plan.slots, plan.optional.len() as u32);
         let (done, used) = (vec![false; count as usize], vec![false; plan.optional.len()]);
         Search {

@@ -3,6 +3,8 @@
 //!
 //! Deliberately absent: the search ([`super`]), which changes nothing here.
 
+use sim_core::lists::CollectVec as _;
+
 use crate::linearizability::problem::{Deed, PENDING, Spec};
 
 /// No operation.
@@ -68,11 +70,11 @@ pub(super) fn plan<S: Spec>(spec: &mut S, deeds: &[Deed<'_>]) -> Result<Plan<S::
         let twin = optional[near..index].iter().rposition(|other| other.action == action);
         optional[index].twin = twin.map_or(NONE, |twin| (near + twin) as u32);
     }
-    let mut ends: Vec<u32> = (0..required.len() as u32).collect();
+    let mut ends: Vec<u32> = (0..required.len() as u32).collect_vec();
     ends.sort_by_cached_key(|&index| required[index as usize].1);
-    let positions: Vec<u64> = ends.iter().map(|&index| required[index as usize].1).collect();
+    let positions: Vec<u64> = ends.iter().map(|&index| required[index as usize].1).collect_vec();
     let mut required: Vec<Required<S::Action>> =
-        required.into_iter().map(|(operation, _)| operation).collect();
+        required.into_iter().map(|(operation, _)| operation).collect_vec();
     for (end, &index) in ends.iter().enumerate() {
         required[index as usize].end = end as u32;
     }

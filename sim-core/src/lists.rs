@@ -1,6 +1,23 @@
-//! One stable sort for lists of all types.
+//! Collecting and sorting lists with little code.
+//!
+//! `collect` compiles some ten functions for each iterator, and `sort_by` some twenty for each comparison. Squall has a thousand
+//! of the first and a hundred of the second, and few of them run more than once a run.
 
 use std::cmp::Ordering;
+
+/// Collecting into a `Vec`.
+pub trait CollectVec: Iterator + Sized {
+    /// As `collect::<Vec<_>>()`, item by item.
+    fn collect_vec(self) -> Vec<Self::Item> {
+        let mut all = Vec::with_capacity(self.size_hint().0);
+        for item in self {
+            all.push(item);
+        }
+        all
+    }
+}
+
+impl<I: Iterator> CollectVec for I {}
 
 /// Stable sorting of a slice. It sorts indices and calls the comparison through a pointer, which takes two to three times as
 /// long as the standard library's sort. Use that one for plain numbers, and where a profile shows the sort.
@@ -50,6 +67,23 @@ fn permute(mut sources: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
             }
             swap(place, source);
             place = source;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::{any, prop, prop_assert_eq, proptest};
+
+    use super::Order as _;
+
+    proptest! {
+        #[test]
+        fn the_sort_is_stable(mut list in prop::collection::vec((0..20_u8, any::<u8>()), 0..300)) {
+            let mut twin = list.clone();
+            list.order_by_key(|(key, _)| *key);
+            twin.sort_by_key(|(key, _)| *key);
+            prop_assert_eq!(list, twin);
         }
     }
 }
