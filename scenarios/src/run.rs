@@ -125,7 +125,11 @@ impl Outcome {
             Change::End { fault, at } => {
                 format!("changes[{place}] did not apply: no fault of line {fault} was in force at {at}")
             }
+            Change::Timeout { node, at } => {
+                format!("changes[{place}] did not apply: {node} had no timer at {at}")
+            }
             Change::Drop { from, to, kind, number }
+            | Change::Deliver { from, to, kind, number, .. }
             | Change::Delay { from, to, kind, number, .. }
             | Change::Duplicate { from, to, kind, number, .. } => {
                 format!(

@@ -1,4 +1,4 @@
-//! Changes to a run: single messages lost, delayed or duplicated, and entities that draw from another seed.
+//! Changes to a run: single messages and timers, and entities that draw from another seed.
 //!
 //! A change names its subject by the subject's own count, such as the n-th `append` from n0 to n2. It therefore means
 //! the same after unrelated changes to the scenario. [`World::change`](crate::world::World::change) applies them.
@@ -41,6 +41,20 @@ pub enum Change {
         /// Extra latency.
         by: Span,
     },
+    /// Deliver one message after this latency, instead of the one that its link draws.
+    Deliver {
+        /// Sender: a node or a client.
+        from: String,
+        /// Receiver: a node or a client.
+        to: String,
+        /// Kind of message. Clients send `request` and receive `reply`.
+        kind: String,
+        /// Number of the message among those of this kind on this link, from 1. Default: 1.
+        #[serde(default = "first")]
+        number: u64,
+        /// Latency.
+        after: Span,
+    },
     /// Deliver one message between nodes twice.
     Duplicate {
         /// Sender.
@@ -71,6 +85,13 @@ pub enum Change {
         /// Fault line, by its `id` or, without one, its place from 0.
         fault: u32,
         /// Time at which its faults end.
+        at: Span,
+    },
+    /// Fire the timer of a node that is due next, before its time: a follower stands for election.
+    Timeout {
+        /// The node.
+        node: String,
+        /// Time at which the timer fires.
         at: Span,
     },
 }
@@ -117,6 +138,10 @@ impl fmt::Display for Change {
             Change::Delay { from, to, kind, number, by } => {
                 write!(f, "Delay {kind} {number} from {from} to {to} by {by}")
             }
+            Change::Deliver { from, to, kind, number, after } => {
+                write!(f, "Deliver {kind} {number} from {from} to {to} after {after}")
+            }
+            Change::Timeout { node, at } => write!(f, "Timeout of {node} at {at}"),
             Change::Reseed { entity, from, seed } => {
                 write!(f, "Reseed {} from {from} on with seed {seed}", entity.words())
             }
@@ -129,13 +154,14 @@ impl fmt::Display for Change {
 pub(crate) type Addressed<'a> = (&'a str, &'a str, &'a str, u64);
 
 impl Change {
-    /// The message that the change is about, unless it is about an entity's draws.
+    /// The message that the change is about, if it is about one.
     pub(crate) fn message(&self) -> Option<Addressed<'_>> {
         match self {
             Change::Drop { from, to, kind, number }
             | Change::Delay { from, to, kind, number, .. }
+            | Change::Deliver { from, to, kind, number, .. }
             | Change::Duplicate { from, to, kind, number, .. } => Some((from, to, kind, *number)),
-            Change::Reseed { .. } | Change::End { .. } => None,
+            Change::Reseed { .. } | Change::End { .. } | Change::Timeout { .. } => None,
         }
     }
 
@@ -148,6 +174,8 @@ impl Change {
             Change::Duplicate { .. } => "Duplicate",
             Change::Reseed { .. } => "Reseed",
             Change::End { .. } => "End",
+            Change::Deliver { .. } => "Deliver",
+            Change::Timeout { .. } => "Timeout",
         }
     }
 
@@ -197,6 +225,9 @@ impl Change {
         };
         let entity = match self {
             Change::End { fault, .. } if !faults.contains(fault) => return fault_line("fault", fault),
+            Change::Timeout { node, .. } if names.node(node).is_none() => {
+                return Err(("node", unknown("node", node, &names.nodes), names.nodes.clone()));
+            }
             Change::Reseed { entity, .. } => entity,
             _ => return Ok(()),
         };

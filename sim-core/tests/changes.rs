@@ -105,6 +105,28 @@ fn a_fault_lines_luck_belongs_to_its_identity() {
 }
 
 #[test]
+fn one_message_takes_the_latency_that_is_written() {
+    let (plain, _) = changed(config(3, Span::ms(100)), &[]);
+    let (from, to, kind, number) = message(2);
+    let deliver = Change::Deliver { from, to, kind, number, after: Span::ms(30) };
+    let (mut hastened, _) = changed(config(3, Span::ms(100)), &[deliver]);
+    assert_eq!(hastened[1].1 + Span::ms(70), plain[1].1);
+    hastened[1] = plain[1];
+    assert_eq!(hastened, plain);
+}
+
+#[test]
+fn the_next_timer_fires_early_and_once() {
+    let (plain, _) = changed(config(3, Span::ZERO), &[]);
+    let early = Span(plain[0].1.0 + (plain[1].1.0 - plain[0].1.0) / 4);
+    let (hastened, record) =
+        changed(config(3, Span::ZERO), &[Change::Timeout { node: "n0".into(), at: early }]);
+    assert_eq!(hastened[..2], [plain[0], (plain[1].0, Time::ZERO + early)]);
+    assert_eq!(hastened[2].1.since(hastened[1].1), plain[2].1.since(plain[1].1), "the old arming is void");
+    assert_eq!((record.faults[0].fault.as_str(), record.faults[0].at), ("Timeout", Time::ZERO + early));
+}
+
+#[test]
 fn a_fault_ends_before_its_time() {
     let run = |changes: &[Change]| {
         let mut config = config(3, Span::ms(100));
@@ -175,6 +197,7 @@ fn changes_of_what_does_not_exist_are_refused() {
         (drop(&from, &to, &kind, 0), "changes[0].number"),
         (Change::Reseed { entity: Entity::Fault(0), from: Span::ZERO, seed: 1 }, "changes[0].entity"),
         (Change::End { fault: 0, at: Span::ZERO }, "changes[0].fault"),
+        (Change::Timeout { node: "c0".into(), at: Span::ZERO }, "changes[0].node"),
     ] {
         assert_eq!(world.change(&[change]).expect_err(path).path, path);
     }

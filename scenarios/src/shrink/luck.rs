@@ -136,10 +136,11 @@ fn recounted(scenario: &Scenario, most: usize) -> Vec<Scenario> {
 /// Which message of its kind a change is about.
 fn number(change: &mut Change) -> Option<&mut u64> {
     match change {
-        Change::Drop { number, .. } | Change::Delay { number, .. } | Change::Duplicate { number, .. } => {
-            Some(number)
-        }
-        Change::Reseed { .. } | Change::End { .. } => None,
+        Change::Drop { number, .. }
+        | Change::Delay { number, .. }
+        | Change::Deliver { number, .. }
+        | Change::Duplicate { number, .. } => Some(number),
+        Change::Reseed { .. } | Change::End { .. } | Change::Timeout { .. } => None,
     }
 }
 

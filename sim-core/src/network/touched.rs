@@ -45,6 +45,7 @@ pub(crate) type Noted = (Single, Act);
 pub(crate) enum Act {
     Drop,
     Delay(Span),
+    Deliver(Span),
     Duplicate(Span),
 }
 
@@ -54,6 +55,7 @@ impl Act {
         match self {
             Act::Drop => "Drop",
             Act::Delay(_) => "Delay",
+            Act::Deliver(_) => "Deliver",
             Act::Duplicate(_) => "Duplicate",
         }
     }
@@ -116,6 +118,9 @@ impl Network {
             Act::Delay(by) => {
                 let after = after.saturating_add(by);
                 again.map_or(Fate::Deliver(after), |again| Fate::Twice(after, again.saturating_add(by)))
+            }
+            Act::Deliver(after) => {
+                again.map_or(Fate::Deliver(after), |again| Fate::Twice(after, again.max(after)))
             }
             Act::Duplicate(by) => {
                 self.counts.duplicated += u64::from(again.is_none());

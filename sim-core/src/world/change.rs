@@ -1,4 +1,4 @@
-//! Changes to a run, applied: single messages, and entities that draw from another seed.
+//! Changes to a run, applied: single messages and timers, and entities that draw from another seed.
 
 use std::ops::ControlFlow;
 
@@ -13,6 +13,8 @@ use crate::peer::Peer;
 use crate::random::{Purpose, Streams};
 use crate::record::{Injection, Record};
 use crate::time::{Span, Time};
+use crate::words::in_words;
+use crate::world::timers::next_arming;
 use crate::world::{ConfigError, Event, Flow, Kind, World};
 
 /// An entity that will draw from another seed.
@@ -22,6 +24,15 @@ pub(super) struct Reseed {
     from: Time,
     seed: u64,
     /// Its place in the record's numbering: changes come after the fault lines.
+    line: usize,
+}
+
+/// A node whose next timer will fire early.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Timeout {
+    node: Peer,
+    at: Time,
+    /// As of a [`Reseed`].
     line: usize,
 }
 
@@ -58,7 +69,8 @@ impl<N: Machine> World<N> {
     pub fn change(&mut self, changes: &[Change]) -> Result<(), ConfigError> {
         let names = &self.plan.names;
         let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id).collect();
-        let (mut touches, mut reseeds, mut ends) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut touches, mut reseeds, mut ends, mut timeouts) =
+            (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (place, change) in changes.iter().enumerate() {
             change.validate(names, self.manner.message_kinds, &ids).map_err(|(field, message, _)| {
                 ConfigError { path: format!("changes[{place}].{field}"), message }
@@ -70,9 +82,13 @@ impl<N: Machine> World<N> {
             if let Change::End { fault, at } = change {
                 ends.extend(ids.iter().position(|id| id == fault).map(|line| (line, Time::ZERO + *at)));
             }
+            if let Change::Timeout { node, at } = change {
+                let (at, line) = (Time::ZERO + *at, ids.len() + place);
+                timeouts.extend(names.peer(node).map(|node| Timeout { node, at, line }));
+            }
             touches.extend(touch(change, |name| names.peer(name), ids.len() + place));
         }
-        (self.plan.reseeds, self.plan.ends) = (reseeds, ends);
+        (self.plan.reseeds, self.plan.ends, self.plan.timeouts) = (reseeds, ends, timeouts);
         if !touches.is_empty() {
             self.network.singles().touches = touches;
         }
@@ -95,6 +111,7 @@ impl<N: Machine> World<N> {
             match *act {
                 Act::Drop => Change::Drop { from, to, kind, number },
                 Act::Delay(by) => Change::Delay { from, to, kind, number, by },
+                Act::Deliver(after) => Change::Deliver { from, to, kind, number, after },
                 Act::Duplicate(after) => Change::Duplicate { from, to, kind, number, after },
             }
         };
@@ -106,6 +123,9 @@ impl<N: Machine> World<N> {
         for (line, at) in self.plan.ends.clone() {
             self.schedule_engine(at, Event::EndLine { line: line as u32 });
         }
+        for place in 0..self.plan.timeouts.len() {
+            self.schedule_engine(self.plan.timeouts[place].at, Event::Timeout { place: place as u32 });
+        }
         for place in 0..self.plan.reseeds.len() {
             match self.plan.reseeds[place].from {
                 Time::ZERO => self.reseed(0, place as u32, observer)?,
@@ -113,6 +133,36 @@ impl<N: Machine> World<N> {
             }
         }
         ControlFlow::Continue(())
+    }
+
+    /// The timer of a node that is due next is due now. A node that is down has none.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn time_out<O: Observer<N>>(&mut self, tie: u64, place: u32, observer: &mut O) -> Flow {
+        let Timeout { node, line, .. } = self.plan.timeouts[place as usize];
+        let slot = &mut self.slots[node.index()];
+        let Some(mut armed) = slot.timers.next().filter(|_| slot.state.is_some()) else {
+            return ControlFlow::Continue(());
+        };
+        slot.armings = next_arming(slot.armings);
+        armed.arming = slot.armings;
+        armed.due = slot.body.as_ref().map_or(self.now, |body| body.clock.monotonic(self.now));
+        slot.timers.arm(armed.clone());
+        self.absorb(tie, Kind::Fault, node, content(&("timeout", place)));
+        self.record.faults.push(Injection {
+            at: self.now,
+            until: Some(self.now),
+            fault: "Timeout".into(),
+            targets: vec![node],
+            detail: format!("timer \"{}\" of {}", in_words(&armed.timer), self.plan.names.name(node)),
+            line,
+        });
+        let flow =
+            self.tell(observer, &Happening::Injected(&self.record.faults[self.record.faults.len() - 1]));
+        let before = self.before(node);
+        self.schedule_timer(self.now, node, armed.arming);
+        self.link_since(node, before, observer);
+        flow
     }
 
     /// An entity draws from another seed from now on.
@@ -203,8 +253,11 @@ fn touch(change: &Change, peer: impl Fn(&str) -> Option<Peer>, line: usize) -> O
     let (from, to, kind, number) = change.message()?;
     let act = match change {
         Change::Delay { by, .. } => Act::Delay(*by),
+        Change::Deliver { after, .. } => Act::Deliver(*after),
         Change::Duplicate { after, .. } => Act::Duplicate(*after),
-        Change::Drop { .. } | Change::Reseed { .. } | Change::End { .. } => Act::Drop,
+        Change::Drop { .. } | Change::Reseed { .. } | Change::End { .. } | Change::Timeout { .. } => {
+            Act::Drop
+        }
     };
     let message = Single { from: peer(from)?, to: peer(to)?, kind: kind.to_string(), number };
     Some(Touch { message, act, applied: None, line })

@@ -351,6 +351,7 @@ impl<N: Machine> World<N> {
             Event::EndFault { id } => self.end_fault(tie, id, observer),
             Event::EndLine { line } => self.end_line(tie, line, observer),
             Event::Heal => self.heal(tie, observer),
+            Event::Timeout { place } => self.time_out(tie, place, observer),
             Event::Reseed { place } => self.reseed(tie, place, observer),
         }
     }

@@ -97,13 +97,30 @@ pub(super) fn sync_of(low: u32, latest: SyncId) -> SyncId {
 /// What is pending and not told by its entry. Moved by words, as [`clients::Due`].
 #[repr(u32)]
 pub(super) enum Event {
-    Done { node: Peer, boot: u32, slot: u32 },
+    Done {
+        node: Peer,
+        boot: u32,
+        slot: u32,
+    },
     Client(clients::Due),
-    Strike { line: u32, cause: Option<Peer> },
-    EndFault { id: u32 },
-    EndLine { line: u32 },
+    Strike {
+        line: u32,
+        cause: Option<Peer>,
+    },
+    EndFault {
+        id: u32,
+    },
+    EndLine {
+        line: u32,
+    },
     Heal,
-    Reseed { place: u32 },
+    Reseed {
+        place: u32,
+    },
+    /// A node's next timer fires early.
+    Timeout {
+        place: u32,
+    },
 }
 
 impl<N: Machine> World<N> {

@@ -6,7 +6,7 @@ use crate::peer::Peer;
 use crate::random::distribution::Distribution;
 use crate::random::{Purpose, Streams};
 use crate::time::{Span, Time};
-use crate::world::change::Reseed;
+use crate::world::change::{Reseed, Timeout};
 use crate::world::copies::Harm;
 
 /// The plan of a run, and what of it is in force.
@@ -26,6 +26,8 @@ pub(super) struct Plan {
     pub(super) reseeds: Vec<Reseed>,
     /// Lines whose faults end at a time of their own, by their places.
     pub(super) ends: Vec<(usize, Time)>,
+    /// Timers that fire early.
+    pub(super) timeouts: Vec<Timeout>,
     /// Nodes whose disks lost data.
     pub(super) harms: Vec<Harm>,
 }
@@ -113,6 +115,7 @@ impl Plan {
             ids: 0,
             reseeds: Vec::new(),
             ends: Vec::new(),
+            timeouts: Vec::new(),
             harms: Vec::new(),
         }
     }

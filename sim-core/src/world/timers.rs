@@ -149,6 +149,19 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
+    /// The timer that is due next; of several, the one that was armed first.
+    pub(super) fn next(&self) -> Option<Armed<T>> {
+        let all: Vec<Armed<T>> = match self {
+            Timers::One(one) => return one.clone(),
+            Timers::Many(list) => list.to_vec(),
+            Timers::Crowd(crowd) => {
+                let armed = |(timer, &(due, arming)): (&T, _)| Armed { timer: timer.clone(), due, arming };
+                crowd.timers.iter().map(armed).collect()
+            }
+        };
+        all.into_iter().min_by_key(|armed| (armed.due, armed.arming))
+    }
+
     /// How many there are.
     pub(super) fn len(&self) -> usize {
         match self {
@@ -227,6 +240,7 @@ mod tests {
                     }
                 }
                 assert_eq!(timers.len(), list.len());
+                assert_eq!(timers.next(), list.iter().copied().min_by_key(|armed| (armed.due, armed.arming)));
                 let (mut ours, mut theirs) = (armed(&timers), list.clone());
                 if matches!(timers, Timers::Crowd(_)) {
                     ours.sort_by_key(|armed| armed.arming);
