@@ -212,6 +212,7 @@ fn show(kept: Kept, recorded: Option<(&Recording, &Loaded)>, dir: &Path) -> Resu
                 recording,
                 notes: &loaded.opening().paragraphs("run", &loaded.name),
                 fault_lines: &loaded.scenario.fault_ids(),
+                duration: loaded.scenario.run.duration,
             };
             let source =
                 Source { text: &loaded.text, overrides: &loaded.overrides, build: scenarios::build() };

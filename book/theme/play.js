@@ -22,9 +22,12 @@ for (const code of document.querySelectorAll("pre > code.language-sh, pre > code
             const frame = document.createElement("iframe");
             const wanted = `${playground}#command=${encodeURIComponent(command)}`;
             [frame.src, frame.title] = [wanted, `Player: ${command}`];
+            // The arrow keys belong to the player, not to the book's chapters.
+            frame.addEventListener("load", () => frame.contentWindow.focus());
             const whole = document.createElement("a");
             [whole.href, whole.textContent] = [wanted, "Open it in a page of its own"];
             details.append(frame, whole);
+            frame.scrollIntoView({ block: "center" });
         });
         block.after(details);
     }

@@ -22,10 +22,15 @@ export function readAddress(run, beats, hash) {
   const event = run.events.line.indexOf(line);
   const operation = Number(parts.get('operation') ?? NaN);
   const isKnown = run.operationAt.has(operation);
-  const selected = node >= 0 ? { node } : isKnown ? { operation } : null;
+  const sent = Number(parts.get('message') ?? NaN);
+  const flight = run.flights.all.find((own) => run.events.line[own.sent] === sent);
+  const selected = node >= 0 ? { node } : isKnown ? { operation } : flight ? { flight: flight.place } : null;
   const time = event < 0 ? typed(run, beats, asked) : asked;
   return { time, event: event < 0 ? null : event, selected };
 }
+
+/** The start of the recorded part that an address names, if any. */
+export const recordedFrom = (hash) => parse(new URLSearchParams(hash.replace(/^#/, '')).get('from') ?? '');
 
 /** What an address asks for that this run does not have, in words; empty if there is all. */
 export function missing(run, hash) {
@@ -44,6 +49,7 @@ export function address(run, { time, event, isExact }, selected) {
   const parts = [`t=${exact(time)}`];
   if (selected?.node !== undefined) parts.push(`node=${encodeURIComponent(run.name(selected.node + 1))}`);
   if (selected?.operation) parts.push(`operation=${selected.operation}`);
+  if (selected?.flight !== undefined) parts.push(`message=${run.events.line[run.flights.all[selected.flight].sent]}`);
   // Several events may share an instant; a line is numbered as `squall replay` numbers it.
   if (isExact && event >= 0) parts.push(`line=${run.events.line[run.stepOf(event)]}`);
   return `#${parts.join('&')}`;

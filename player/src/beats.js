@@ -8,7 +8,9 @@ import { ended, fault, status } from './words.js';
 
 /** The most decisions before a violation that are told. */
 const DECISIONS_MAX = 16;
-/** How often a mark is made at most to be a step. */
+/** The most steps before a violation, besides the moments. */
+const BEFORE_MAX = 30;
+/** How often a mark is made at most for each time to be a step. */
 const MARKS_MAX = 2;
 /** The most steps of one kind; where there are more, they are no story. */
 const KIND_MAX = 120;
@@ -89,7 +91,7 @@ function decisions(run) {
   return all;
 }
 
-/** What nodes mark seldom, such as a lease that expires or a log that is cut. */
+/** What nodes mark seldom, such as a lease that expires; and the first of other marks after a fault, such as a breaker that opens. */
 function marks(run) {
   const { at, what, who, word, count } = run.events;
   const all = new Map();
@@ -101,9 +103,13 @@ function marks(run) {
   // What comes with a change of role is told by that.
   const { statuses } = run.document;
   const changes = new Set(statuses.at.map((time, i) => `${time} ${statuses.node[i] + 1}`));
-  const seldom = [...all.values()].filter((places) => places.length <= MARKS_MAX).flat()
-    .filter((i) => !changes.has(`${at[i]} ${who[i]}`));
-  return seldom.map((i) => ({ at: at[i], text: `${run.name(who[i])}: ${run.texts[word[i]]}`, kind: 'mark', rank: 1, who: [who[i]] }));
+  const struck = run.document.faults.find((each) => !each.is_idle)?.at ?? Infinity;
+  const step = (i, more) => ({ at: at[i], text: `${run.name(who[i])}: ${run.texts[word[i]]}${more}`, kind: 'mark', rank: 1, who: [who[i]] });
+  const steps = (places) => {
+    if (places.length <= MARKS_MAX) return places.map((i) => step(i, ''));
+    return at[places[0]] >= struck ? [step(places[0], ', for the first time')] : [];
+  };
+  return [...all.values()].flatMap(steps).filter((own) => !changes.has(`${own.at} ${own.who[0]}`));
 }
 
 /** All steps in order; those of one instant are one. */
@@ -129,7 +135,9 @@ export function beatsOf(run) {
     who.set(beat.at, { rank: beat.rank, who: known?.rank === beat.rank ? [...known.who, ...beat.who] : beat.who });
   }
   merged.forEach((beat) => { beat.who = who.get(beat.at)?.who ?? []; });
-  return merged;
+  // A long way to a violation is told from shortly before it.
+  const start = merged.findIndex((beat) => beat.kind === 'violation') - BEFORE_MAX;
+  return merged.filter((beat, place) => place >= start || beat.rank === 3);
 }
 
 /** The event that a step of the story is about: of several at its instant, the last of its peers. -1 if there is none. */

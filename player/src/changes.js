@@ -1,5 +1,6 @@
 // Changes to a run in the notation of scenario files: lines of `faults` and of `changes`.
 
+import { FATE } from './flights.js';
 import { IS } from './kinds.js';
 import { HOUR, exact } from './time.js';
 import { spaced } from './words.js';
@@ -21,13 +22,15 @@ export function addressOf(run, { sent, from, to }) {
 }
 
 /** What can be done to a message: name of the action, explanation, and a function from a length of time to the line. */
-export function messageChanges(run, flight) {
+export function messageChanges(run, flight, time) {
   const address = addressOf(run, flight);
   if (!address) return [];
   const all = [
     ['Drop', 'Lose this message', () => `Drop(${address})`],
     ['Delay', 'Deliver this message later', (length) => `Delay(${address}, by: "${exact(length)}")`],
   ];
+  const isOnItsWay = flight.fate !== FATE.lost && flight.at <= time && time < flight.until;
+  if (isOnItsWay) all.push(['Deliver now', 'Deliver this message at this instant', (_, at) => `Deliver(${address}, after: "${exact(at - flight.at)}")`]);
   const isBetweenNodes = flight.from > 0 && flight.to > 0;
   if (isBetweenNodes) all.push(['Duplicate', 'Deliver this message twice', (length) => `Duplicate(${address}, after: "${exact(length)}")`]);
   return all;
@@ -52,6 +55,7 @@ export function nodeChanges(name, isUp, id) {
   const stops = [
     ['Crash', 'Lose unsynced data, then start again', line('Crash(LoseUnsynced)')],
     ['Pause', 'Stop all work, then resume', line('Pause')],
+    ['Slow', 'Make each piece of work take ten times as long, and 1 ms more', line('Slow(factor: 10.0, extra: "1ms")')],
   ];
   return [
     ...(isUp ? stops : []),
@@ -60,6 +64,9 @@ export function nodeChanges(name, isUp, id) {
     ['Clock fast', 'Run the clock at twice its speed', line('ClockDrift(ppm: 1000000)')],
   ];
 }
+
+/** The node's next timer, before its time. */
+export const timeoutOf = (name) => ['Time out', 'Fire the timer that is due next, such as an election timeout', (_, at) => `Timeout(node: ${quoted(name)}, at: "${exact(at)}")`];
 
 /** One more request to a node. */
 export const requestTo = (name) => ['Request', 'A new client sends a request to this node', (_, at) => `${exact(at)} ${name}`];

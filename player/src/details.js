@@ -25,8 +25,7 @@ export class Details {
 
   draw(view) {
     const { selected } = view;
-    const about = selected?.node === undefined ? '' : `${view.step} ${this.run.faultsAt(view.time).length}`;
-    const state = JSON.stringify([selected, about]);
+    const state = JSON.stringify([selected, this.circumstances(view)]);
     if (state === this.known) return;
     this.known = state;
     this.box.hidden = !selected;
@@ -40,6 +39,13 @@ export class Details {
     if (selected.node !== undefined) this.node(selected.node, view);
     else if (selected.flight !== undefined) this.flight(this.run.flights.all[selected.flight]);
     else if (selected.operation) this.operation(this.run.operationAt.get(selected.operation));
+  }
+
+  /** All that the details of the selected thing depend on, besides the run. */
+  circumstances({ selected, step, time }) {
+    if (selected?.node !== undefined) return [step, this.run.faultsAt(time).length, this.touch?.canStrike()];
+    const flight = this.run.flights.all[selected?.flight];
+    return flight ? [flight.at <= time, time < flight.until] : [];
   }
 
   line(text) {

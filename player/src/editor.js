@@ -5,6 +5,9 @@ const find = (id) => document.getElementById(`p-${id}`);
 /** How many seeds are judged. */
 const SEEDS = 100;
 
+/** A world apart from its seed, as a text. */
+const unseeded = (request) => JSON.stringify({ ...request, seed: null });
+
 export class Editor {
   constructor(live) {
     this.live = live;
@@ -19,6 +22,8 @@ export class Editor {
     on('library', 'change', () => this.pick(find('library').value));
     on('many', 'click', () => this.judge());
     on('save', 'click', () => this.save());
+    on('open', 'click', () => find('file').click());
+    on('file', 'change', () => this.open(find('file').files[0]));
     this.fill();
   }
 
@@ -34,6 +39,11 @@ export class Editor {
       const others = names.filter((name) => name !== find('library').value);
       find('library').append(...others.map((name) => new Option(name)));
     });
+  }
+
+  /** The page shows another run. Verdicts of many seeds stay only if they are of its scenario. */
+  shown() {
+    if (this.judged !== unseeded(this.live.world.request())) find('seeds').replaceChildren();
   }
 
   /** Writes the world into the form. */
@@ -60,9 +70,11 @@ export class Editor {
 
   async run(isSame = true) {
     const undo = this.read();
-    if (await this.live.play(isSame)) find('seed').value = this.live.about.seed;
+    const ran = await this.live.play(isSame);
+    if (ran) find('seed').value = this.live.about.seed;
     else undo();
     this.live.draw();
+    return ran;
   }
 
   /** Opens a scenario of the library, or the recorded one again. */
@@ -72,7 +84,6 @@ export class Editor {
       const { source } = live.world;
       live.world.become(name === source.name ? source : { name, text: (await live.engine.ask({ show: name })).text });
     });
-    find('seeds').replaceChildren();
     await live.play(false);
     this.fill();
   }
@@ -84,6 +95,7 @@ export class Editor {
     const undo = this.read();
     const world = live.world.request();
     undo();
+    this.judged = unseeded(world);
     const counts = { pass: 0, fail: 0, unknown: 0 };
     const failed = [];
     const summary = document.createElement('p');
@@ -114,6 +126,19 @@ export class Editor {
     const names = checks.filter(({ verdict }) => verdict === 'fail').map(({ name }) => name);
     item.append(`: ${names.join(', ')}`);
     return item;
+  }
+
+  /** Runs a file of the user's, without the changes that were made to another scenario. */
+  async open(file) {
+    if (!file) return;
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2)] ?? 'utf-8';
+    [find('text').value, find('seed').value, find('file').value] = [new TextDecoder(encoding).decode(bytes), '', ''];
+    const { world } = this.live;
+    const { made } = world;
+    world.made = [];
+    if (!(await this.run(false))) world.made = made;
+    this.live.draw();
   }
 
   /** Saves the text under the name that the command line in the panel has. */

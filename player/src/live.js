@@ -18,6 +18,10 @@ export class Live {
     this.turn = 0;
     /** Start of the recorded part. A change keeps it, so that the page's moment stays in it. */
     this.from = 0;
+    /** Whether the recorded part was asked for, so that an address must name it. */
+    this.isOtherPart = false;
+    /** Worlds that the page has shown and left: address, changes and verdict of each. */
+    this.earlier = new Map();
     find('stop').addEventListener('click', () => this.engine.stop());
     find('copy').addEventListener('click', () => copy(find('copy'), this.about.command));
     find('undo-all').addEventListener('click', () => this.remake([]));
@@ -48,6 +52,8 @@ export class Live {
       if (!isLatest()) return;
       this.about = about;
       this.now = found.verdict;
+      this.isOtherPart = from > 0;
+      this.earlier.set(this.world.address(), { label: this.world.label(), verdict: found.verdict });
       this.show(found, isSame);
     });
     this.draw();
@@ -87,8 +93,23 @@ export class Live {
     text.setSelectionRange(start, start + (/\^+/.exec(trouble.message)?.[0].length ?? 1));
   }
 
+  /** Links to the other runs of this visit, at the same moment. */
+  drawEarlier() {
+    const others = [...this.earlier].filter(([address]) => address !== this.world.address() && address !== '');
+    find('earlier').hidden = others.length === 0;
+    find('earlier').querySelector('ul').replaceChildren(...others.map(([address, { label, verdict }]) => {
+      const item = document.createElement('li');
+      const button = item.appendChild(document.createElement('button'));
+      [button.type, button.className, button.textContent] = ['button', 'p-text', label];
+      button.addEventListener('click', () => { location.hash = location.hash.split('&')[0] + address; });
+      item.append(`: ${verdict}`);
+      return item;
+    }));
+  }
+
   draw() {
     const { world, about } = this;
+    this.drawEarlier();
     find('made').hidden = world.isRecorded || !about;
     const items = world.made.map((change) => {
       const item = document.createElement('li');

@@ -1,7 +1,7 @@
 // Puts the page together: one view of the run's present moment, drawn by each part.
 
 import { tell } from './about.js';
-import { address, missing, readAddress } from './address.js';
+import { address, missing, readAddress, recordedFrom } from './address.js';
 import { beatsOf, eventOf, instants } from './beats.js';
 import { onTheme, readColors, shadesOf } from './colors.js';
 import { buttons, jumps, keys, kindButtons, nodeFilter, speeds } from './controls.js';
@@ -17,7 +17,7 @@ import { Ring } from './ring.js';
 import { Run } from './run.js';
 import { SpaceTime } from './spacetime.js';
 import { States } from './states.js';
-import { instant } from './time.js';
+import { exact, instant } from './time.js';
 import { Timeline } from './timeline.js';
 import { Touch } from './touch.js';
 import { unpack } from './unpack.js';
@@ -232,7 +232,8 @@ class Page {
     this.timeline.draw();
     if (!this.cursor.isPlaying && !this.cursor.travel) {
       this.describe(view);
-      this.address = address(this.run, this.cursor, this.selected) + (this.live?.world.address() ?? '');
+      const part = this.live?.isOtherPart ? `&from=${exact(this.run.from)}` : '';
+      this.address = address(this.run, this.cursor, this.selected) + part + (this.live?.world.address() ?? '');
       if (location.hash !== this.address) history.replaceState(null, '', this.address);
     }
   }
@@ -300,6 +301,7 @@ async function start() {
     if (kept && isSame) page.goOn(kept);
     else page.cursor.set(page.run.from);
     if (live) live.from = page.run.from;
+    editor?.shown();
   };
   if (source && packed) {
     live = new Live(new World(source), new Engine(packed), recorded.verdict, show);
@@ -308,10 +310,11 @@ async function start() {
   /** Goes to an address: its world, then its moment. */
   const open = async (asked) => {
     const hash = live ? resolved(asked) : asked;
-    if (live && hash !== page.address && live.world.isElsewhere(hash)) {
+    const from = recordedFrom(hash) ?? undefined;
+    if (live && hash !== page.address && (live.world.isElsewhere(hash) || (from ?? page.run.from) !== page.run.from)) {
       const textOf = async (name) => (await live.engine.ask({ show: name })).text;
       if (!(await live.work('Loading…', () => live.world.read(hash, textOf)))) return;
-      await live.play(false);
+      await live.play(false, from);
       editor.fill();
     }
     const wrong = hash === page.address ? '' : missing(page.run, hash);
@@ -320,6 +323,8 @@ async function start() {
   };
   const wanted = location.hash;
   show(recorded, false);
+  // After a click, space plays instead of pressing the button again.
+  document.addEventListener('click', (event) => event.detail > 0 && event.target.closest('button')?.blur());
   addEventListener('hashchange', () => open(location.hash));
   open(wanted);
   document.documentElement.dataset.player = 'ready';

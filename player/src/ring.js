@@ -192,8 +192,9 @@ export class Ring {
     const around = this.walls.nodes.has(node + 1) ? 19 : isMarked ? 7 : troubles.length > 0 ? 5 : 0;
     const off = radius + letter * 0.95 + around;
     const outward = y < layout.middle - radius * 0.3 ? -1 : 1;
-    const side = x < layout.center ? [x - radius - around - 5, y, 'right'] : [x + radius + around + 5, y, 'left'];
-    const places = [[middle, y + outward * off, 'center'], side, [middle, y - outward * off, 'center']];
+    const sides = [[x - radius - around - 5, y, 'right'], [x + radius + around + 5, y, 'left']];
+    if (x >= layout.center) sides.reverse();
+    const places = [[middle, y + outward * off, 'center'], sides[0], [middle, y - outward * off, 'center'], sides[1]];
     sheet.label(isMarked || !isInside ? 0 : 1, words, places, { size: letter, fill: isDown ? color('alarm') : color('ink'), halo: color('ground') });
     const trouble = troubles.map(({ fault }) => spaced(fault).toLowerCase()).join(', ');
     const beyond = off + letter * 1.1;
@@ -217,13 +218,15 @@ export class Ring {
     if (view.selected?.operation && view.running.get(client)?.place === view.selected.operation) frame(3, 2, color('ink'));
     sheet.place({ client }, x, y, size);
     sheet.keepOff(x, y, size);
-    if (this.layout.clients.length > 16 || sheet.canvas.clientWidth < 500) return;
+    // Where there is little room, those are named that the caption is about.
+    const isActor = view.actors.includes(client);
+    if (!isActor && (this.layout.clients.length > 16 || sheet.canvas.clientWidth < 500)) return;
     const letter = this.letter * 0.85;
     const asked = view.running.get(client)?.asked;
     const words = sheet.fit(asked ? `${run.name(client)} ${asked}` : run.name(client), letter, letter * 11);
     const isRight = x > sheet.canvas.clientWidth / 2;
     const style = { size: letter, fill: color('muted'), halo: color('ground') };
     const at = (side) => [isRight ? x + size : x - size, y + side * (size + letter * 0.7), isRight ? 'right' : 'left'];
-    sheet.label(3, words, [at(-1), at(1)], style);
+    sheet.label(isActor ? 0 : 3, words, [at(-1), at(1)], isActor ? { ...style, fill: color('ink') } : style);
   }
 }

@@ -37,8 +37,9 @@ export class Sheet {
 
   /** Draws the labels, after all else. */
   drawLabels() {
-    const { clientWidth: width } = this.canvas;
-    const isFree = ([left, top, right, bottom]) => left >= 0 && right <= width
+    const { clientWidth: width, clientHeight: height } = this.canvas;
+    const isInside = ([left, top, right, bottom]) => left >= 0 && right <= width && top >= 0 && bottom <= height;
+    const isFree = ([left, top, right, bottom]) => isInside([left, top, right, bottom])
       && this.taken.every((box) => box[0] >= right || box[2] <= left || box[1] >= bottom || box[3] <= top);
     for (const { rank, text, places, style } of this.labels.sort((a, b) => a.rank - b.rank)) {
       const [wide, high] = [this.width(text, style.size), style.size * 1.1];
@@ -46,7 +47,7 @@ export class Sheet {
         const left = x - { left: 0, center: wide / 2, right: wide }[align];
         return [left, y - high / 2, left + wide, y + high / 2];
       };
-      const place = places.find((own) => isFree(box(own))) ?? (rank === 0 ? places[0] : null);
+      const place = places.find((own) => isFree(box(own))) ?? (rank === 0 ? places.find((own) => isInside(box(own))) ?? places[0] : null);
       if (!place) continue;
       this.taken.push(box(place));
       this.text(text, place[0], place[1], { ...style, align: place[2] });

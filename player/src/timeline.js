@@ -1,4 +1,4 @@
-// The slider is the run's timeline: who leads, what is broken, the steps of the story, the part that was recorded.
+// The slider is the run's timeline: who leads or how clients fare, what is broken, the steps of the story, the part that was recorded.
 
 import { color } from './colors.js';
 import { Sheet } from './sheet.js';
@@ -56,6 +56,7 @@ export class Timeline {
     for (const fault of run.document.faults.filter((each) => !each.is_idle)) {
       bar(fault.at, fault.until ?? run.ended, 14, 8, color('wall'));
     }
+    if (this.reigns.length === 0) this.outcomes(bar);
     const top = (place) => 24 + (place % 2) * 5;
     this.reigns.forEach(([from, until], place) => bar(from, until, top(place), 10, color('lead')));
     // Where several lead at once, their names stand one after the other.
@@ -77,6 +78,17 @@ export class Timeline {
     sheet.circle(x(cursor.time), 7, 6, { fill: color('ink') });
     this.box.setAttribute('aria-valuenow', Math.round(cursor.time));
     this.box.setAttribute('aria-valuetext', instant(cursor.time, run.ended));
+  }
+
+  /** Operations by the time of their start: those that succeeded, and the others on top. */
+  outcomes(bar) {
+    const { outcomes } = this.run.document;
+    const [most, length] = [Math.max(1, ...outcomes.map(([ok, not]) => ok + not)), this.run.ended / outcomes.length];
+    outcomes.forEach(([ok, not], place) => {
+      const [low, high] = [(17 * ok) / most, (17 * not) / most];
+      bar(place * length, (place + 1) * length, 40 - low, low, color('good'));
+      bar(place * length, (place + 1) * length, 40 - low - high, high, color('alarm'));
+    });
   }
 
   /** Only a part was recorded event by event. */

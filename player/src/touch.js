@@ -1,7 +1,7 @@
 // Buttons that change the run: what is selected, at the instant that the page shows.
 
-import { cures, messageChanges, nodeChanges, requestTo } from './changes.js';
-import { duration } from './time.js';
+import { cures, messageChanges, nodeChanges, requestTo, timeoutOf } from './changes.js';
+import { duration, instant } from './time.js';
 
 /** Powers of ten between two lengths of time. */
 function lengths(least, most) {
@@ -26,18 +26,30 @@ export class Touch {
     return Math.ceil(time) + (isAtEvent ? 1 : 0);
   }
 
+  /** Whether a fault at this instant would strike. */
+  canStrike() {
+    return this.now() < Math.min(this.run.document.heals, this.run.ended);
+  }
+
   node(box, node) {
     const { run } = this;
     const [name, now] = [run.name(node + 1), this.now()];
     const isUp = (run.life(node, now) ?? 'up') === 'up';
     this.buttons(box, 'changes', cures(run, node, now));
+    if (!this.canStrike()) {
+      const { heals } = run.document;
+      const why = heals < run.ended ? `Faults strike before ${instant(heals, run.ended)} only; then everything heals.` : 'The run ends here.';
+      box.appendChild(document.createElement('p')).textContent = `${why} Go back to change this node.`;
+      return;
+    }
     const id = Math.max(-1, ...run.document.fault_lines) + 1;
     const row = this.buttons(box, 'faults', nodeChanges(name, isUp, id), 'for');
+    if (isUp) this.add(row, 'changes', timeoutOf(name));
     if (this.run.document.clients.length > 0) this.add(row, 'requests', requestTo(name));
   }
 
   message(box, flight) {
-    this.buttons(box, 'changes', messageChanges(this.run, flight), 'by');
+    this.buttons(box, 'changes', messageChanges(this.run, flight, this.now()), 'by');
   }
 
   buttons(box, list, actions, word) {
@@ -56,7 +68,7 @@ export class Touch {
       const now = this.now();
       const change = { list, line: line(this.length[list], now) };
       // What a message is told may be before this instant.
-      this.apply(change, list === 'faults' || change.line.startsWith('End(') ? now : 0);
+      this.apply(change, list === 'faults' || /^(End|Timeout|Deliver)\(/.test(change.line) ? now : 0);
     });
   }
 

@@ -61,6 +61,12 @@ export class World {
     return parts.map(([key, value]) => `&${key}=${encodeURIComponent(value)}`).join('');
   }
 
+  /** The world in a line: its file, its seed and its changes. */
+  label() {
+    const parts = [this.file, this.seed === null ? '' : `seed ${this.seed}`, ...this.made.map(({ line }) => line)];
+    return parts.filter(Boolean).join(' · ');
+  }
+
   /** Whether an address is of another world than this. */
   isElsewhere(hash) {
     const parts = [...new URLSearchParams(hash.replace(/^#/, ''))].filter(([key]) => KEYS.includes(key));

@@ -200,6 +200,7 @@ pub fn write_comparison(input: &Comparison, folder: &Path) -> Result<Vec<PathBuf
         words: input.conclusions.clone(),
         replay: input.replay.clone(),
         pictures,
+        narrow: input.phases.iter().map(|table| ("phases.svg".into(), slide(table))).collect_vec(),
         tables: input.shown().map(|metric| input.table(metric)).collect_vec(),
     };
     write_study(&study, folder)
@@ -242,6 +243,7 @@ pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportE
     let mut tables = vec![input.table()];
     tables.extend(input.sensitivity.iter().map(|own| input.sensitivity_table(own)));
     let study = Study {
+        narrow: Vec::new(),
         title: format!("{} · {}", input.title, count(input.points.len() as u64, "point")),
         words: input.conclusions.clone(),
         replay: String::new(),
@@ -258,6 +260,7 @@ pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportE
 /// What could not be written. Each file is written whole or not at all.
 pub fn write_stability(input: &Stability, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let study = Study {
+        narrow: Vec::new(),
         title: format!("{} · tipping points", input.title),
         words: input.conclusions.clone(),
         replay: String::new(),

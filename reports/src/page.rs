@@ -88,10 +88,7 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> String {
         pictures.iter().partition(|(name, _)| name.starts_with("witness") || name.starts_with("cycle"));
     body.push_str(&checks(run));
     let narrow = run_pictures(&Run { is_slide: true, ..*run });
-    for (name, svg) in witnesses.into_iter().chain(plots) {
-        let other = narrow.iter().find(|(own, _)| own == name);
-        body.push_str(&other.map_or_else(|| figure(svg), |(_, other)| figure_of_both(svg, other)));
-    }
+    body.push_str(&figures(witnesses.into_iter().chain(plots), &narrow));
     body.push_str(&faults(record));
     let numbers = metrics(run.metrics) + &marks(record) + &network(record);
     body.push_str(&format!("<details>\n<summary>Metrics</summary>\n{numbers}</details>\n"));
@@ -144,8 +141,17 @@ fn whole(title: &str, head: &str, above: &str, body: &str) -> String {
     )
 }
 
+/// Pictures inside the page, each with its namesake for narrow screens if there is one.
+pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> String {
+    let both = |(name, svg): &Picture| {
+        let other = narrow.iter().find(|(own, _)| own == name);
+        other.map_or_else(|| figure(svg), |(_, other)| figure_of_both(svg, other))
+    };
+    pictures.into_iter().map(both).collect()
+}
+
 /// A picture inside the page; it carries its own title and description.
-pub(crate) fn figure(svg: &str) -> String {
+fn figure(svg: &str) -> String {
     // Inside a page the width is the page's; the view box keeps the shape.
     format!("<figure>\n{svg}</figure>\n")
 }

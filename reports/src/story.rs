@@ -108,6 +108,8 @@ fn struck(record: &Record, place: usize, fault: &Injection) -> String {
         ("Restart", false) => format!("{} {}", subject(&fault.targets), verb("restarts", "restart")),
         ("Drop", _) => format!("{} is lost", fault.detail),
         ("Delay", _) if fault.until == Some(fault.at) => format!("{} is late", fault.detail),
+        ("Deliver", _) => format!("{} is sent with a latency set by hand", fault.detail),
+        ("Timeout", _) => format!("the {} fires early", fault.detail),
         ("Duplicate", _) if fault.until == Some(fault.at) => format!("{} comes twice", fault.detail),
         ("ClockForward", false) => format!("the clock of {} jumps forward", subject(&fault.targets)),
         ("ClockBack", false) => format!("the clock of {} jumps back", subject(&fault.targets)),

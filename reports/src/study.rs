@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use sim_core::lists::CollectVec as _;
 
 use crate::page::Picture;
-use crate::page::{figure, page, table};
+use crate::page::{figures, page, table};
 use crate::text::escape;
 use crate::write::{PAGE, ReportError, make_folder, write_file};
 
@@ -36,6 +36,8 @@ pub struct Study {
     pub replay: String,
     /// The pictures: file name and SVG.
     pub pictures: Vec<Picture>,
+    /// Those of them that have another form for narrow screens, under the same names.
+    pub narrow: Vec<Picture>,
     /// The tables below them.
     pub tables: Vec<Table>,
 }
@@ -54,9 +56,7 @@ pub fn study_page(study: &Study) -> String {
     if !study.replay.is_empty() {
         body.push_str(&format!("<p>Again: <code>{}</code></p>\n", escape(&study.replay)));
     }
-    for (_, svg) in &study.pictures {
-        body.push_str(&figure(svg));
-    }
+    body.push_str(&figures(&study.pictures, &study.narrow));
     let tables = study.tables.iter().map(|own| {
         let head: Vec<&str> = own.head.iter().map(String::as_str).collect_vec();
         table(&own.title, &head, &own.rows, &own.numbers)
@@ -96,6 +96,7 @@ mod tests {
             words: vec!["choose a".into()],
             replay: "squall compare".into(),
             pictures: vec![("effect.svg".into(), "<svg></svg>".into())],
+            narrow: Vec::new(),
             tables: vec![Table {
                 title: "Numbers".into(),
                 head: vec!["policy".into(), "mean".into()],

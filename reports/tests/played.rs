@@ -29,7 +29,12 @@ fn the_page_is_one_file_and_the_same_each_time() {
     record.scenario = "</script><script>alert(1)</script>".into();
     let (recording, notes) = (Recording::default(), vec!["<b>notes</b>".to_string()]);
     let write = || {
-        let played = Played { recording: &recording, notes: &notes, fault_lines: &[] };
+        let played = Played {
+            recording: &recording,
+            notes: &notes,
+            fault_lines: &[],
+            duration: sim_core::time::Span::secs(1),
+        };
         let paths = write_played(&Run::of(&record), &played, &folder).expect("written");
         std::fs::read_to_string(&paths[0]).expect("the page")
     };

@@ -157,7 +157,7 @@ fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String
     });
     let opening = loaded.opening().paragraphs("run", &loaded.name);
     let fault_lines = loaded.scenario.fault_ids();
-    let played = Played { recording: &recording, notes: &opening, fault_lines: &fault_lines };
+    let played = Played { recording: &recording, notes: &opening, fault_lines: &fault_lines, duration: loaded.scenario.run.duration };
     let document = reports::play::document(&run, &played);
     // The document is written once: it may have many megabytes.
     Ok(format!("{{\"about\":{},\"document\":{document}}}", Value::to_string(&about)))

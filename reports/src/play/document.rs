@@ -23,6 +23,8 @@ use crate::style::{epoch_word, leads, rises};
 const ANSWER_MAX: usize = 120;
 /// The most changes of roles.
 const STATUSES_MAX: usize = 50_000;
+/// The number of parts in which the timeline counts operations.
+const PARTS: usize = 120;
 
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
@@ -44,6 +46,10 @@ pub(super) struct Document<'a> {
     notes: &'a [String],
     faults: Vec<FaultRow<'a>>,
     fault_lines: &'a [u32],
+    /// When all faults heal.
+    heals: Time,
+    /// Operations by the part of the run in which they began: those that succeeded, and the others.
+    outcomes: Vec<[u32; 2]>,
     statuses: Statuses<'a>,
     lives: Lives,
     checks: Vec<Check<'a>>,
@@ -142,6 +148,8 @@ impl<'a> Document<'a> {
             notes: played.notes,
             faults: faults(record, played.fault_lines),
             fault_lines: played.fault_lines,
+            heals: Time::ZERO + played.duration,
+            outcomes: outcomes(record),
             statuses: statuses(record),
             lives: lives(record),
             checks: checks(run),
@@ -174,6 +182,15 @@ fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
         is_idle: fault.no_effect().is_some(),
     };
     record.faults.iter().enumerate().map(row).collect_vec()
+}
+
+fn outcomes(record: &Record) -> Vec<[u32; 2]> {
+    let mut parts = vec![[0; 2]; PARTS];
+    for entry in &record.history.entries {
+        let part = (entry.invoked.0 / (record.ended.0 / PARTS as u64 + 1)) as usize;
+        parts[part.min(PARTS - 1)][usize::from(!entry.is_ok())] += 1;
+    }
+    parts
 }
 
 fn statuses(record: &Record) -> Statuses<'_> {

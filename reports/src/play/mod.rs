@@ -10,6 +10,7 @@ mod scripts;
 mod source;
 
 use sim_core::recording::Recording;
+use sim_core::time::Span;
 
 use self::document::Document;
 use crate::input::Run;
@@ -26,6 +27,8 @@ pub struct Played<'a> {
     pub notes: &'a [String],
     /// The identities of the scenario's fault lines, by which a change names them.
     pub fault_lines: &'a [u32],
+    /// Length of the phase in which faults may strike.
+    pub duration: Span,
 }
 
 /// The document that the player shows, as JSON.

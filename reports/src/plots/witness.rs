@@ -16,7 +16,7 @@ use crate::heading::{Key, heading, keys, violation};
 use crate::labels::Taken;
 use crate::lanes::end_of;
 use crate::style::{
-    ALARM, Color, End, GRID, GROUND, INK, LABEL, MARGIN, MUTED, PAPER, PLUM, SMALL, VERMILLION,
+    ALARM, Color, End, GRID, GROUND, INK, LABEL, MARGIN, MUTED, PAPER, PLUM, SLIDE, SMALL, VERMILLION,
 };
 use crate::text::{fit, wrap};
 
@@ -156,7 +156,10 @@ fn draw_bar(canvas: &mut Canvas, exhibit: &Exhibit<'_>, bar: Rect, number: usize
     let digit = SMALL.bold().color(PAPER).middle();
     canvas.text(bar.x + 15.0, middle + 5.0, &number.to_string(), &digit);
     if room > 0.0 {
-        let text = fit(&exhibit.words, SMALL.size, false, bar.w - 38.0);
+        // The value says more than the beginning; the list below has all of it.
+        let is_whole = SMALL.width(&exhibit.words) <= bar.w - 38.0;
+        let value = exhibit.words.rsplit(' ').next().filter(|_| !is_whole && bar.w < 120.0);
+        let text = fit(value.unwrap_or(&exhibit.words), SMALL.size, false, bar.w - 38.0);
         canvas.text(bar.x + 31.0, middle + 5.0, &text, &SMALL);
     }
 }
@@ -379,7 +382,9 @@ fn words(
         y += 21.0;
     }
     y += 6.0;
-    for step in witness.story.iter().take(24) {
+    // A slide leaves the argument to whoever shows it.
+    let most = if canvas.width() <= SLIDE { 0 } else { 24 };
+    for step in witness.story.iter().take(most) {
         canvas.rect(Rect::new(MARGIN + 12.0, y - 9.0, 7.0, 7.0), &Paint::solid(ALARM));
         for line in wrap(step, LABEL.size, false, room, 4) {
             canvas.text(MARGIN + 34.0, y, &line, &LABEL);

@@ -9,11 +9,13 @@ use sim_core::time::Time;
 
 use crate::style::leads;
 
-/// Before a violation, a node that was for one leader is for another after its restart: when, and in words.
+/// Before a violation, a node that was for one leader of the last epoch is for another after its restart: when, and in words.
 pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time, String)> {
     let violation = record.violation.as_ref()?;
     let elected = record.statuses.iter().filter(|change| leads(&change.role) && change.at <= violation.at);
-    let leaders: SortedSet<String> = elected.map(|change| record.name_of(change.node)).collect();
+    let epoch = elected.clone().next_back()?.epoch;
+    let rivals = elected.filter(|change| change.epoch == epoch);
+    let leaders: SortedSet<String> = rivals.map(|change| record.name_of(change.node)).collect();
     let found = recording.nodes.iter().enumerate().flat_map(|(node, tracks)| {
         let own = tracks.iter().filter_map(move |track| {
             let (name, _) = recording.fields.get_index(track.field as usize)?;
@@ -25,18 +27,19 @@ pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time,
         let (event, before, after) = change_of_mind(recording, track, &leaders)?;
         let at = Time(recording.events.at[..=event].iter().sum());
         let who = record.name_of(Peer::node(node as u32));
-        Some((at, format!("{who}: {name} {after}, though before its restart: {name} {before}")))
+        (at <= violation.at)
+            .then_some((at, format!("{who}: {name} {after}, though before its restart: {name} {before}")))
     });
-    changed.filter(|(at, _)| *at <= violation.at).min()
+    changed.max()
 }
 
-/// The event at which a field names another leader than before a restart of its node, with both leaders.
+/// The last event at which a field names another leader than before a restart of its node, with both leaders.
 fn change_of_mind<'a>(
     recording: &'a Recording,
     track: &Track,
     leaders: &SortedSet<String>,
 ) -> Option<(usize, &'a str, &'a str)> {
-    let (mut event, mut known, mut is_new) = (0, None, false);
+    let (mut event, mut known, mut is_new, mut found) = (0, None, false, None);
     for (gap, value) in track.at.iter().zip(&track.value) {
         event += *gap as usize;
         is_new |= is_boot(recording, event);
@@ -45,11 +48,11 @@ fn change_of_mind<'a>(
             continue;
         }
         if let Some(before) = known.filter(|before| is_new && *before != value) {
-            return Some((event, before, value));
+            found = Some((event, before, value));
         }
         (known, is_new) = (Some(value), false);
     }
-    None
+    found
 }
 
 fn is_boot(recording: &Recording, event: usize) -> bool {

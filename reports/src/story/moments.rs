@@ -19,7 +19,7 @@ use crate::case::Case;
 use crate::evidence::words;
 use crate::input::Run;
 use crate::number::{duration, whole};
-use crate::style::{epoch_word, in_epoch};
+use crate::style::{epoch_word, in_epoch, rises};
 
 /// The most moments.
 const MOMENTS_MAX: usize = 6;
@@ -52,6 +52,7 @@ pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Momen
     detection(run.record, &mut all);
     collapse(run.record, &mut all);
     answers(run, &mut all);
+    outline(run.record, &mut all);
     if let Some(recording) = recording {
         marks(recording, &mut all);
         if let Some((at, text)) = forgotten(run.record, recording) {
@@ -117,7 +118,12 @@ fn violations(run: &Run<'_>, all: &mut Candidates) {
 
 fn faults(record: &Record, all: &mut Candidates) {
     let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
-    for (nth, (place, fault)) in faults.take(3).enumerate() {
+    let mut faults = faults.collect_vec();
+    // A run that ends in a violation is told from its end.
+    if record.violation.is_some() {
+        faults.reverse();
+    }
+    for (nth, (place, fault)) in faults.into_iter().take(3).enumerate() {
         all.add(if nth == 0 { 75 } else { 45 }, "fault", fault.at, struck(record, place, fault));
         if let Some(until) = fault.until.filter(|until| *until > fault.at && nth == 0) {
             all.add(40, "heal", until, ended(record, fault));
@@ -147,7 +153,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
     let told = |change: &StatusChange, verb: &str| {
         format!("{} {verb}{}", record.name_of(change.node), in_epoch(word, change.epoch))
     };
-    if let Some((change, office)) = stepped_down {
+    if let Some((change, office)) = stepped_down.filter(|_| record.violation.is_none()) {
         // Where another takes over then or later, that says more.
         let is_then = |next: &StatusChange| next.at + TOGETHER >= change.at && next.node != change.node;
         let next = new.iter().find(|next| next.role == office && is_then(next));
@@ -156,6 +162,10 @@ fn leaders(record: &Record, all: &mut Candidates) {
             None => (change.at, told(change, &format!("is {} again", change.role))),
         };
         all.add(42, "leader", at, text);
+    }
+    if record.violation.is_some() {
+        // The last two are those that it may be about.
+        new.drain(..new.len().saturating_sub(2));
     }
     for (nth, change) in new.into_iter().enumerate() {
         let is_next = !after_fault && fault.is_some_and(|at| change.at > at);
@@ -326,10 +336,19 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
     }
     // What the first fault costs its clients.
     let fault = record.effective_faults().next().map(|fault| fault.at);
-    if let Some(entry) = fault.and_then(first) {
+    if let Some(entry) = fault.and_then(first).filter(|_| record.violation.is_none()) {
         let text = format!("first failure after the fault: {}", answered(record, entry, None));
         all.add(50, "answer", entry.completed, text);
     }
+}
+
+/// What every run has, for a story of few moments: its start, the first node that stands for election, its end.
+fn outline(record: &Record, all: &mut Candidates) {
+    if let Some(change) = record.statuses.iter().find(|change| rises(&change.role)) {
+        all.add(20, "leader", change.at, format!("{} becomes {}", record.name_of(change.node), change.role));
+    }
+    all.add(2, "mark", Time::ZERO, "the run starts".into());
+    all.add(1, "mark", record.ended, "the run ends".into());
 }
 
 /// The first and the last time that the rarest marks were made.
