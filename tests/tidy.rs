@@ -32,7 +32,8 @@ fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
     found
 }
 
-const CODE: &[&str] = &["src", "files", "sim-core", "models", "checks", "scenarios", "reports", "tests"];
+const CODE: &[&str] =
+    &["src", "derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "tests"];
 
 fn shown(path: &Path) -> String {
     path.strip_prefix(root()).unwrap_or(path).display().to_string()

@@ -55,7 +55,7 @@ fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
         });
         for seed in study.plan.seeds.clone() {
             let verdict = if own.is_some() { "pass" } else { "fail" }.to_string();
-            let (fingerprint, metrics) = (String::new(), metrics.clone());
+            let (fingerprint, metrics) = (String::new(), metrics.clone().into_iter().collect());
             let world = World { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };
             worlds.extend(vec![(WorldKey { seed, candidate }, world)]);
         }

@@ -6,6 +6,7 @@ use models::model::{Cluster, Model};
 use scenarios::determinism::{check, check_model};
 use scenarios::load;
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::time::Span;
@@ -15,7 +16,7 @@ use sim_core::world::NodeGroup;
 static LEAK: AtomicU64 = AtomicU64::new(0);
 
 /// A ring whose third node, in its third life as a sender, puts a global counter into a message.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 struct Leaky {
     leaks: bool,
 }

@@ -118,7 +118,7 @@ impl Database {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+    use sim_core::sorted::SortedMap;
 
     use super::may_lead;
     use crate::replication::config::{Commit, Replication};
@@ -130,7 +130,7 @@ mod tests {
         let check = |commit, others: &[(u64, u64)], report, expected| {
             let settings = Replication { commit, maximum_lag_on_failover: 10, ..Replication::default() };
             let position = |(epoch, index): &(u64, u64)| Position { epoch: *epoch, index: *index };
-            let others: BTreeMap<Peer, Position> =
+            let others: SortedMap<Peer, Position> =
                 (1..).map(Peer::node).zip(others.iter().map(position)).collect();
             let found = may_lead(&settings, 5, Position { epoch: 2, index: 50 }, &others, report);
             assert_eq!(found, expected, "{commit:?} {others:?} {report}");

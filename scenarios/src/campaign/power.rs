@@ -8,7 +8,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 
 use super::disk::Disk;
@@ -76,7 +75,7 @@ impl Simulated {
                         };
                         [&file.bytes[..file.synced], &rest].concat()
                     };
-                    all.push(names.iter().map(|(path, i)| (path.clone(), content(&files[*i]))).collect_vec());
+                    all.push(names.iter().map(|(path, i)| (path.clone(), content(&files[*i]))).collect());
                 }
             }
         }

@@ -101,7 +101,7 @@ impl Trial {
             for candidate in 0..self.candidates {
                 let gain = if candidate == 0 { 0.0 } else { self.gain };
                 let value = |m: usize| (m.to_string(), shared[m] + self.shape.own(candidate, rng) + gain);
-                let metrics: SortedMap<String, f64> = (0..self.metrics).map(value).collect_vec();
+                let metrics: SortedMap<String, f64> = (0..self.metrics).map(value).collect();
                 let (fingerprint, verdict) = (String::new(), "pass".into());
                 let world =
                     World { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };

@@ -90,18 +90,18 @@ impl Seen {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use sim_core::sorted::SortedSet;
 
     use super::Seen;
 
     #[test]
     fn the_chance_of_something_new_falls_as_runs_repeat_each_other() {
         let mut seen = Seen::default();
-        assert!(seen.add(BTreeSet::from([1, 2])));
+        assert!(seen.add(SortedSet::from([1, 2])));
         assert_eq!(seen.chance_of_new(), 1.0);
-        assert!(!seen.add(BTreeSet::from([1, 2])));
+        assert!(!seen.add(SortedSet::from([1, 2])));
         assert_eq!(seen.chance_of_new(), 0.0);
-        assert!(seen.add(BTreeSet::from([1, 3])));
+        assert!(seen.add(SortedSet::from([1, 3])));
         assert!((seen.chance_of_new() - 1.0 / 3.0).abs() < 1e-12);
         assert_eq!(seen.count(), 3);
     }

@@ -8,13 +8,14 @@ use models::model::{Cluster, Model};
 use scenarios::run::{Outcome, RunOptions, run};
 use scenarios::{Loaded, registry};
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::history::Answer;
 use sim_core::node::{Context, Node, Reply, Request};
 use sim_core::peer::Peer;
 use sim_core::value::{Call, Value};
 use sim_core::world::NodeGroup;
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 struct Desk;
 
 /// The last ticket, and the client that has the key, counted from 1.
@@ -66,7 +67,7 @@ impl Model for Desk {
 }
 
 /// Tickets are numbered 1, 2, 3 …
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 struct Tickets;
 
 impl Object for Tickets {

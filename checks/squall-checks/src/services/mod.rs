@@ -275,7 +275,7 @@ pub(crate) mod tests {
     #[test]
     fn instances_are_one_service_and_windows_one_run() {
         let found = figures(&record()).expect("a graph");
-        let names: Vec<&str> = found.services.iter().map(|service| service.name.as_str()).collect_vec();
+        let names: Vec<&str> = found.services.iter().map(|service| service.name.as_str()).collect();
         assert_eq!(names, ["users", "db"]);
         let (users, db) = (&found.services[0], &found.services[1]);
         assert_eq!((users.requests, users.errors, users.rate), (200, 30, 100.0));
@@ -290,7 +290,7 @@ pub(crate) mod tests {
     fn a_rate_is_over_the_time_in_which_a_service_worked() {
         let tell = |list: &[(u64, i64)]| -> Vec<Measure> {
             let one = |(s, value): &(u64, i64)| Measure { at: Time(*s), node: Peer::node(0), value: *value };
-            list.iter().map(one).collect_vec()
+            list.iter().map(one).collect()
         };
         assert_eq!(
             served_until(&tell(&[(10, 500), (20, 500), (30, 5)])),

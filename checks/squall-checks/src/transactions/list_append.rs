@@ -441,7 +441,7 @@ pub(crate) mod tests_support {
                 attempts: 1,
                 answered_by: None,
             })
-            .collect_vec();
+            .collect();
         entries.sort_by_cached_key(|entry| entry.invoked_index);
         History { entries }
     }
