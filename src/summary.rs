@@ -165,7 +165,7 @@ fn faults(outcome: &Outcome) -> String {
     let missed = match missed {
         0 => String::new(),
         _ => format!(
-            "  {missed} more struck nobody: no node had the role, {whose} targets were down, or `keep_up` or `calm` spared them\n"
+            "  {missed} more struck nobody: no node had the role, {whose} targets were down, or `min_running` or `quiet_period` spared them\n"
         ),
     };
     format!("\nfaults\n{}{more}{missed}", rows("  ", &listed))

@@ -199,7 +199,9 @@ fn file_path(path: &str) -> String {
     match path.split_once('.') {
         _ if path == "groups" => "cluster".into(),
         _ if path.starts_with("schedule") => "run".into(),
-        Some((group, field)) if group.starts_with("groups[") => format!("cluster.{field}"),
+        Some((group, field)) if group.starts_with("groups[") => {
+            format!("cluster.{}", field.replace("places", "zones"))
+        }
         _ => path.to_string(),
     }
 }
@@ -380,12 +382,12 @@ fn checks(scenario: &Scenario) -> Result<(), Wrong> {
             names,
         })?;
         if matches!(check, CheckSpec::Live(_)) && scenario.run.calm == Span::ZERO {
-            return plain(path, "this check requires a quiet period; add `calm: …` to `run`");
+            return plain(path, "this check requires a quiet period; add `quiet_period: …` to `run`");
         }
         if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.settle + scenario.run.calm) {
             return plain(
                 path,
-                "the run ends sooner than this after the last fault; lengthen `settle` or `calm`",
+                "the run ends sooner than this after the last fault; lengthen `settle` or `quiet_period`",
             );
         }
         if *check == CheckSpec::Linearizable

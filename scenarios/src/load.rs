@@ -17,7 +17,7 @@ use crate::library::comment_of;
 use crate::opening::Opening;
 use crate::presets;
 use crate::schema::{CheckSpec, Expect, LimitsSpec, Scenario, plain_link};
-use crate::text::{Diagnostic, Document, Source, brief};
+use crate::text::{Diagnostic, Document, Source, brief, with_former_names};
 
 /// A scenario that has been read and checked; running it cannot fail.
 #[derive(Clone, Debug)]
@@ -192,7 +192,9 @@ fn doubtful(scenario: &Scenario) -> Vec<String> {
     for (i, line) in scenario.faults.iter().enumerate() {
         let (keep_up, nodes) = (line.keep_up, scenario.cluster.nodes);
         if keep_up >= nodes && keep_up > 0 {
-            found.push(format!("faults[{i}].keep_up: {keep_up} of {nodes} nodes: the fault strikes nobody"));
+            found.push(format!(
+                "faults[{i}].min_running: {keep_up} of {nodes} nodes: the fault strikes nobody"
+            ));
         }
     }
     let (model, name) = (scenario.model.get(), scenario.model.name());
@@ -204,7 +206,7 @@ fn doubtful(scenario: &Scenario) -> Vec<String> {
             let offered = Ask::PLAIN.iter().filter(|ask| model.offers(&ask.call(Value::Nil, 0)));
             let offered: Vec<String> = offered.map(|ask| format!("{ask:?}")).collect_vec();
             found.push(format!(
-                "clients[{i}].mix: {name} as configured here has no \"{ask}\", and its nodes reject each; it has {}",
+                "clients[{i}].workload: {name} as configured here has no \"{ask}\", and its nodes reject each; it has {}",
                 offered.join(", ")
             ));
         }
@@ -369,7 +371,10 @@ impl Scenario {
             plain
         });
         let hashed = plain.as_ref().unwrap_or(self);
-        format!("{:016x}", content(&ron::ser::to_string(erased(hashed)).unwrap_or_default()))
+        format!(
+            "{:016x}",
+            content(&with_former_names(&ron::ser::to_string(erased(hashed)).unwrap_or_default()))
+        )
     }
 
     /// The same without tags, as capsules have it: a run is no piece of the library.
@@ -423,7 +428,7 @@ mod tests {
             let read =
                 Loaded::parse("brief", &text, &[]).unwrap_or_else(|why| panic!("{name}: {why}\n{text}"));
             assert_eq!(read.scenario, scenario, "{name}");
-            let is_brief = !text.contains("keep_up: 0") && text.len() < scenario.to_text().len();
+            let is_brief = !text.contains("min_running: 0") && text.len() < scenario.to_text().len();
             assert!(
                 is_brief || !["gossip/plumtree-repair", "quorum/pbs-ssd"].contains(&name),
                 "{name}:\n{text}"

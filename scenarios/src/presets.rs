@@ -109,12 +109,12 @@ pub const PRESETS: &[Preset] = &[
     preset(
         "rolling-restart",
         "every two seconds one node restarts while all others run",
-        r#"(when: Every(gap: Fixed("2s")), target: InTurn, fault: Crash(KeepAll), lasts: Fixed("500ms"), keep_up: 2)"#,
+        r#"(when: Every(gap: Fixed("2s")), target: InTurn, fault: Crash(KeepAll), lasts: Fixed("500ms"), min_running: 2)"#,
     ),
     preset(
         "cascading-crashes",
         "each crash brings down another node, until two are left",
-        r#"(when: At("2s"), fault: Crash(KeepAll), lasts: Fixed("4s")), (when: On(event: Crashes, after: "300ms", times: 5), fault: Crash(KeepAll), lasts: Fixed("4s"), keep_up: 2)"#,
+        r#"(when: At("2s"), fault: Crash(KeepAll), lasts: Fixed("4s")), (when: On(event: Crashes, after: "300ms", times: 5), fault: Crash(KeepAll), lasts: Fixed("4s"), min_running: 2)"#,
     ),
     preset(
         "power-failure",

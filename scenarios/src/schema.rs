@@ -93,7 +93,7 @@ pub struct ClusterSpec {
     #[serde(default)]
     pub clock: ClockConfig,
     /// Zones of the nodes, assigned in turn. Default: all zones of the topology.
-    #[serde(default)]
+    #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
     /// Nodes with settings of their own. Default: all nodes have those of `model`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -157,7 +157,7 @@ pub struct RunSpec {
     #[serde(default)]
     pub settle: Span,
     /// Length of the quiet period after recovery. Clients still issue operations, and `Live` judges these. Default: 0.
-    #[serde(default)]
+    #[serde(default, rename = "quiet_period", alias = "calm")]
     pub calm: Span,
     /// Time for pending operations to complete. Clients issue no new ones. Default: 0.
     #[serde(default)]
@@ -270,7 +270,7 @@ pub enum CheckSpec {
     Invariants,
     /// At least this share of all operations succeeded.
     Available(Ratio),
-    /// At least this share of the operations issued in the quiet period (`run.calm`) succeeded.
+    /// At least this share of the operations issued in the quiet period (`run.quiet_period`) succeeded.
     Live(Ratio),
     /// Operations succeed again within this time after the last fault has healed, and keep succeeding.
     Recovers(Span),

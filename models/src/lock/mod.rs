@@ -94,10 +94,10 @@ impl Model for LockService {
         };
         for (i, client) in clients.iter().enumerate() {
             if client.mix.operations.iter().any(|(ask, _)| !offered.contains(ask)) {
-                return Err((format!("clients[{i}].mix.operations"), why.into()));
+                return Err((format!("clients[{i}].workload.operations"), why.into()));
             }
             if self.purpose == Purpose::Clients && client.mix.keys > 0 {
-                return Err((format!("clients[{i}].mix.keys"), "0: there is one lock".into()));
+                return Err((format!("clients[{i}].workload.keys"), "0: there is one lock".into()));
             }
         }
         Ok(())

@@ -18,6 +18,7 @@ use crate::hash::unit;
 #[serde(deny_unknown_fields)]
 pub struct CacheConfig {
     /// Maximum number of entries, at least 1.
+    #[serde(rename = "capacity", alias = "room")]
     pub room: u32,
     /// Time to live of an entry. Default: unlimited.
     #[serde(default)]
@@ -101,7 +102,7 @@ impl CacheConfig {
     /// The first invalid field, and why it is invalid.
     pub fn validate(&self) -> Result<(), String> {
         if self.room == 0 {
-            return Err("room: for at least 1".into());
+            return Err("capacity: at least 1".into());
         }
         if self.refresh_after.is_some() && self.early.is_some() {
             return Err("refresh_after: excludes early, which computes entries again too".into());

@@ -17,6 +17,7 @@ pub struct DedupConfig {
     /// Time to live of a stored reply.
     pub ttl: Span,
     /// Maximum number of stored replies. A full store drops the oldest.
+    #[serde(rename = "capacity", alias = "room")]
     pub room: u32,
 }
 

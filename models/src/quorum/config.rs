@@ -61,7 +61,7 @@ pub struct Quorum {
     /// Number of nodes on the ring at the start, the first by index. The others only coordinate. Default: all nodes.
     #[serde(default)]
     pub members: Option<u32>,
-    /// Number of replicas in each region, with regions from `cluster.places`. Times the number of regions, it must
+    /// Number of replicas in each region, with regions from `cluster.zones`. Times the number of regions, it must
     /// equal `n`. Default: any placement.
     #[serde(default)]
     pub per_region: Option<u32>,
@@ -348,7 +348,7 @@ impl Quorum {
                 Err(format!("1 to {}, the number of replicas n, found {k}", self.n))
             }
             Level::LocalOne | Level::LocalQuorum | Level::EachQuorum if regions < 2 => {
-                Err("levels by region need cluster.places in two regions at least".to_string())
+                Err("levels by region need cluster.zones in two regions at least".to_string())
             }
             _ => Ok(()),
         }

@@ -36,6 +36,7 @@ pub struct Raft {
     /// Handling of reads. Default: `Log`.
     pub reads: Reads,
     /// Batch window: time for which a leader collects requests before it sends them to the followers together. Default: 0.
+    #[serde(rename = "batch_window", alias = "gather")]
     pub gather: Span,
     /// Maximum number of entries in one append message. Default: 256.
     pub batch_entries_max: u32,

@@ -25,7 +25,7 @@ pub(super) fn validate(
                 let message = format!(
                     "Invoke({method}) does not exist; `users.calls` has {known} calls, starting at Invoke(0)"
                 );
-                return refuse(format!("clients[{i}].mix.operations[{j}]"), message);
+                return refuse(format!("clients[{i}].workload.operations[{j}]"), message);
             }
         }
         match group.routing {

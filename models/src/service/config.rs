@@ -56,7 +56,7 @@ pub struct Users {
     #[serde(default = "one")]
     pub nodes: u32,
     /// Zones of the nodes, assigned in turn. A fault of a whole zone strikes users there, too. Default: those of the cluster.
-    #[serde(default)]
+    #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
     /// Calls of the users. The operation `Invoke(i)` makes the i-th call, any other operation the first.
     pub calls: Vec<Edge>,
@@ -78,7 +78,7 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub queue: Discipline,
     /// Maximum queue length; the instance rejects any work beyond it. Default: unlimited.
-    #[serde(default)]
+    #[serde(default, rename = "queue_capacity", alias = "room")]
     pub room: Option<u32>,
     /// Load shedding: conditions under which an instance rejects work on arrival. Default: none.
     #[serde(default)]
@@ -105,7 +105,7 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub poison: Option<u64>,
     /// Load-dependent slowdown: work takes longer the more of it an instance holds. Default: none.
-    #[serde(default)]
+    #[serde(default, rename = "slowdown", alias = "strain")]
     pub strain: Option<Strain>,
     /// Scalability limit: work takes longer the more instances there are. Default: none.
     #[serde(default)]
@@ -147,7 +147,7 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub registered: Vec<(Span, Vec<u32>)>,
     /// Zones of the instances, assigned in turn. Default: those of the cluster.
-    #[serde(default)]
+    #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
 }
 
@@ -223,10 +223,10 @@ pub struct TopicSpec {
     /// Subscriptions that receive each message.
     pub subscriptions: Vec<Subscription>,
     /// Zone of its node, as a list of one. Default: the first of the cluster.
-    #[serde(default)]
+    #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
     /// Maximum number of messages in a subscription; beyond it, the topic rejects new ones. Default: unlimited.
-    #[serde(default)]
+    #[serde(default, rename = "queue_capacity", alias = "room")]
     pub room: Option<u32>,
 }
 
@@ -240,7 +240,7 @@ pub struct StoreSpec {
     /// Model of the database, with its settings: `Raft()`, `Replication(commit: Synchronous())`.
     pub model: Store,
     /// Zones of the nodes, assigned in turn. Default: those of the cluster.
-    #[serde(default)]
+    #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
 }
 

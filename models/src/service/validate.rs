@@ -185,7 +185,7 @@ impl Service {
             return refuse(format!("{path}.cores"), format!("quota: at least 0.001 cores, found {quota}"));
         }
         if spec.strain.is_some_and(|strain| strain.full == 0) {
-            return refuse(format!("{path}.strain"), "full: at least 1");
+            return refuse(format!("{path}.slowdown"), "full: at least 1");
         }
         if let Some(scaling) = spec.scaling
             && ![scaling.contention, scaling.coherence].iter().all(|x| x.is_finite() && *x >= 0.0)
@@ -347,7 +347,7 @@ impl Service {
         if edge.balancer.zone_aware && spec.places.is_empty() {
             return refuse(
                 format!("{path}.balancer.zone_aware"),
-                format!("\"{}\" has no places: add `places: […]` to it, or to `cluster`", edge.to),
+                format!("\"{}\" has no zones: add `zones: […]` to it, or to `cluster`", edge.to),
             );
         }
         self.policies(path, edge)

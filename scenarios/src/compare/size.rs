@@ -15,7 +15,7 @@ use crate::load::Loaded;
 use crate::schema::{CheckSpec, Scenario};
 
 /// Fields that say how much there is of something that costs.
-const SIZES: [&str; 6] = ["instances", "workers", "nodes", "places", "copies", "n"];
+const SIZES: [&str; 7] = ["instances", "workers", "nodes", "concurrency", "places", "copies", "n"];
 
 /// The margin of indifference unless another is asked for: a gain of a smaller share does not pay for a larger system.
 pub const MARGIN: f64 = 0.02;

@@ -108,7 +108,7 @@ impl Setup {
         }
         if own.run.settle + own.run.calm == Span::ZERO {
             return refuse(
-                "run.settle and run.calm are 0, so there is no time to recover after the trigger; lengthen one of them",
+                "run.settle and run.quiet_period are 0, so there is no time to recover after the trigger; lengthen one of them",
             );
         }
         let recovered = match wanted.recovered {

@@ -1,6 +1,7 @@
 //! Overrides: `path=value` put into a tree before it is read, so that what is wrong with one is shown in its own text. `path+=value`
 //! adds to a list.
 
+use crate::text::is_same;
 use crate::text::parse;
 use crate::text::path::{self, Segment, Step};
 use crate::text::problem::{Problem, nearest};
@@ -120,7 +121,7 @@ fn put_field(
     let refuse = |message: String| Problem::new(message).at(place).within(line[..segment.end].to_string());
     match &mut node.kind {
         Kind::Record(own, fields) => {
-            if let Some((_, field)) = fields.iter_mut().find(|(field, _)| field.text == name) {
+            if let Some((_, field)) = fields.iter_mut().find(|(field, _)| is_same(&field.text, name)) {
                 return put(field, segments, depth + 1, value, source, line);
             }
             if own.as_ref().is_some_and(|own| own.text == name) {

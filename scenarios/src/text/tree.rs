@@ -104,7 +104,7 @@ impl Node {
     pub(crate) fn field(&self, wanted: &str) -> Option<&Node> {
         match &self.kind {
             Kind::Record(_, fields) => {
-                fields.iter().find(|(name, _)| name.text == wanted).map(|(_, value)| value)
+                fields.iter().find(|(name, _)| super::is_same(&name.text, wanted)).map(|(_, value)| value)
             }
             Kind::Map(entries) => {
                 let is =

@@ -41,6 +41,7 @@ pub struct ClientConfig {
     /// Arrival pattern of operations.
     pub load: Load,
     /// Workload: kinds of operations, keys and values.
+    #[serde(rename = "workload", alias = "mix")]
     pub mix: Mix,
     /// Node that receives each request. Default: `Sticky`.
     #[serde(default)]
@@ -56,7 +57,7 @@ pub struct ClientConfig {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<Layer>,
     /// Zone of the clients, in a topology. Default: all zones in turn.
-    #[serde(default)]
+    #[serde(default, rename = "zone", alias = "place")]
     pub place: Option<String>,
     /// Time at which the clients start. Default: 0.
     #[serde(default)]

@@ -7,7 +7,7 @@ use crate::describe::Describe;
 use crate::time::Span;
 use crate::value::{Call, Key, Operation, Value};
 
-/// One operation of a scripted client. What it leaves out comes from `mix`, by the client's own random draws.
+/// One operation of a scripted client. What it leaves out comes from `workload`, by the client's own random draws.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Scripted {
@@ -16,13 +16,13 @@ pub struct Scripted {
     /// Client of this group, from 0. Default: 0.
     #[serde(default)]
     pub client: u32,
-    /// Kind of operation. Default: drawn from `mix`.
+    /// Kind of operation. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ask: Option<Ask>,
-    /// Key. Default: drawn from `mix`.
+    /// Key. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<u64>,
-    /// Value that the operation writes, appends, inserts or adds. Default: drawn from `mix`.
+    /// Value that the operation writes, appends, inserts or adds. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<i64>,
     /// Number of the operation whose random draws it takes, from 0. Default: its place among the client's operations.
@@ -31,7 +31,7 @@ pub struct Scripted {
 }
 
 impl Scripted {
-    /// An operation of the group's first client at this time, drawn from `mix`.
+    /// An operation of the group's first client at this time, drawn from `workload`.
     #[must_use]
     pub fn new(at: Span) -> Scripted {
         Scripted { at, client: 0, ask: None, key: None, value: None, draws: None }

@@ -21,7 +21,7 @@ pub struct Mix {
     /// Number of keys. 0 for a model with a single object.
     pub keys: u64,
     /// Key distribution. Default: `Uniform`.
-    #[serde(default)]
+    #[serde(default, rename = "key_distribution", alias = "popularity")]
     pub popularity: Popularity,
     /// Values that operations write. Default: `Unique`.
     #[serde(default)]
@@ -195,11 +195,11 @@ impl Mix {
             return Err("values: Below(n) needs n of at least 1".into());
         }
         match self.popularity {
-            Popularity::Zipf(exponent) if !(exponent.is_finite() && exponent >= 0.0) => {
-                Err(format!("popularity: Zipf's exponent is a finite number, 0 or more, found {exponent}"))
-            }
+            Popularity::Zipf(exponent) if !(exponent.is_finite() && exponent >= 0.0) => Err(format!(
+                "key_distribution: Zipf's exponent is a finite number, 0 or more, found {exponent}"
+            )),
             Popularity::Zipf(_) if self.keys > 10_000_000 => {
-                Err("popularity: Zipf over more than ten million keys would not fit in memory".into())
+                Err("key_distribution: Zipf over more than ten million keys would not fit in memory".into())
             }
             _ => Ok(()),
         }

@@ -46,7 +46,7 @@ pub struct FaultLine {
     pub swarm: Ratio,
     /// Minimum number of nodes left running. Crashes, restarts and pauses spare targets to keep it. Faults that destroy data
     /// on disks leave as many nodes with a whole copy: one that was not struck, or that has caught up since. Default: 0.
-    #[serde(default)]
+    #[serde(default, rename = "min_running", alias = "keep_up")]
     pub keep_up: u32,
 }
 

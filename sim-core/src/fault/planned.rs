@@ -31,10 +31,10 @@ pub struct PlannedFault {
     pub swarm: Ratio,
     /// Minimum number of nodes left running. Crashes, restarts and pauses spare targets to keep it. Faults that destroy data
     /// on disks leave as many nodes with a whole copy: one that was not struck, or that has caught up since. Default: 0.
-    #[serde(default)]
+    #[serde(default, rename = "min_running", alias = "keep_up")]
     pub keep_up: u32,
     /// Minimum time since the plan's last fault ended. A strike that comes earlier, or during a fault, is left out. Default: 0.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_zero", rename = "quiet_period", alias = "calm")]
     pub calm: Span,
     /// Identity of the line. Its random times, targets and durations belong to it, so that they stay when other lines
     /// are added or removed. Default: the line's place, from 0.

@@ -115,7 +115,7 @@ impl Layout<'_> {
         let mut clients = Vec::new();
         for (i, group) in self.clients.iter().enumerate() {
             let fixed = match &group.place {
-                Some(name) => Some(find_place(topology, name, || format!("clients[{i}].place"))?),
+                Some(name) => Some(find_place(topology, name, || format!("clients[{i}].zone"))?),
                 None => None,
             };
             clients.extend((0..group.count).map(|k| fixed.unwrap_or((k % u32::from(count)) as u16)));
@@ -147,7 +147,7 @@ impl Layout<'_> {
         self.placement()?;
         for (i, clients) in self.clients.iter().enumerate() {
             let at = |field: &str| format!("clients[{i}].{field}");
-            clients.mix.validate().map_err(fail(at("mix")))?;
+            clients.mix.validate().map_err(fail(at("workload")))?;
             clients.load.validate().map_err(fail(at("load")))?;
             if let Load::Script(steps) = &clients.load {
                 script::validate(steps, clients.count).map_err(fail(at("load")))?;

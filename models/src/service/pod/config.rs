@@ -42,7 +42,7 @@ pub enum Check {
     /// not.
     OwnThread,
     /// A request that waits in the queue for a worker, as `httpGet` on the port of the calls. A busy process fails, and so does one
-    /// with a full queue (`room`).
+    /// with a full queue (`queue_capacity`).
     Worker,
     /// The same, and the worker carries out the steps of this route. Its calls test what the service depends on.
     Route(String),

@@ -12,6 +12,7 @@ use crate::describe::Describe;
 #[serde(deny_unknown_fields)]
 pub struct BulkheadConfig {
     /// Maximum number of concurrent calls, at least 1.
+    #[serde(rename = "concurrency", alias = "places")]
     pub places: u32,
     /// Maximum number of calls that wait for a place; the bulkhead rejects any beyond it. A `Timeout` around the
     /// bulkhead limits the wait. Default: 0.
@@ -50,7 +51,7 @@ impl BulkheadConfig {
     /// # Errors
     /// The first invalid field, and why it is invalid.
     pub fn validate(&self) -> Result<(), String> {
-        if self.places == 0 { Err("Bulkhead: places: at least 1".into()) } else { Ok(()) }
+        if self.places == 0 { Err("Bulkhead: concurrency: at least 1".into()) } else { Ok(()) }
     }
 }
 

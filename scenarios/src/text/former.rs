@@ -1,0 +1,68 @@
+//! Former names of fields. Files and `--set` accept them for good: each field has its former name as a serde alias.
+
+/// Each field that had another name, and that name. No other field of a built-in type has one of the first names.
+const FORMER: [(&str, &str); 11] = [
+    ("batch_window", "gather"),
+    ("capacity", "room"),
+    ("concurrency", "places"),
+    ("key_distribution", "popularity"),
+    ("min_running", "keep_up"),
+    ("queue_capacity", "room"),
+    ("quiet_period", "calm"),
+    ("slowdown", "strain"),
+    ("workload", "mix"),
+    ("zone", "place"),
+    ("zones", "places"),
+];
+
+/// Whether two names mean one field.
+pub(crate) fn is_same(one: &str, other: &str) -> bool {
+    one == other || FORMER.contains(&(one, other)) || FORMER.contains(&(other, one))
+}
+
+/// The fields that had this name.
+pub(crate) fn successors(name: &str) -> impl Iterator<Item = &'static str> {
+    FORMER.into_iter().filter(move |(_, former)| *former == name).map(|(own, _)| own)
+}
+
+/// RON without spaces, with the former name of each field. Stored runs know a scenario by the hash of that text.
+pub(crate) fn with_former_names(text: &str) -> String {
+    let mut made = String::with_capacity(text.len());
+    let (mut is_quoted, mut is_escaped, mut word) = (false, false, 0);
+    for character in text.chars() {
+        if character == ':'
+            && !is_quoted
+            && let Some((_, former)) = FORMER.iter().find(|(own, _)| **own == made[word..])
+        {
+            made.replace_range(word.., former);
+        }
+        made.push(character);
+        if !character.is_ascii_alphanumeric() && character != '_' {
+            word = made.len();
+        }
+        is_quoted ^= character == '"' && !is_escaped;
+        is_escaped = character == '\\' && !is_escaped;
+    }
+    made
+}
+
+#[cfg(test)]
+mod tests {
+    use super::with_former_names;
+    use crate::open::load;
+
+    #[test]
+    fn only_whole_names_of_fields_change() {
+        let text = r#"(about:"a \" zone:\\",zone:None,within_zone:(capacity:1),zones:["zone"])"#;
+        let former = r#"(about:"a \" zone:\\",place:None,within_zone:(room:1),places:["zone"])"#;
+        assert_eq!(with_former_names(text), former);
+    }
+
+    #[test]
+    fn an_override_reaches_a_field_by_either_name() {
+        let hash = |set: &str| load("raft/healthy", &[set.to_string()]).expect("sound").hash;
+        assert_eq!(hash("clients[0].mix.keys=7"), hash("clients[0].workload.keys=7"));
+        assert_ne!(hash("clients[0].mix.keys=7"), hash("clients[0].workload.keys=8"));
+        assert_eq!(hash("model.Raft.gather=1ms"), hash("model.Raft.batch_window=1ms"));
+    }
+}
