@@ -15,10 +15,11 @@ use clap::Args;
 use reports::Case;
 use scenarios::checks::foreign::{Answer, Bounds, Misfit, Question, Span, Words};
 use scenarios::checks::format::{
-    Clock, Foreign, Format, FormatError, NilReads, ReadOptions, Reading, operation_line, operation_word,
-    read_history, read_value, unread_fields,
+    Clock, Foreign, Format, FormatError, NilReads, ReadOptions, Reading, format_of, operation_line,
+    operation_lines, operation_word, read_history, read_value, unread_fields,
 };
 use scenarios::checks::verdict::Verdict;
+use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sim_core::sorted::SortedSet;
 use serde_json::{Value, json};
 
@@ -93,8 +94,11 @@ pub struct CheckArgs {
 impl CheckArgs {
     /// The object or property: the one that was asked for, or that of the format.
     fn object(&self) -> Result<&str, Trouble> {
-        match self.format.0 {
-            _ if !self.model.is_empty() => Ok(&self.model),
+        if !self.model.is_empty() {
+            return Ok(&self.model);
+        }
+        let detected = || format_of(&std::fs::read(self.files.first()?).ok()?);
+        match self.format.0.or_else(detected) {
             Some(Format::PorcupineEtcd) => Ok("register"),
             Some(Format::PorcupineKv) => Ok("key-value"),
             _ => Err(cannot(
@@ -122,11 +126,16 @@ fn small(text: &str) -> Result<String, Infallible> {
     Ok(text.to_lowercase())
 }
 
+/// The most operations of a violation whose lines in the file are named.
+const LINES_MAX: usize = 40;
+
 /// What came of one file.
 struct Outcome {
     foreign: Foreign,
     answer: Answer,
     understood: Understood,
+    /// The lines on which the operations of a violation begin.
+    lines: Vec<usize>,
 }
 
 /// What was understood of one file.
@@ -301,7 +310,6 @@ fn one(file: &Path, args: &CheckArgs, question: &Question, spent: &mut Spent) ->
         }
     }
     let understood = Understood::new(question, &reading, args, &bytes, &options);
-    drop(bytes);
     if foreign.history.entries.is_empty() {
         say!("{name}: no client operations found; nothing to check");
     }
@@ -309,7 +317,13 @@ fn one(file: &Path, args: &CheckArgs, question: &Question, spent: &mut Spent) ->
     let judged = question.timed_by(reading.clock).ask(foreign);
     spent.checking = start.elapsed();
     let answer = judged.answer();
-    Ok(Outcome { foreign: reading.foreign, answer, understood })
+    let lines = match &answer.verdict {
+        Verdict::Fail(witness) if witness.entries.len() <= LINES_MAX => {
+            operation_lines(&bytes, &options, &witness.entries)
+        }
+        _ => None,
+    };
+    Ok(Outcome { foreign: reading.foreign, answer, understood, lines: lines.unwrap_or_default() })
 }
 
 /// Draws a violation, if there is one and a place for it; answers the pictures. Files of one name in two directories are
@@ -339,7 +353,12 @@ fn told(file: &Path, outcome: &Outcome, drawn: &[PathBuf]) -> String {
     let word = outcome.answer.verdict.word().to_uppercase();
     let operations = outcome.foreign.history.entries.len();
     let pictures: String = drawn.iter().map(|path| format!("  picture: {}\n", path.display())).collect();
-    format!("{word} {} ({operations} operations)\n{}{pictures}", file.display(), outcome.answer)
+    let lines = match outcome.lines.iter().map(usize::to_string).collect_vec().as_slice() {
+        [] => String::new(),
+        [only] => format!("  in the file: line {only}\n"),
+        all => format!("  in the file: lines {}\n", all.join(", ")),
+    };
+    format!("{word} {} ({operations} operations)\n{}{lines}{pictures}", file.display(), outcome.answer)
 }
 
 fn document(file: &Path, outcome: &Outcome, drawn: &[PathBuf]) -> Value {

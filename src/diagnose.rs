@@ -35,6 +35,9 @@ pub struct DiagnoseArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
 }
 
 /// Finds out why a run fails.

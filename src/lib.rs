@@ -101,6 +101,7 @@ pub mod testing;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser};
+use scenarios::parallel::with_jobs;
 use scenarios::program;
 
 use crate::cli::{Cli, Command};
@@ -166,10 +167,10 @@ fn dispatch(command: Command) -> Result<ExitCode, Trouble> {
         Command::Merge(args) => merge::merge(&args),
         Command::Replay(args) => replay::replay(&args),
         Command::Export(args) => export::export(&args),
-        Command::Hunt(args) => hunt::run(&args),
+        Command::Hunt(args) => with_jobs(args.jobs, || hunt::run(&args)),
         Command::Cluster(args) => cluster::cluster(&args),
-        Command::Shrink(args) => shrink::run(&args),
-        Command::Diagnose(args) => diagnose::run(&args),
+        Command::Shrink(args) => with_jobs(args.jobs, || shrink::run(&args)),
+        Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
         Command::List(args) => names::list(&args),
         Command::Show(args) => names::show(&args),
         Command::Explain(args) => names::explain(&args),

@@ -129,7 +129,7 @@ pub fn explain(args: &ExplainArgs) -> Result<ExitCode, Trouble> {
         Ok(text) => output::print(&format!("{}\n", text.trim_end()))?,
         Err(nearest) if nearest.is_empty() => {
             return Err(cannot(format!(
-                "unknown name \"{}\"; run `squall list` for all names{own}",
+                "unknown name \"{}\"; `squall list --help` shows the kinds of names{own}",
                 args.name
             )));
         }

@@ -40,6 +40,9 @@ pub struct ShrinkArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
 }
 
 /// The share of the time that has usually passed when each step begins; 0 where that varies too much to tell.

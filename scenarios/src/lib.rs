@@ -35,7 +35,7 @@ pub mod one_request;
 mod open;
 pub mod opening;
 pub mod options;
-mod parallel;
+pub mod parallel;
 pub mod past;
 pub mod paths;
 pub mod plain;

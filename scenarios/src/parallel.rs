@@ -7,6 +7,20 @@ use std::sync::OnceLock;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use sim_core::lists::CollectVec as _;
 
+/// The most threads.
+const JOBS_MAX: usize = 256;
+
+/// Lets a piece of work use this many processors; 0 for all of them.
+pub fn with_jobs<R: Send>(jobs: usize, work: impl FnOnce() -> R + Send) -> R {
+    let builder = rayon::ThreadPoolBuilder::new;
+    // Where no threads are to be had, this one does all the work.
+    let alone = |_| builder().num_threads(1).use_current_thread().build();
+    match builder().num_threads(jobs.min(JOBS_MAX)).build().or_else(alone) {
+        Ok(pool) => pool.install(work),
+        Err(_) => work(),
+    }
+}
+
 /// The first item that passes. Not all that come after it are tried.
 pub(crate) fn first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Option<T> {
     let passes: &(dyn Fn(usize) -> bool + Sync) = &|place| passes(&items[place]);

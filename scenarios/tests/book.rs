@@ -8,6 +8,8 @@
 
 #[path = "../examples/book/contents.rs"]
 mod contents;
+#[path = "../examples/book/fields.rs"]
+mod fields;
 #[path = "../examples/book/links.rs"]
 mod links;
 #[path = "../examples/book/page.rs"]
@@ -176,13 +178,35 @@ fn every_fault_has_a_test_that_the_book_names() {
         assert!(tests.contains(&format!("#[test]\nfn {test}()")), "{fault}: there is no test {test}");
     }
     let page = vocabulary::vocabulary();
-    for word in
-        ["`cluster.disk.sync`", "`swizzle-clog`", "`leader elected`", "`availability`", "`Linearizable`"]
-    {
+    for word in [
+        "| `sync` |",
+        "| `pre_vote` |",
+        "| `candidates` |",
+        "`capsule`",
+        "`swizzle-clog`",
+        "`leader elected`",
+        "`availability`",
+        "`Linearizable`",
+    ] {
         assert!(page.contains(word), "{word} is missing");
     }
     let commands = vocabulary::commands(r#"{"items": [{"name": "run --seed", "about": "N|A..B"}]}"#);
     assert!(commands.ends_with("| `run --seed` | N\\|A..B |\n"), "{commands}");
+    let document =
+        r#"{"seed": 1, "checks": [{"name": "a"}, {"name": "b"}], "metrics": {"availability": {"mean": 1}}}"#;
+    let keys = vocabulary::json_keys(&[("run".into(), document.into())]);
+    assert!(keys.ends_with("| `run` | `checks[].name`, `metrics.NAME.mean`, `seed` |\n"), "{keys}");
+}
+
+#[test]
+fn the_tables_of_the_format_come_from_the_types() {
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/scenario-format.md");
+    let page = fields::with_tables(&fs::read_to_string(page).expect("a page")).expect("known paths");
+    for model in scenarios::catalogue::list(scenarios::catalogue::Kind::Models) {
+        assert!(page.contains(&format!("| `{}` |", model.name)), "{} is missing", model.name);
+    }
+    assert!(page.contains("| `tie_break` | `Option<u64>` | Seed that shuffles"));
+    assert!(fields::with_tables("<!-- table: cluster.nods -->\n").is_err());
 }
 
 #[test]

@@ -32,7 +32,7 @@ pub fn effect(input: &Comparison) -> String {
     let mut canvas = Canvas::new("effect", WIDTH);
     let base = input.labels.get(input.baseline).map_or("", String::as_str);
     let told = format!(
-        "mean difference to {base} in the same {}, with 95% intervals; filled: told apart from zero after Holm; \
+        "mean difference to {base} in the same {}, with 95% intervals; filled: significant (Holm-adjusted); \
          bars: share of runs with a smaller and with a greater value",
         count(input.worlds, "run")
     );

@@ -8,6 +8,7 @@
 //! hold what a scenario's file and its run cannot say. Exit code 1 reports links that lead nowhere.
 
 mod contents;
+mod fields;
 mod links;
 mod page;
 mod vocabulary;
@@ -21,7 +22,7 @@ use page::{Figure, Material};
 fn main() -> io::Result<()> {
     let Some(book) = std::env::args().nth(1).map(PathBuf::from) else {
         eprintln!(
-            "usage: book BOOK [OPTIONS]; BOOK is the folder with src, notes and pages, OPTIONS the output of `squall list options --json`"
+            "usage: book BOOK [JSON]; BOOK is the folder with src, notes and pages, JSON one with options.json and a document of each command"
         );
         std::process::exit(2);
     };
@@ -40,16 +41,29 @@ fn main() -> io::Result<()> {
         fs::create_dir_all(path.parent().unwrap_or(&pages))?;
         fs::write(path, text)?;
     }
-    if let Some(options) = std::env::args().nth(2) {
+    if let Some(folder) = std::env::args().nth(2).map(PathBuf::from) {
+        let mut documents = BTreeMap::new();
+        for entry in fs::read_dir(folder)? {
+            let path = entry?.path();
+            let command = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            documents.insert(command, fs::read_to_string(path)?);
+        }
+        let commands = vocabulary::commands(&documents.remove("options").unwrap_or_default());
+        let keys = vocabulary::json_keys(&Vec::from_iter(documents));
         let page = pages.join("vocabulary.md");
-        let commands = vocabulary::commands(&fs::read_to_string(options)?);
-        fs::write(&page, fs::read_to_string(&page)? + &commands)?;
+        fs::write(&page, fs::read_to_string(&page)? + &commands + &keys)?;
     }
     let summary = fs::read_to_string(book.join("src/SUMMARY.md"))?;
     fs::write(pages.join("SUMMARY.md"), summary + &library.summary)?;
 
     let mut all = BTreeMap::new();
     read_pages(&pages, &pages, &mut all)?;
+    for (name, text) in &all {
+        fs::write(
+            pages.join(name),
+            fields::with_tables(text).map_err(|why| io::Error::other(format!("{name}: {why}")))?,
+        )?;
+    }
     let broken = links::broken(&all, &|file| pages.join(file).is_file());
     broken.iter().for_each(|complaint| eprintln!("{complaint}"));
     std::process::exit(i32::from(!broken.is_empty()));

@@ -2,24 +2,36 @@
 //!
 //! All of it comes from the code.
 
-use scenarios::catalogue::{self, Item, Kind};
+use std::collections::BTreeSet;
+
+use scenarios::advise::Needs;
+use scenarios::catalogue::{self, GLOSSARY, Item, Kind};
+use scenarios::{Scenario, compare};
+use serde_json::Value;
+use sim_core::describe::Describe as _;
 use sim_core::fault::Fault;
+
+use super::fields::{cell, table};
+
+/// Objects whose keys are names of metrics, marks or settings.
+const KEYED: [&str; 5] = ["metrics", "marks", "measures", "settings", "causes"];
 
 /// The page.
 pub fn vocabulary() -> String {
     let mut page = String::from(
         "# Vocabulary\n\nEvery name that scenario files, results and pictures use. `squall explain NAME` says more of each.\n",
     );
-    let mut table = |title: &str, head: [&str; 2], rows: Vec<Item>| {
+    let mut section = |title: &str, head: [&str; 2], rows: Vec<Item>| {
         page += &format!("\n## {title}\n\n| {} | {} |\n|---|---|\n", head[0], head[1]);
         for Item { name, about } in rows {
             page += &format!("| `{name}` | {} |\n", about.replace('|', "\\|"));
         }
     };
-    table("Fields of a scenario", ["field", "content"], catalogue::list(Kind::Fields));
-    table("Models", ["model", "system"], catalogue::list(Kind::Models));
-    table("Checks", ["check", "property"], catalogue::list(Kind::Checks));
-    table("Metrics", ["metric", "content"], catalogue::list(Kind::Metrics));
+    let concept = |(name, about): &(&str, &str)| Item { name: name.to_string(), about: about.to_string() };
+    section("Concepts", ["word", "meaning"], GLOSSARY.iter().map(concept).collect());
+    section("Models", ["model", "system"], catalogue::list(Kind::Models));
+    section("Checks", ["check", "property"], catalogue::list(Kind::Checks));
+    section("Metrics", ["metric", "content"], catalogue::list(Kind::Metrics));
     let (engine, plans): (Vec<Item>, Vec<Item>) = catalogue::list(Kind::Faults)
         .into_iter()
         .partition(|item| Fault::ORIGINS.iter().any(|(name, ..)| *name == item.name));
@@ -36,8 +48,7 @@ pub fn vocabulary() -> String {
     page += "\n## Words of the models\n\nFaults, `stop` and checks can name these: `Role(\"leader\")`, `Reaches(\"leader elected\")`.\n\n\
              | model | roles | marks | kinds of messages |\n|---|---|---|---|\n";
     for (model, words) in catalogue::words() {
-        let list =
-            |words: &[&str]| words.iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(", ");
+        let list = |words: &[&str]| quoted(words.iter().map(|word| word.to_string()).collect());
         page += &format!(
             "| `{model}` | {} | {} | {} |\n",
             list(words.roles),
@@ -45,7 +56,53 @@ pub fn vocabulary() -> String {
             list(words.messages)
         );
     }
-    page
+    page + &types()
+}
+
+fn quoted(words: BTreeSet<String>) -> String {
+    words.iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(", ")
+}
+
+/// The part of the page on the types of files, each once.
+fn types() -> String {
+    let mut text = String::from(
+        "\n## Fields\n\nA scenario's file holds a `Scenario`, a comparison's a `ComparisonFile`, and that of `squall advise` \
+         `Needs`. Each type is followed by those in it.\n",
+    );
+    for own in catalogue::types_in(&[Scenario::SHAPE, compare::file::SHAPE, Needs::SHAPE]) {
+        text += &format!("\n### {}\n\n{}\n\n{}", own.name, cell(own.text), table(&own));
+    }
+    text
+}
+
+/// The part of the page on JSON, from a document of each command.
+pub fn json_keys(documents: &[(String, String)]) -> String {
+    let mut text = String::from(
+        "\n## JSON keys\n\nThe keys that `--json` prints for an example of each command. `[]` is an item of a list, and `NAME` is \
+         the name of a metric, a mark or a setting.\n\n| command | keys |\n|---|---|\n",
+    );
+    for (command, document) in documents {
+        let mut keys = BTreeSet::new();
+        keys_of(&serde_json::from_str(document).unwrap_or_default(), "", &mut keys);
+        text += &format!("| `{command}` | {} |\n", quoted(keys));
+    }
+    text
+}
+
+fn keys_of(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
+    match value {
+        Value::Array(items) if items.iter().any(Value::is_object) => {
+            items.iter().for_each(|item| keys_of(item, &format!("{path}[]"), keys));
+        }
+        Value::Object(members) if !members.is_empty() => {
+            let is_keyed = KEYED.iter().any(|name| path.rsplit('.').next() == Some(name));
+            for (key, member) in members {
+                let key = if is_keyed { "NAME" } else { key };
+                keys_of(member, format!("{path}.{key}").trim_start_matches('.'), keys);
+            }
+        }
+        _ => keys.extend([path.to_string()]),
+    }
 }
 
 /// The part of the page on commands and options, from what `squall list options --json` says.

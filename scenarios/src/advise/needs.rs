@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::describe::Describe;
 use sim_core::network::link::LinkConfig;
 use sim_core::network::topology::Topology;
 use sim_core::random::distribution::Distribution;
@@ -13,7 +14,7 @@ use crate::schema::Prices;
 use crate::text::Document;
 
 /// Requirements of a replicated store.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Needs {
     /// Purpose of the store, in a few words. Default: none.
@@ -67,7 +68,7 @@ pub struct Needs {
 }
 
 /// What a read may return.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Describe)]
 pub enum Consistency {
     /// Old values, as long as replicas agree in the end.
     #[default]
@@ -79,7 +80,7 @@ pub enum Consistency {
 }
 
 /// A failure that the store must survive. It lasts for 30 s, or longer than the tolerated downtime.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Failure {
     /// A node is lost with its disk: the leader or primary, if there is one. For its last 2 s, it does not reach the other
     /// nodes. In the end, an empty one replaces it.

@@ -22,7 +22,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::iter::{ParallelBridge, ParallelIterator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::lists::Order as _;
 
 use self::folder::Folder;
 use self::log::Log;
@@ -35,9 +35,6 @@ use crate::plain::message;
 use crate::run::{Outcome, RunOptions, run_with_pulse};
 
 pub use self::world::{World, WorldKey, Worlds};
-
-/// No more threads than this are started, however many are asked for.
-const JOBS_MAX: usize = 256;
 
 /// One policy of a comparison, one point of a sweep.
 #[derive(Clone, Debug)]
@@ -184,11 +181,7 @@ impl<'a> Campaign<'a> {
         let wanted = all.take_while(|_| !self.is_stopped());
         crate::memory::keep_freed();
         let mut runs: Vec<(WorldKey, T)> =
-            match rayon::ThreadPoolBuilder::new().num_threads(self.jobs.min(JOBS_MAX)).build() {
-                Ok(pool) => pool.install(|| wanted.par_bridge().map(attempt).collect()),
-                // No threads to be had: one after another.
-                Err(_) => wanted.map(attempt).collect_vec(),
-            };
+            crate::parallel::with_jobs(self.jobs, || wanted.par_bridge().map(attempt).collect());
         runs.order_by_key(|(key, _)| *key);
         runs
     }

@@ -9,10 +9,10 @@ use sim_core::sorted::SortedSet;
 
 use super::spoken::said_by_nodes;
 use super::types::{self, describe, describe_member, field_line};
-use super::{Item, Kind, item, list, models};
+use super::{GLOSSARY, Item, Kind, item, list, models};
 use crate::opening::Opening;
 use crate::schema::{Scenario, registry};
-use crate::text::nearest;
+use crate::text::{nearest, successors};
 use crate::{library, presets};
 
 /// What there is to say about a thing, of whatever kind.
@@ -22,7 +22,7 @@ use crate::{library, presets};
 pub fn explain(name: &str) -> Result<String, Vec<String>> {
     // As overrides write a model's path.
     let name = name.strip_prefix("model.").unwrap_or(name);
-    let types = types::all();
+    let types = types::types_in(&[Scenario::SHAPE]);
     let mut said: Vec<String> = Vec::new();
     if library::text(name).is_some() {
         let comment = library::comment(name).unwrap_or_default();
@@ -55,6 +55,12 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     if !said.is_empty() {
         return Ok(said.join("\n\n"));
     }
+    // A field's former name, alone or at the end of a path.
+    let (path, last) = name.split_at(name.rfind('.').map_or(0, |dot| dot + 1));
+    let renamed = successors(last).filter_map(|own| explain(&format!("{path}{own}")).ok()).collect_vec();
+    if !renamed.is_empty() {
+        return Ok(renamed.join("\n\n"));
+    }
     let (near, mentioning) = (near(name), mentioning(&types, name));
     if let Some(meant) = near.iter().find(|own| *own != name && letters(own) == letters(name)) {
         return explain(meant);
@@ -71,6 +77,9 @@ fn listed(name: &str) -> Vec<String> {
     if let Some(metric) = metrics::about(name) {
         said.push(format!("metric {}: {}", metric.name, metric.text));
     }
+    said.extend(
+        GLOSSARY.iter().filter(|(word, _)| *word == name).map(|(word, about)| format!("{word}: {about}.")),
+    );
     if let Some(about) = anomalies::about(name) {
         said.push(format!("violation \"{name}\": {about}."));
     }

@@ -4,6 +4,7 @@
 //! of the library's files, and the table of metrics.
 
 mod explain;
+mod glossary;
 mod spoken;
 #[cfg(test)]
 mod tests;
@@ -17,6 +18,8 @@ use sim_core::fault::Fault;
 use sim_core::lists::CollectVec as _;
 
 pub use self::explain::explain;
+pub use self::glossary::GLOSSARY;
+pub use self::types::types_in;
 use crate::library;
 use crate::presets::PRESETS;
 use crate::schema::registry::{self, Entry};

@@ -26,6 +26,9 @@ fn what_verdicts_name_is_explained() {
         ("stale read", "had been replaced"),
         ("G-single-item-realtime", "real time"),
         ("TokenBucket", "burst: u32"),
+        ("capsule", "repeat one run"),
+        ("durability", "acknowledged write"),
+        ("run.calm", "field run.quiet_period"),
     ] {
         let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));
         assert!(text.contains(says), "{name}: {text}");

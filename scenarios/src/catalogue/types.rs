@@ -2,12 +2,13 @@
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
 
-use crate::schema::{ModelSpec, Scenario};
+use crate::schema::ModelSpec;
 
-/// All structs and enums that a scenario can hold, outer ones first.
-pub(super) fn all() -> Vec<Description> {
+/// All structs and enums that values of these shapes can hold, outer ones first.
+#[must_use]
+pub fn types_in(shapes: &[Shape]) -> Vec<Description> {
     let mut found = Vec::new();
-    reach(Scenario::SHAPE, &mut found);
+    shapes.iter().for_each(|shape| reach(*shape, &mut found));
     found
 }
 

@@ -7,6 +7,7 @@
 use std::path::Path;
 
 use serde::Deserialize;
+use sim_core::describe::{Describe, Shape};
 use sim_core::lists::CollectVec as _;
 use sim_core::units::Ratio;
 
@@ -19,51 +20,54 @@ use crate::options::metric::Metric;
 use crate::options::vary::Vary;
 use crate::text::Document;
 
-/// What a comparison's file says.
-#[derive(Clone, Debug, Deserialize)]
+/// The fields of a comparison's file.
+pub const SHAPE: Shape = ComparisonFile::SHAPE;
+
+/// A comparison: candidates, and the metrics that decide between them.
+#[derive(Clone, Debug, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-struct File {
-    /// What it asks, in a sentence.
+struct ComparisonFile {
+    /// The question, in a sentence.
     #[expect(dead_code, reason = "every file must say it; listings read it by itself")]
     about: String,
-    /// The policies, two or more, or one whose fields are varied.
-    candidates: Vec<Policy>,
-    /// Overrides in all of them: `path=value`.
+    /// Two or more candidates, or one whose fields `vary` changes.
+    candidates: Vec<CandidateLine>,
+    /// Overrides for all candidates: `path=value`.
     #[serde(default)]
     set: Vec<String>,
-    /// Fields to vary in all of them: `path=v1,v2`.
+    /// Fields to vary in all candidates: `path=v1,v2`.
     #[serde(default)]
     vary: Vec<String>,
-    /// The metrics that matter, `least:` or `most:` before those whose better way is not known; all if absent.
+    /// Metrics that decide. Write `least:` or `most:` before one without a direction of its own. Default: all.
     #[serde(default)]
     metrics: Vec<String>,
     /// Bounds that the choice must keep: `availability>=99%`.
     #[serde(default)]
     require: Vec<String>,
-    /// The label of the candidate that the others are held against; the first if absent.
+    /// Label of the baseline. Default: the first candidate.
     #[serde(default)]
     baseline: Option<String>,
     /// The half-width of every interval as a share of the baseline's mean; seeds are added until it is reached.
     #[serde(default)]
     precision: Option<Ratio>,
-    /// The share by which a candidate may be worse than the best if it is smaller or costs less; 2% if absent.
+    /// Share by which a smaller or cheaper candidate may be worse than the best. Default: 2%.
     #[serde(default)]
     margin: Option<Ratio>,
-    /// How many seeds, with a precision those of the first stage; 100 if absent.
+    /// Number of seeds; with `precision`, those of the first stage. Default: 100.
     #[serde(default)]
     seeds: Option<u64>,
 }
 
 /// A candidate of a file.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-struct Policy {
-    /// What results call it; the scenario's name if absent.
+struct CandidateLine {
+    /// Name in the results. Default: the scenario's name.
     #[serde(default)]
     label: Option<String>,
-    /// A scenario of the library, or a file, its path seen from this one.
+    /// A scenario of the library, or a path relative to this file.
     scenario: String,
-    /// Overrides in it: `path=value`.
+    /// Overrides: `path=value`.
     #[serde(default)]
     set: Vec<String>,
 }
@@ -123,7 +127,7 @@ fn text(name: &str) -> Result<Option<String>, ScenarioError> {
 
 fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError> {
     let document = Document::parse(text, name, &[])?;
-    let file: File = document.read()?;
+    let file: ComparisonFile = document.read()?;
     let mut vary = Vec::new();
     for (i, field) in file.vary.iter().enumerate() {
         let parsed = field.parse::<Vary>();

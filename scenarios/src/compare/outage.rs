@@ -26,7 +26,9 @@ impl Comparison {
     /// one is an outage too.
     #[must_use]
     pub fn beyond(&self) -> Option<String> {
-        let best = self.metrics.values().find_map(|metric| metric.best)?;
+        let bests = || self.metrics.values().filter_map(|metric| Some((metric.best?, &metric.alike)));
+        let is_good = |c: &usize| bests().all(|(best, alike)| best == *c || alike.contains(c));
+        let best = bests().map(|(best, _)| best).find(is_good)?;
         let is_saved = self.outages[best].is_empty() && self.outages.iter().any(|own| !own.is_empty());
         let (scenario, overrides, _) = &self.scenarios[best];
         is_saved.then(|| crate::replay::command("metastable", scenario, overrides, None))

@@ -222,7 +222,9 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         let gains = if gain == 0.0 { "and gains nothing".to_string() } else { gains };
         return format!("{name}: choose {}; {} {more} {gains}", labels[frugal], labels[best]);
     }
-    let alike = names(found, &metric.alike);
+    // The test against the baseline is the stronger one, and has decided.
+    let is_open = |c: &usize| *c != found.baseline || !metric.is_different(best);
+    let alike = names(found, &metric.alike.iter().copied().filter(is_open).collect_vec());
     let but =
         if alike.is_empty() { String::new() } else { format!("; no significant difference from {alike}") };
     if best == found.baseline {
@@ -315,6 +317,14 @@ fn names(found: &Comparison, places: &[usize]) -> String {
     }
 }
 
+/// That a recommendation needs more seeds: it compares candidates with each other too, not with the baseline alone.
+fn too_few(found: &Comparison, metric: &MetricComparison) -> Option<String> {
+    let least = worlds_min(found).max(worlds_for(pairs(found.labels.len(), found.metrics.len())));
+    (metric.candidates[found.baseline].runs < least).then(|| {
+        format!("Overall: too few seeds for a recommendation; comparing all candidates with each other requires {least}")
+    })
+}
+
 /// What to choose by all metrics whose better way is known, if there are several: a candidate that is, by each, the best
 /// or not told from it.
 fn overall(found: &Comparison) -> Option<String> {
@@ -323,12 +333,8 @@ fn overall(found: &Comparison) -> Option<String> {
     if known.len() < 2 {
         return None;
     }
-    // Candidates are told apart from each other too, not from the baseline alone.
-    let least = worlds_min(found).max(worlds_for(pairs(found.labels.len(), found.metrics.len())));
-    if known.iter().any(|(_, metric)| metric.candidates[found.baseline].runs < least) {
-        return Some(format!(
-            "Overall: too few seeds for a recommendation; this comparison requires {least}"
-        ));
+    if let Some(sentence) = known.iter().find_map(|(_, metric)| too_few(found, metric)) {
+        return Some(sentence);
     }
     if known.iter().all(|(_, metric)| metric.best.is_none()) {
         return Some("Overall: no significant difference between the candidates".into());
@@ -401,10 +407,14 @@ fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
             own(&best)
         ));
     }
+    if let Some(sentence) = too_few(found, metric).filter(|_| among.len() > 1) {
+        return Some(sentence);
+    }
     let best = found.frugal(metric, best, |c| among.contains(&c));
     let pairs = pairs(found.labels.len(), found.metrics.len());
-    let alike: Vec<usize> =
-        among.into_iter().filter(|c| *c != best && !metric.are_told_apart(*c, best, pairs)).collect_vec();
+    let is_apart =
+        |c| metric.are_told_apart(c, best, pairs) || c == found.baseline && metric.is_different(best);
+    let alike: Vec<usize> = among.into_iter().filter(|c| *c != best && !is_apart(*c)).collect_vec();
     let but = match names(found, &alike) {
         none if none.is_empty() => String::new(),
         alike => format!("; no significant difference from {alike}"),

@@ -3,7 +3,7 @@
 //! Deliberately absent: the other names that some of them have.
 
 /// Every model and consistency, with what it asks.
-pub const CATALOGUE: [(&str, &str); 40] = [
+pub const CATALOGUE: [(&str, &str); 43] = [
     (
         "register",
         "Linearizability of registers with read, write and compare-and-set; weaker ones by --consistency",
@@ -63,14 +63,20 @@ pub const CATALOGUE: [(&str, &str); 40] = [
     ("long-fork", "No two reads see two writes in opposite orders"),
     ("write-skew", "No two transactions read what the other replaced"),
     ("convergence", "Reads that begin long enough after a key's last write agree"),
+    (
+        "staleness",
+        "No answer misses more than --versions newer versions, or is out of date for longer than --age",
+    ),
+    ("durability", "No acknowledged write is gone once its key is quiet, nor any old one back"),
+    ("updates", "Once its key is quiet, each acknowledged write is there, or something that knew of it"),
     ("k-staleness", "No answer misses more than --versions newer versions"),
     ("t-staleness", "No answer was out of date for longer than --age"),
-    ("lost-writes", "No acknowledged write is gone once its key is quiet, nor any old one back"),
+    ("lost-writes", "Another name of durability"),
     (
         "resurrected-writes",
         "No replaced or removed value is back once its key is quiet, nor any new one gone",
     ),
-    ("lost-updates", "Once its key is quiet, each acknowledged write is there, or something that knew of it"),
+    ("lost-updates", "Another name of updates"),
 ];
 
 #[cfg(test)]

@@ -48,7 +48,10 @@ pub use clock::Clock;
 pub(crate) use decimal::{Decimal, as_written};
 pub use edn::read_value;
 pub use keys::KeyNames;
-pub use read::{Reading, operation_line, operation_word, read_bytes, read_file, read_history, unread_fields};
+pub use read::{
+    Reading, format_of, operation_line, operation_lines, operation_word, read_bytes, read_file, read_history,
+    unread_fields,
+};
 pub use write::{write_jepsen_edn, write_jepsen_edn_of, write_json_lines, write_json_lines_of};
 
 /// How a file of operations is written.

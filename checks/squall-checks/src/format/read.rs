@@ -102,10 +102,22 @@ pub fn read_history(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<R
 /// [`read_bytes`] makes of these bytes; `None` if it has no such operation.
 #[must_use]
 pub fn operation_line(bytes: &[u8], options: &ReadOptions, operation: usize) -> Option<usize> {
+    operation_lines(bytes, options, &[operation])?.pop()
+}
+
+/// The same for several operations, with one reading of the file.
+#[must_use]
+pub fn operation_lines(bytes: &[u8], options: &ReadOptions, operations: &[usize]) -> Option<Vec<usize>> {
     let text = files::text(bytes).ok()?;
     let bytes = text.as_bytes();
     let places = assembled(bytes, dialect(bytes, options), true).ok()?.0.places;
-    places.get(operation).map(|&at| files::line_and_column(bytes, at).0)
+    operations.iter().map(|place| Some(files::line_and_column(bytes, *places.get(*place)?).0)).collect()
+}
+
+/// The format that a file's first lines show; `None` if it holds no text.
+#[must_use]
+pub fn format_of(bytes: &[u8]) -> Option<Format> {
+    Some(detect(files::text(bytes).ok()?.as_bytes()))
 }
 
 /// The word that a file has for an operation, such as `add` where the history has an insertion.

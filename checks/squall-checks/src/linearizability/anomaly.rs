@@ -92,7 +92,7 @@ impl Teller<'_> {
     }
 
     /// Whether an entry of the whole history brings this value into the object.
-    fn is_writer(&self, entry: &Entry, deed: &Deed<'_>, seen: &Value) -> bool {
+    pub(super) fn is_writer(&self, entry: &Entry, deed: &Deed<'_>, seen: &Value) -> bool {
         let same = self.key.is_none() || entry.operation.key == self.key;
         let call = &entry.operation.call;
         same && call != deed.call && (Deed { call, answer: None, ..*deed }).brings(seen)

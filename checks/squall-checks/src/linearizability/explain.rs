@@ -24,30 +24,17 @@ const ORDER_MAX: usize = 12;
 /// How many impossible orders are told one by one.
 const ORDERS_TOLD: usize = 6;
 
+/// How many changes before the operations of a violation are told.
+const CHANGES_TOLD: usize = 3;
+
 /// The witness of these operations, which have no linearization.
 pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk: &Shrunk<'_>) -> Witness {
     let Shrunk { deeds, options, after } = shrunk;
     let teller = Teller { history, model, key, deeds, options };
-    let mut story = Vec::new();
-    if let Some((position, words)) = after {
-        let last = history.entries.iter().find(|entry| entry.completed_index == *position);
-        let time = last.map_or(Time(*position), |entry| entry.completed);
-        let (when, object) = (moment(time, *position), teller.object());
-        story.push(format!(
-            "By {when} every earlier operation on {object} whose end is known was over, and in whatever order they happened, {words} then."
-        ));
-    }
-    if let (Some((position, _)), Model::Register | Model::KeyValue) = (after, model) {
-        for entry in last_changes(history, key, *position).into_iter().take(3) {
-            let it = &history.entries[entry];
-            story.push(format!(
-                "The last to change it, or one that can have been: {}, from {} to {}.",
-                told_entry(history, entry, model, options),
-                moment(it.invoked, it.invoked_index),
-                moment(it.completed, it.completed_index)
-            ));
-        }
-    }
+    let is_register = matches!(model, Model::Register | Model::KeyValue);
+    let changes = after.iter().filter(|_| is_register).flat_map(|(at, _)| last_changes(history, key, *at));
+    let changes = changes.take(CHANGES_TOLD).collect_vec();
+    let mut story = after.as_ref().map(|(at, words)| teller.before(*at, words, &changes)).unwrap_or_default();
     story.push("The operations, in the order they began:".to_owned());
     let skipped = deeds.len().saturating_sub(LINES_MAX);
     if skipped > 0 {
@@ -68,14 +55,23 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
     }
     let dead = dead_ends(model, deeds, options);
     story.extend(teller.orders(&dead));
-    let (anomaly, headline) = teller.name_it();
-    Witness {
-        anomaly,
-        headline,
-        story,
-        entries: deeds.iter().map(|deed| deed.entry).collect_vec(),
-        edges: teller.edges(&edges),
+    story.extend(after.as_ref().and_then(|(at, _)| teller.failed_writes(*at)));
+    let (anomaly, mut headline) = teller.name_it();
+    let mut witness =
+        Witness { anomaly, headline: String::new(), story, entries: Vec::new(), edges: teller.edges(&edges) };
+    // One answer that contradicts the state before it: the change that made that state is half of the argument.
+    let required = (0..deeds.len()).filter(|index| deeds[*index].is_required()).collect_vec();
+    if let (&[only], &[change], "not linearizable") =
+        (required.as_slice(), changes.as_slice(), witness.anomaly.as_str())
+    {
+        let who = options.names.who(teller.entry(only).process);
+        headline =
+            format!("{who} {} after {}", teller.act(only), told_entry(history, change, model, options));
+        witness.entries.push(change);
+        witness.edges.push(WitnessEdge { from: change, to: deeds[only].entry, why: "realtime".into() });
     }
+    witness.entries.extend(deeds.iter().map(|deed| deed.entry));
+    Witness { headline, ..witness }
 }
 
 /// The changes of a register that were over by this event, of which none had ended before another began.
@@ -129,6 +125,45 @@ impl Teller<'_> {
             (None, Model::KeyValue | Model::MultiRegister) => "the store".to_owned(),
             (None, model) => format!("the {}", model.name().replace('-', " ")),
         }
+    }
+
+    /// The state of the object at an event before all these operations, and the changes that may have come last.
+    fn before(&self, position: u64, state: &str, changes: &[usize]) -> Vec<String> {
+        let last = self.history.entries.iter().find(|entry| entry.completed_index == position);
+        let (when, object) =
+            (moment(last.map_or(Time(position), |entry| entry.completed), position), self.object());
+        let which =
+            if changes.len() == 1 { "The last change before" } else { "One of the last changes before" };
+        let change = |entry: &usize| {
+            let it = &self.history.entries[*entry];
+            let (from, to) = (moment(it.invoked, it.invoked_index), moment(it.completed, it.completed_index));
+            format!(
+                "{which}: {}, from {from} to {to}.",
+                told_entry(self.history, *entry, self.model, self.options)
+            )
+        };
+        let start =
+            format!("At {when}, {state}, in whatever order the earlier operations on {object} took effect.");
+        [start].into_iter().chain(changes.iter().map(change)).collect_vec()
+    }
+
+    /// The operations after an event that would explain the last answer, had they not failed.
+    fn failed_writes(&self, position: u64) -> Option<String> {
+        let reader = self.deeds.iter().rfind(|deed| deed.is_required())?;
+        let seen = reader.sees()?;
+        let is_then =
+            |entry: &Entry| entry.completed_index > position && entry.invoked_index < reader.returned;
+        let is_meant =
+            |entry: &&Entry| entry.is_failed() && is_then(entry) && self.is_writer(entry, reader, seen);
+        Some(match self.history.entries.iter().filter(is_meant).count() {
+            0 => return None,
+            1 => format!(
+                "One operation would have written {seen} in time, but it is reported as failed, so it had no effect."
+            ),
+            n => format!(
+                "{n} operations would have written {seen} in time, but they are reported as failed, so they had no effect."
+            ),
+        })
     }
 
     /// One operation with its number, its process, its life and its end.
@@ -231,7 +266,7 @@ impl Teller<'_> {
         let mut lines = Vec::new();
         for end in dead.iter().take(ORDERS_TOLD) {
             let order = match end.order.as_slice() {
-                [] => "At first,".to_owned(),
+                [] => "Before these operations".to_owned(),
                 order if order.len() > ORDER_MAX => {
                     format!("After … {}", numbers(&order[order.len() - ORDER_MAX..]))
                 }

@@ -37,7 +37,7 @@ pub(crate) fn cycle(
     labels: &[u8],
 ) -> Witness {
     let mut witness = Witness { anomaly: anomaly.name().to_string(), ..Witness::default() };
-    witness.headline = format!("{} transactions depend on each other in a circle ({anomaly})", txns.len());
+    witness.headline = format!("{} transactions depend on each other in a cycle ({anomaly})", txns.len());
     witness.entries = txns.iter().map(|txn| log.entry(*txn)).collect_vec();
     let named = txns.iter().enumerate().map(|(i, txn)| format!("T{} is {}.", i + 1, log.describe(*txn)));
     witness.story.extend(named);

@@ -1,0 +1,48 @@
+//! Tables of fields and variants, from the descriptions of their types.
+
+use scenarios::Scenario;
+use sim_core::describe::{Describe as _, Description, Member, Shape};
+
+/// A line `<!-- table: model.Raft.persistence -->` of a chapter stands for the table of the type at that path.
+const MARKER: &str = "<!-- table:";
+
+/// The members of a type as a table. The fields of a variant follow it.
+pub fn table(of: &Description) -> String {
+    let head = if of.is_enum { "| value | content | meaning |" } else { "| field | type | meaning |" };
+    let mut text = format!("{head}\n|---|---|---|\n");
+    for member in of.members.iter() {
+        text += &row(member.name, member);
+        if let Shape::Fields(fields) = member.shape {
+            text.extend(fields.iter().map(|field| row(&format!("{}.{}", member.name, field.name), field)));
+        }
+    }
+    text
+}
+
+fn row(name: &str, member: &Member) -> String {
+    let of = Some(member.shape.to_string()).filter(|of| !of.is_empty());
+    format!("| `{name}` | {} | {} |\n", of.map(|of| format!("`{of}`")).unwrap_or_default(), cell(member.text))
+}
+
+/// A comment as the text of a cell. Links to Rust's items lead nowhere in the book.
+pub fn cell(text: &str) -> String {
+    text.replace("[`", "`").replace("`]", "`").replace('|', "\\|")
+}
+
+/// A chapter with its tables.
+///
+/// # Errors
+/// The path of a marker at which there is no struct or enum.
+pub fn with_tables(chapter: &str) -> Result<String, String> {
+    let line = |line: &str| {
+        let Some(path) = line.strip_prefix(MARKER) else { return Ok(line.to_string()) };
+        let path = path.trim_end().trim_end_matches("-->").trim();
+        let mut names = path.split('.').filter(|name| !name.is_empty());
+        let shape = names.try_fold(Scenario::SHAPE, |shape, name| Some(shape.member(name)?.shape));
+        shape
+            .and_then(Shape::description)
+            .map(|of| table(&of))
+            .ok_or_else(|| format!("no table for \"{path}\""))
+    };
+    chapter.split_inclusive('\n').map(line).collect()
+}
