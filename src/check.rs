@@ -2,8 +2,7 @@
 //!
 //! Exit code 0 if all hold, 1 if some are violated or could not be decided, 2 if some cannot be read or are of
 //! another kind than the model. Verdicts go to
-//! standard output, times and troubles to standard error. Deliberately absent: all judgement, which is
-//! `checks::foreign`'s.
+//! standard output, times and troubles to standard error.
 
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};

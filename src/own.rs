@@ -1,6 +1,6 @@
 //! Whose the files in a folder of `--out` are: squall replaces its own, and nobody else's.
 //!
-//! Told by how a file begins, as every released version wrote it. Deliberately absent: whether somebody has edited a file of
+//! Told by how a file begins, as every released version wrote it. Not covered: whether somebody has edited a file of
 //! squall's; it is made anew.
 
 use std::fs::File;

@@ -1,7 +1,5 @@
 //! Replicated stores side by side, phase by phase: the table that `compare` prints and the page it draws when its worlds
 //! are histories of reads and writes. It is what CAP and PACELC look like in numbers.
-//!
-//! Deliberately absent: differences with their significance, which are the rest of what `compare` prints.
 
 use std::fmt::Write as _;
 

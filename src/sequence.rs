@@ -1,6 +1,4 @@
 //! The messages among some events as a diagram for the terminal: a column for each node and client, time downwards.
-//!
-//! Deliberately absent: documents, for which `squall export --format mermaid` is there.
 
 use scenarios::plain::{shortened, visible};
 use scenarios::sim_core::lists::CollectVec as _;

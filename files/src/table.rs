@@ -1,6 +1,4 @@
 //! The rows of a table as spreadsheets, scripts and people save them: what parts the columns, and where in the text a cell stands.
-//!
-//! Deliberately absent: what the cells mean.
 
 use std::fmt;
 

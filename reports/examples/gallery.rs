@@ -1,7 +1,5 @@
 //! Draws every picture in many cases into a folder, for eyes: `cargo run -p squall-reports --example gallery -- DIR`. Names of
 //! cases after it draw only those; paths of `record.json` files draw those records.
-//!
-//! Deliberately absent: judgement; look at them.
 
 #[path = "../tests/toy/mod.rs"]
 mod toy;

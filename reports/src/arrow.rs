@@ -1,6 +1,4 @@
 //! Arrows: a curve or a line with corners, with a head, and points along it for labels.
-//!
-//! Deliberately absent: the choice of a route around obstacles, which is the picture's.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,7 +1,7 @@
 //! Axes as plotters' coordinates: linear, logarithmic and "nines" scales, with ticks at round numbers of real units.
 //!
 //! The logarithms are libm's, so that the bytes of a picture do not depend on the machine. Values outside an axis are
-//! put on its edge. Deliberately absent: calendars; time here is simulated.
+//! put on its edge.
 
 use std::ops::Range;
 

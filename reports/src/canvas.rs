@@ -4,7 +4,7 @@
 //! patterns besides colours, titles and descriptions for those who cannot see it, tooltips, halos, fractions of a
 //! pixel, and the width of a text without a font. plotters still draws the charts' coordinates, grids and series, onto
 //! this same sheet (see [`crate::pen`]). Only presentation attributes are written and no style sheet, so that slides
-//! and editors show what browsers show. Deliberately absent: gradients, scripts, external references.
+//! and editors show what browsers show. Not covered: gradients, scripts, external references.
 
 use std::fmt::Write;
 

@@ -1,6 +1,4 @@
 //! What the pictures of a violation need to know of where it happened: a run of ours, or a history from anywhere.
-//!
-//! Deliberately absent: the violation itself, which is the witness's.
 
 use checks::format::KeyNames;
 use sim_core::history::History;

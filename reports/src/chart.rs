@@ -1,6 +1,4 @@
 //! A chart's frame: a rectangle with two axes, grid and tick labels that never overlap, and series drawn by plotters.
-//!
-//! Deliberately absent: legends. Series are labelled where they are, or in the table beside the chart.
 
 use plotters::coord::cartesian::Cartesian2d;
 use plotters::drawing::IntoDrawingArea;

@@ -1,6 +1,4 @@
 //! What the pictures and the page of a paired comparison are made from.
-//!
-//! Deliberately absent: how the differences and their intervals were computed.
 
 use checks::metrics::direction::Better;
 use checks::metrics::of_one_client;

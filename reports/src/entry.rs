@@ -1,6 +1,4 @@
 //! The entry points: all pictures and the page of a run, or of a study of many, written into a folder.
-//!
-//! Deliberately absent: the record itself and JSON; whoever ran the scenario writes those.
 
 use std::path::{Path, PathBuf};
 

@@ -1,6 +1,4 @@
 //! The operations of a witness, ready to be drawn: in the order of the story, numbered, in words.
-//!
-//! Deliberately absent: judgement, and any layout.
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::time::Time;

@@ -1,7 +1,6 @@
 //! The strip of faults that lies over pictures of time: a row per kind of fault, a labelled bar per injection.
 //!
 //! Many faults share rows without overlapping where they can; what does not fit is counted in the row's name.
-//! Deliberately absent: the tint under lanes, which each picture lays for itself from [`Strip::spans`].
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::{Injection, Record};

@@ -1,6 +1,4 @@
 //! What stands over every picture: the title, the run it is of, a line on what is seen, and keys to patterns.
-//!
-//! Deliberately absent: anything that depends on what is drawn below.
 
 use checks::verdict::Witness;
 use sim_core::record::Record;

@@ -1,7 +1,6 @@
 //! What pictures and pages are made from, besides the record: what the checks said, the metrics, the way to replay it.
 //!
-//! These are reports' own types, so that the crate depends on records and verdicts only. Deliberately absent: how
-//! any of it was computed.
+//! These are reports' own types, so that the crate depends on records and verdicts only.
 
 use checks::metrics::spread::Curve;
 use checks::verdict::{Verdict, Witness};

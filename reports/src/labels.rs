@@ -1,6 +1,4 @@
 //! Labels that keep clear of each other and of lines: a list of what is taken, and the first place that is free.
-//!
-//! Deliberately absent: optimisation. Each caller names its places in the order in which it likes them.
 
 use crate::canvas::{Rect, Type};
 

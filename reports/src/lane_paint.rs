@@ -1,7 +1,6 @@
 //! How a node's lane is painted: its bar by role, its terms as labels, crashes, pauses and elections as marks.
 //!
-//! Lanes of thousands of changes are reduced to what a pixel can show, the more important role winning. Deliberately
-//! absent: which nodes get a lane; that is the timeline's choice.
+//! Lanes of thousands of changes are reduced to what a pixel can show, the more important role winning.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,6 +1,4 @@
 //! What each node was, and when: the record's statuses and lives turned into segments of time without gaps.
-//!
-//! Deliberately absent: drawing, and any protocol's meaning of a role.
 
 use sim_core::history::{Entry, History, Outcome, Reason};
 use sim_core::lists::{CollectVec as _, Order as _};

@@ -10,7 +10,7 @@
 //!
 //! The feature `pictures` (default) is all that draws charts. The engine in a page has the player's document only.
 //!
-//! Deliberately absent: PNG (its fonts would change the SVGs' bytes too), anything fetched from elsewhere,
+//! Not covered: PNG (its fonts would change the SVGs' bytes too), anything fetched from elsewhere,
 //! and any knowledge of a protocol beyond the words that roles are usually given.
 
 pub mod arrow;

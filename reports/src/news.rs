@@ -1,8 +1,6 @@
 //! What nodes were in the eyes of a gossip or a membership, where they told of no roles: whether they had heard a rumor,
 //! whether anyone suspected them or had given them up. It is read from what they measured, so it costs a run of
 //! millions of nodes nothing.
-//!
-//! Deliberately absent: statuses that nodes told themselves; those come first.
 
 use std::borrow::Cow;
 

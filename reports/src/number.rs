@@ -1,6 +1,6 @@
 //! Numbers as people read them, the same on every machine: fixed decimals, thousands separated, units chosen.
 //!
-//! Deliberately absent: locales, and floating-point functions that differ between platforms.
+//! Not covered: locales, and floating-point functions that differ between platforms.
 
 /// A whole number with its thousands separated: `12,034`.
 #[must_use]

@@ -1,7 +1,7 @@
 //! Operations counted over time: for strips by their beginning, for rates by their end.
 //!
 //! Of the latter, an operation that ended ok or failed counts when its end was known; one that ended unknown, or that the run's end cut
-//! off, counts when it was invoked, because there is no other time. Deliberately absent: drawing.
+//! off, counts when it was invoked, because there is no other time.
 
 use sim_core::history::Entry;
 use sim_core::record::Record;

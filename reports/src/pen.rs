@@ -1,7 +1,7 @@
 //! plotters draws here: a drawing backend that puts its lines, areas and circles on a [`Canvas`].
 //!
 //! plotters counts in whole units; one unit is a tenth of a pixel, so that curves stay smooth. Texts are written by our
-//! own code, which can measure them, and never come through here. Deliberately absent: single pixels and bitmaps.
+//! own code, which can measure them, and never come through here.
 
 use std::convert::Infallible;
 

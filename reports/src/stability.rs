@@ -1,6 +1,4 @@
 //! What the stability map and its page are made from.
-//!
-//! Deliberately absent: the search itself.
 
 use crate::number::duration;
 use crate::study::Table;

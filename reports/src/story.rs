@@ -1,7 +1,6 @@
 //! A run in one sentence and a few timed moments, for a page and for a terminal.
 //!
-//! Both are made of what the record holds as data. Deliberately absent: any protocol's own knowledge beyond the words that
-//! roles are usually given.
+//! Both are made of what the record holds as data.
 
 mod memory;
 mod moments;

@@ -1,7 +1,5 @@
 //! The page of a study of many worlds (a comparison, a sweep, a search for a tipping point): words first, then
 //! pictures, then tables, in one HTML file; and the files of such a study.
-//!
-//! Deliberately absent: what the words, pictures and tables say.
 
 use std::path::{Path, PathBuf};
 

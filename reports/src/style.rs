@@ -1,7 +1,7 @@
 //! The look that all pictures share: palette, sizes, and what roles, outcomes and faults look like.
 //!
 //! The hues are Okabe and Ito's, told apart by people of every kind of colour vision; each also comes with a pattern, a
-//! shape or a label, so that a grey print loses nothing. Deliberately absent: themes. A picture is ink on white
+//! shape or a label, so that a grey print loses nothing. Not covered: themes. A picture is ink on white
 //! paper, wherever it is shown.
 
 use crate::paint::{Fill, Hatch, Paint, Type};

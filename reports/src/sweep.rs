@@ -1,6 +1,4 @@
 //! What the pictures and the page of a sweep are made from.
-//!
-//! Deliberately absent: how points, fronts and sensitivities were computed.
 
 use sim_core::lists::CollectVec as _;
 

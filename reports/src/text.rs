@@ -1,7 +1,7 @@
 //! Text as pictures need it: escaped for XML and HTML, measured without a font, cut to a width, wrapped.
 //!
 //! Widths are those of DejaVu Sans, which is wider than the fonts most machines show, so what fits here fits there.
-//! Deliberately absent: shaping, kerning, hyphenation, and the reading of font files.
+//! Not covered: shaping, kerning, hyphenation, and the reading of font files.
 
 /// Advance widths of the printable ASCII characters in thousandths of the font size, regular weight.
 const WIDTHS: [u16; 95] = [

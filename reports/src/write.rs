@@ -1,6 +1,4 @@
 //! Files written whole or not at all: a temporary file in the same folder, then a rename over the old one.
-//!
-//! Deliberately absent: what is in them.
 
 use std::fs;
 use std::io::{self, Write};

@@ -1,6 +1,4 @@
 //! No record, however odd, and no verdict about it makes a picture panic, break, or name a number that is none.
-//!
-//! Deliberately absent: looks. Odd records may look odd; labels may even meet.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use proptest::collection::vec;

@@ -1,7 +1,5 @@
 //! Pictures of small runs as they were last looked at, and what must hold of every picture: well-formed, the same twice,
 //! nothing over the edge, no label on another.
-//!
-//! Deliberately absent: taste. Whoever changes a snapshot looks at the picture first.
 
 use crate::toy::Setting;
 use checks::verdict::{Verdict, Witness};

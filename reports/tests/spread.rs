@@ -1,7 +1,5 @@
 //! Pictures of what spreads: who heard when, who is suspected and who knows, infection curves; of records made by hand,
 //! so that what must be in them is known.
-//!
-//! Deliberately absent: taste. Whoever changes these pictures looks at them.
 
 use checks::metrics::spread::{Curve, News};
 use reports::plots::infection::infection;

@@ -1,7 +1,7 @@
 //! From a scenario to a world's configuration, and whether its parts fit each other: what can only be judged when all
 //! of it is known.
 //!
-//! Paths are those of the file. Deliberately absent: where in the text a path is ([`crate::text`]).
+//! Paths are those of the file.
 
 use checks::metrics;
 use models::model::Delays;

@@ -1,7 +1,6 @@
 //! The nodes of a run at one instant, in their protocol's own terms, for people and for programs.
 //!
-//! What a node shows of itself is its model's business ([`models::model::Model::view`]). Deliberately absent: what led there, which
-//! [`crate::replay`] tells.
+//! What a node shows of itself is its model's business ([`models::model::Model::view`]).
 
 use std::fmt;
 

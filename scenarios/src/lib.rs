@@ -4,7 +4,6 @@
 //! seeds, [`determinism`] twice; [`replay`] tells a run event by event, [`inspect`] shows its nodes at an
 //! instant, [`recording`] records it for the player; [`capsule`] is a run that fits in a file, and [`regressions`] keeps
 //! failing ones beside their scenario.
-//! Deliberately absent: printing for people, and pictures (`reports`, and the command line).
 
 pub mod advise;
 mod assemble;

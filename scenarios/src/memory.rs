@@ -2,7 +2,7 @@
 //!
 //! A run of a few seconds takes some megabytes, and the next run the same again. glibc hands freed memory back to the
 //! system, so that every run pays anew for each page it touches, a tenth of its time; once it has seen a large block
-//! freed, it keeps what is smaller. Deliberately absent: any effect on what a run does, or on other systems.
+//! freed, it keeps what is smaller.
 
 use std::hint::black_box;
 

@@ -1,7 +1,7 @@
 //! Fault plans that have a name in the field, each a few lines of the scenario's own notation.
 //!
 //! `squall list faults` lists them, `squall explain NAME` prints the lines, and `--set faults=NAME` puts them into a
-//! scenario. Deliberately absent: effects of their own. What a plan does, its lines say.
+//! scenario.
 
 use std::borrow::Cow;
 

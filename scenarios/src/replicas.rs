@@ -2,7 +2,7 @@
 //! `replica_behind` and `replica_versions` of each node and `replicas_unsettled`, and in its list of what was agreed.
 //!
 //! A look changes nothing; it lies between two steps of the world. It costs time, so a run is looked at only at its end
-//! unless one of its checks is about replicas. Deliberately absent: the judgement (`checks::weak::agreement`).
+//! unless one of its checks is about replicas.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;

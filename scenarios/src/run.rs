@@ -1,6 +1,4 @@
 //! One run: scenario and seed in, outcome out.
-//!
-//! Deliberately absent: anything that reads a clock or prints.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Whether the free words of a scenario are words that its model uses: roles, marks, kinds of messages. A word that no
 //! node ever says would strike nobody, or wait for ever, and nothing would tell.
 //!
-//! Deliberately absent: names of nodes, zones and groups, which the engine checks, and of metrics, which are known
+//! Not covered: names of nodes, zones and groups, which the engine checks, and of metrics, which are known
 //! only after a run.
 
 use models::model::Words;

@@ -1,7 +1,5 @@
 //! One node outside a world, for tests of its protocol: it is told things one by one and what it asks for is handed
 //! over, so a test decides what arrives, in which order, and what the disk keeps.
-//!
-//! Deliberately absent: network, clients, processors and the queue of timers; a test that wants them makes a world.
 
 use crate::disk::{Disk, FileId, SyncId, SyncResult};
 use crate::node::{Context, Effect, Node, Request};

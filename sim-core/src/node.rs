@@ -2,7 +2,7 @@
 //!
 //! A handler does no I/O, returns no `Result` and sees no true time: it reads its own clock, draws from its own
 //! stream, and writes effects into the [`Context`]. Booting and restarting are one function of the configuration and
-//! of what the disk had synced. Deliberately absent: threads, wakers, futures; a node that waits arms a timer.
+//! of what the disk had synced. Not covered: threads, wakers, futures; a node that waits arms a timer.
 
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -1,6 +1,4 @@
 //! A map from numbers, most of them small, in the order in which they came: what a state machine looks up for every command.
-//!
-//! Deliberately absent: where numbers are, which is the business of [`crate::places`].
 
 use crate::places::Places;
 

@@ -2,7 +2,6 @@
 //!
 //! A small number's place is read from a list, which is no longer than fits what the map holds, and a larger one's from a tree: neither
 //! damaged bytes nor a client that asks little cost memory.
-//! Deliberately absent: hashing, and what is at a place.
 
 use crate::sorted::SortedMap;
 

@@ -1,6 +1,4 @@
 //! What a run leaves behind. Everything after the world (checkers, metrics, pictures) reads it and nothing else.
-//!
-//! Deliberately absent: verdicts, which are `checks`' business, and wall-clock figures, which are nobody's.
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};

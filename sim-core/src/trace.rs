@@ -1,7 +1,6 @@
 //! The trace: a run told event by event, as it happens.
 //!
 //! An observer that turns every happening, and every effect of a handler, into a [`Line`] and hands it to a function.
-//! Deliberately absent: formats and files, which are that function's business.
 
 pub(crate) mod links;
 

@@ -2,7 +2,7 @@
 //! what its client was told.
 //!
 //! An operation belongs to what began last of all that lasted during it. A fault also answers for the operations after its end,
-//! until a second is as good as it was before all of them, or until nine of ten are well. Deliberately absent: the objective itself ([`crate::bounds`]).
+//! until a second is as good as it was before all of them, or until nine of ten are well.
 
 use sim_core::history::{Entry, Outcome, Reason};
 use sim_core::lists::{CollectVec as _, Order as _};

@@ -2,8 +2,7 @@
 //!
 //! The critical path is walked backwards from a part's end: the child that ended last is on it, then the child that
 //! had ended last before that one began, and so on (of two that end at one instant, the one that ended well: the other was
-//! given up because of it); what no child covers is the part's own time. Deliberately absent:
-//! sampling, which is the model's business.
+//! given up because of it); what no child covers is the part's own time.
 
 use std::collections::BTreeMap;
 

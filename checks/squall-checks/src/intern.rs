@@ -1,6 +1,6 @@
 //! A hasher that is fast, fixed, and the same on every machine, and the tables built on it.
 //!
-//! Deliberately absent: resistance to chosen keys; histories are not adversaries, and a table only gets slower.
+//! Not covered: resistance to chosen keys; histories are not adversaries, and a table only gets slower.
 
 use std::hash::{BuildHasherDefault, Hasher};
 

@@ -1,6 +1,4 @@
 //! A history with the names that its file gave to keys, so that every checker speaks of them as their user does.
-//!
-//! Deliberately absent: reading names ([`crate::format`]), and any use of them but in messages.
 
 use sim_core::history::History;
 use sim_core::time::Time;

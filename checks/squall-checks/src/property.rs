@@ -1,7 +1,6 @@
 //! Properties of a finished run that are no consistency model: availability, liveness, recovery, latency, marks.
 //!
-//! Each answers with a verdict and one line that gives the figure it stands on. Deliberately absent: properties that
-//! are watched while a run goes on, which are the models' invariants.
+//! Each answers with a verdict and one line that gives the figure it stands on.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;

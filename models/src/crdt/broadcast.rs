@@ -2,7 +2,7 @@
 //! payload. The tree names payloads and says who is sent one; what they hold is kept here.
 //!
 //! The tree sends a payload once. Who is cut off or down meanwhile misses it, and so does whoever asks for one that is kept
-//! no longer: comparisons ([`super::gossip`]) bring what is missing. Deliberately absent: passing on along the tree what a
+//! no longer: comparisons ([`super::gossip`]) bring what is missing. Not modelled: passing on along the tree what a
 //! comparison brought.
 
 use std::collections::VecDeque;

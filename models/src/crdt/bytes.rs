@@ -1,6 +1,6 @@
 //! Replicated states as bytes: for the log on the disk, and for the size of messages.
 //!
-//! Deliberately absent: versions of the format; a log lives as long as its run.
+//! Not covered: versions of the format; a log lives as long as its run.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};

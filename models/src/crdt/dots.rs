@@ -1,7 +1,5 @@
 //! Dots, the names of updates, and sets of them: the causal context of sets and registers that remove (Almeida, Shoker &
 //! Baquero, JPDC 2018, §7; the compact form is from Bieniusa et al., "An Optimized Conflict-free Replicated Set", 2012).
-//!
-//! Deliberately absent: what an update did, which is the type's own.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};

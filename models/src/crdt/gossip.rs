@@ -1,8 +1,6 @@
 //! Objects over the dissemination that [`crate::gossip`] has: deltas as rumors, and comparisons that walk a tree of hashes
 //! down to the objects that differ. Interest, trees and their walk are gossip's own; what is told and exchanged are
 //! objects.
-//!
-//! Deliberately absent: pushing to those that have not acknowledged, which is [`super::spread`].
 
 use sim_core::fingerprint::content;
 use sim_core::lists::CollectVec as _;

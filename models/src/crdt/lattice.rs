@@ -3,7 +3,7 @@
 //! Data Types", JPDC 2018, §3).
 //!
 //! An update changes nothing itself: it answers a delta, and joining that is the update, at its own replica as at every
-//! other. Deliberately absent: how deltas travel (`spread`).
+//! other.
 
 use sim_core::peer::Peer;
 use sim_core::value::{Call, Value};

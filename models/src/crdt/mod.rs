@@ -14,7 +14,7 @@
 //! | `replicas` | whether all copies are alike, as the run's judge asks |
 //! | `node`, `message`, `bytes` | a replica, what it says, what it keeps on disk |
 //!
-//! Deliberately absent: operation-based types, which need exactly-once causal delivery; partial replication.
+//! Not modelled: operation-based types, which need exactly-once causal delivery; partial replication.
 
 mod broadcast;
 mod bytes;

@@ -5,7 +5,7 @@
 //!
 //! A replica that is asked again for an update it has made answers, and makes none. Another replica cannot know of it: an
 //! addition that a client tries at two replicas counts twice. A record is a delta, and after it the name of the client's update,
-//! or the replica's new name, or nothing. Deliberately absent: compaction of the log.
+//! or the replica's new name, or nothing. Not modelled: compaction of the log.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};

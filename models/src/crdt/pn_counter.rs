@@ -1,7 +1,7 @@
 //! The counter that goes both ways (INRIA RR-7506, §3.1.3): one grow-only counter for what was added, one for what was
 //! taken away.
 //!
-//! Deliberately absent: a lower bound, which replicas that do not talk cannot keep.
+//! Not modelled: a lower bound, which replicas that do not talk cannot keep.
 
 use sim_core::value::{Call, Value};
 

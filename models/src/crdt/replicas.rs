@@ -1,6 +1,4 @@
 //! Whether all copies are alike: the states themselves, compared from outside.
-//!
-//! Deliberately absent: what clients read, which of two unlike states may be the same.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

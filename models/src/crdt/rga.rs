@@ -2,7 +2,7 @@
 //! insertions: Attiya et al., "Specification and Complexity of Collaborative Text Editing", PODC'16, §4).
 //!
 //! Each element names the one it was put behind; of several put behind one, the latest comes first. Removed elements stay
-//! as tombstones, for others may be behind them. Deliberately absent: the removal of tombstones, which takes agreement.
+//! as tombstones, for others may be behind them. Not modelled: the removal of tombstones, which takes agreement.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

@@ -2,7 +2,7 @@
 //! acknowledged them (Almeida, Shoker & Baquero, JPDC 2018, algorithm 2, whose intervals keep causality).
 //!
 //! A delta is not sent back to whom it came from (Enes, Almeida, Baquero & Leitão, "Efficient Synchronization of
-//! State-based CRDTs", ICDE'19, avoiding back-propagation). Deliberately absent: their other improvement, which takes out
+//! State-based CRDTs", ICDE'19, avoiding back-propagation). Not modelled: their other improvement, which takes out
 //! of a delta what was known already.
 
 use std::collections::VecDeque;

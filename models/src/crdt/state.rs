@@ -1,6 +1,6 @@
 //! An object of whatever replicated type the settings say, and the map of all objects, which is a lattice again.
 //!
-//! Deliberately absent: objects of different types in one system.
+//! Not modelled: objects of different types in one system.
 
 use sim_core::sorted::SortedMap;
 use sim_core::value::{Call, Key, Value};

@@ -3,8 +3,7 @@
 //! All are the same machine: given the heartbeats so far, each names the instant from which it suspects unless
 //! another comes ([`Watch::deadline`]). A model arms a timer for it and asks [`Watch::suspects`] when that fires.
 //! [`measured`] is a small model that measures them; [`crate::gossip::plumtree`] gives up its neighbours by one, and
-//! coordinators of [`crate::quorum`] turn to others by one. Deliberately absent: who is watched, and what a suspicion
-//! leads to; those are the model's.
+//! coordinators of [`crate::quorum`] turn to others by one.
 
 pub mod measured;
 pub mod phi;

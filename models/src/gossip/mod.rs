@@ -1,8 +1,7 @@
 //! Epidemic protocols: news that spreads by random calls.
 //!
 //! [`rumor`] is one rumor in all variants of Demers et al., [`anti_entropy`] a database that random comparisons keep
-//! equal, [`plumtree`] a broadcast tree over partial views, [`push_sum`] an average. Deliberately absent: failure detection and membership by
-//! gossip, which is [`crate::swim`].
+//! equal, [`plumtree`] a broadcast tree over partial views, [`push_sum`] an average.
 
 pub mod anti_entropy;
 pub mod plumtree;

@@ -2,8 +2,7 @@
 //! databases differ (Merkle; Demers et al., PODC'87, §1.3, whose checksum is the tree of depth 0).
 //!
 //! Subtrees have numbers: 1 is the root, 2n and 2n + 1 are below n. Whoever exchanges rows, replicated objects or
-//! anything else walks here. Hashes are worked out anew, or kept in [`Sums`] by a database that grows. Deliberately absent: what is
-//! exchanged.
+//! anything else walks here. Hashes are worked out anew, or kept in [`Sums`] by a database that grows.
 
 use sim_core::sorted::SortedMap;
 

@@ -6,7 +6,7 @@
 //! until that node has written down the epoch, has answered all that it began under an earlier one, and has handed over what
 //! moves. So no two nodes are more than an epoch apart, and neighbouring epochs are made to fit each other. A node that is
 //! down holds a change up; one that crashes on the way goes on where it was. A node that boots again may have been removed
-//! meanwhile: it coordinates nothing before it has heard from half of the others where the ring is. Deliberately absent: changes side by side, and
+//! meanwhile: it coordinates nothing before it has heard from half of the others where the ring is. Not modelled: changes side by side, and
 //! agreement on who leads one: the plan says it.
 
 use sim_core::peer::Peer;

@@ -2,8 +2,7 @@
 //! (Dynamo §4.7).
 //!
 //! A tree covers the keys that both replicas are home to. It is worked out when it is asked for: keys are few in a
-//! simulation, and a stored tree would have to be kept at every change. Deliberately absent: whose version is right,
-//! which merging decides.
+//! simulation, and a stored tree would have to be kept at every change.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

@@ -6,7 +6,7 @@
 //! anywhere, what was read holds the write or something newer, and is written back; nothing new is written. If it has
 //! arrived nowhere it never will, and the attempt writes. Where a silent replica may have it, nobody can tell without
 //! consensus, and the attempt fails. An attempt whose predecessors were all refused needs none of this, for they did nothing.
-//! Deliberately absent: attempts that only a node which was removed for good has seen.
+//! Not modelled: attempts that only a node which was removed for good has seen.
 
 use sim_core::sorted::SortedMap;
 

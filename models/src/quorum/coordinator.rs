@@ -1,7 +1,7 @@
 //! A node as a coordinator: whom it asks, how many answers it waits for, and what it tells the client (Dynamo §4.5).
 //!
 //! An operation has up to two rounds: reads ask, and write back if so set; writes write, after asking where their
-//! version depends on what there is. Deliberately absent: retries, which are the clients'.
+//! version depends on what there is.
 
 use sim_core::client::level::Level;
 use sim_core::history::Answer;

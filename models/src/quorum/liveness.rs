@@ -2,7 +2,7 @@
 //! coordinator makes of it. With it a request goes to "the first N healthy nodes" (Dynamo §4.6) without waiting for those
 //! that are thought down; where nobody may stand in for them and too few are left, it is refused at once.
 //!
-//! Suspicions are measured as [`crate::detector::measured`] does it. Deliberately absent: agreement on who is down; each
+//! Suspicions are measured as [`crate::detector::measured`] does it. Not modelled: agreement on who is down; each
 //! node has its own view, and may be wrong.
 
 use sim_core::lists::CollectVec as _;

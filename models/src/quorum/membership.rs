@@ -1,8 +1,7 @@
 //! Who holds what, and since when: the rings before and after each change of membership, and during a change both.
 //!
 //! A change has three parts. First writes need a quorum of the old and of the new homes; then data moves; then reads turn
-//! to the new homes while writes still need both, for those who are behind; then the old homes are forgotten. Deliberately
-//! absent: how nodes come to know which part it is ([`super::administration`]).
+//! to the new homes while writes still need both, for those who are behind; then the old homes are forgotten.
 
 use sim_core::client::level::Level;
 use sim_core::lists::CollectVec as _;

@@ -1,7 +1,7 @@
 //! What nodes of a quorum system send each other, and what they are reminded of.
 //!
 //! The kinds `write`, `ack`, `read` and `response` are PBS's four (Bailis et al., VLDB'12, §4.1), so that a link can
-//! give each a latency of its own. Deliberately absent: joint clocks; a stamp is all a message says of time.
+//! give each a latency of its own.
 
 use std::hash::{Hash, Hasher};
 

@@ -15,7 +15,7 @@
 //! | `probe` | measuring reads |
 //! | `replicas` | whether all replicas hold the same, as the run's judge asks |
 //!
-//! Deliberately absent: compare-and-set and transactions, which no quorum of this kind can offer; gossip of membership.
+//! Not modelled: compare-and-set and transactions, which no quorum of this kind can offer; gossip of membership.
 
 mod administration;
 mod anti_entropy;

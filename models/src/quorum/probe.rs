@@ -3,7 +3,6 @@
 //! A measuring read stands for one that begins at the instant at which a write was acknowledged. Each replica tells how
 //! long after it the version came; of the R that answer first, the earliest counts. A reader other than the writer hears
 //! of the write some time later, and begins that much behind: all instants of its read are put back by as much.
-//! Deliberately absent: reads by clients, whose staleness the checks judge.
 
 use std::collections::VecDeque;
 

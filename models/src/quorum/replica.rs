@@ -1,7 +1,5 @@
 //! A node as a replica: taking versions in, answering what it holds, keeping hints for others, forgetting tombstones,
 //! and handing keys over when membership changes.
-//!
-//! Deliberately absent: who is asked and how many answers are enough, which is the coordinator's business.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

@@ -1,7 +1,7 @@
 //! Whether the replicas of each key hold the same: the states themselves, compared from outside.
 //!
 //! What is kept for a silent replica counts as known: a key whose homes agree while somebody keeps news for one of them
-//! has not settled. Deliberately absent: what clients read, which may hide what a replica lacks.
+//! has not settled.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

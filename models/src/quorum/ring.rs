@@ -1,7 +1,7 @@
 //! Where a key lives: a consistent-hash ring with virtual nodes (Karger et al., STOC'97; Dynamo §4.2), whose walk from
 //! the key's place gives the preference list, and behind it the fallbacks of a sloppy quorum (§4.6).
 //!
-//! Other placements begin with other nodes, and go on along the ring. Deliberately absent: who is up, which no ring knows.
+//! Other placements begin with other nodes, and go on along the ring.
 
 use sim_core::lists::Order as _;
 use sim_core::peer::Peer;

@@ -1,7 +1,7 @@
 //! What a node has on disk: each cell as it changed, in a write-ahead log; acknowledgements wait for its syncs. The bytes
 //! that sessions carry are written here too.
 //!
-//! Deliberately absent: compaction of the log; the last record of a key is the one that counts.
+//! Not modelled: compaction of the log; the last record of a key is the one that counts.
 
 use std::collections::VecDeque;
 

@@ -2,8 +2,7 @@
 //! by version vectors (DeCandia et al., "Dynamo", SOSP'07, §4.4) or by dotted version vectors (Preguiça et al.,
 //! "Dotted Version Vectors", 2010).
 //!
-//! Merging is commutative, associative and idempotent under each rule. Deliberately absent: where versions come from
-//! and how they travel.
+//! Merging is commutative, associative and idempotent under each rule.
 
 use std::hash::{Hash, Hasher};
 

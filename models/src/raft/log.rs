@@ -1,6 +1,4 @@
 //! The log in memory: entries behind a snapshot, each place with its term and the digest of everything up to it.
-//!
-//! Deliberately absent: the disk, which is `storage`'s business, and what is committed, which is the server's.
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //! write that is retried is applied once.
 //!
 //! It offers registers, lists, counters, sets, queues and stacks under each key, and transactions over several.
-//! Deliberately absent: locks and calls of services, which are rejected; the end of sessions, which last for a run.
+//! Not modelled: locks and calls of services, which are rejected; the end of sessions, which last for a run.
 
 use sim_core::history::Answer;
 use sim_core::lists::CollectVec as _;

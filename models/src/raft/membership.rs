@@ -1,7 +1,5 @@
 //! Who belongs to the cluster: voters, learners, and while a joint change is under way the voters before it (§6,
 //! D 4.2–4.3); and how many of them make a quorum.
-//!
-//! Deliberately absent: when a membership is changed, which is `reconfigure`'s business.
 
 use std::fmt;
 use std::hint::select_unpredictable;

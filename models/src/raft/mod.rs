@@ -15,8 +15,7 @@
 //! | §8, D 6.3, D 6.4: clients | [`machine`], `state`, `read` |
 //! | servers inside nodes of other models | `hosted` |
 //!
-//! A number with D is of the dissertation. Deliberately absent: clients, faults and judging, which are the engine's
-//! and the checkers'.
+//! A number with D is of the dissertation.
 
 pub mod admin;
 mod catch_up;

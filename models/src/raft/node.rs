@@ -1,8 +1,7 @@
 //! A Raft server: what it remembers (figure 2), its boot, and which part of the protocol handles what.
 //!
 //! The parts are methods in files of their own: `election`, `replication` (the leader's side), `follower` (the other
-//! side, and applying), `read`, `snapshot`, `reconfigure`, `transfer`. Deliberately absent: true time and other
-//! nodes' states, which a server cannot know.
+//! side, and applying), `read`, `snapshot`, `reconfigure`, `transfer`.
 
 use std::cell::RefMut;
 use std::collections::VecDeque;

@@ -1,6 +1,4 @@
 //! What a leader keeps while it leads: what it knows of each other server, and what is under way.
-//!
-//! Deliberately absent: what it does with that, which is `replication`'s, `read`'s, `reconfigure`'s and `transfer`'s business.
 
 use std::collections::VecDeque;
 

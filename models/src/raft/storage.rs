@@ -1,7 +1,7 @@
 //! What a server has on disk, and what waits for it: terms, votes and entries are durable before they are answered
 //! for (§5, figure 2). One sync covers all that was written while the one before it was under way.
 //!
-//! The bytes are the write-ahead log's ([`crate::wal`]). Deliberately absent: what the records mean to the protocol.
+//! The bytes are the write-ahead log's ([`crate::wal`]).
 
 use std::collections::VecDeque;
 use std::sync::Arc;

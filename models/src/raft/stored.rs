@@ -1,6 +1,4 @@
 //! What a server's disk holds, in Raft's own terms: what a server that is down would come back with.
-//!
-//! Deliberately absent: whether it would come back, which a fault decides.
 
 use std::fmt::Write as _;
 

@@ -2,7 +2,7 @@
 //! at most a whole core (Kleinrock, "Queueing Systems" II, §4.4).
 //!
 //! All steps get the same processor time, so one sum tells when the next of them is done. A quota is that of Linux' completely fair
-//! scheduler (`cpu.max` of a control group): so much processor time in each period. Deliberately absent: priorities and time slices.
+//! scheduler (`cpu.max` of a control group): so much processor time in each period. Not modelled: priorities and time slices.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};

@@ -1,7 +1,7 @@
 //! A node of a database behind services: calls become clients' requests, and answers become returns.
 //!
 //! A node that sends a client to another one passes the call on, as a driver that knows the cluster does; the other answers the
-//! caller itself. Deliberately absent: retries, which are the caller's policies.
+//! caller itself.
 
 use std::sync::Arc;
 

@@ -4,7 +4,6 @@
 //! The names are the interface to whatever reads the record: `requests`, `errors`, `latency p50 us`, `latency p99 us`,
 //! `utilisation %`, `queue`, `turned away`, `taken back`, and for an edge `a→b` each of `calls`, `attempts`, `failures`,
 //! `lesser`, `breaker` and `hosts open` before it.
-//! Deliberately absent: objectives and budgets, which are `checks`' business.
 
 use std::sync::Mutex;
 

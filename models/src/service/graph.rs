@@ -4,7 +4,7 @@
 //! Cycles are allowed. An edge weighs how many calls over it one piece of work makes on average, so a call into a
 //! cycle leads to a finite number of further calls if, and only if, the spectral radius of the cycle's weights is below
 //! 1 (a branching process; Harris 1963, ch. II). A look into a cache counts as a miss, as it is one at the start.
-//! Deliberately absent: retries and hedges, which are bounded by their own numbers.
+//! Not covered: retries and hedges, which are bounded by their own numbers.
 
 use petgraph::algo::tarjan_scc;
 use petgraph::graph::{DiGraph, NodeIndex};

@@ -1,7 +1,7 @@
 //! Whether a graph of services has work that takes time: who asks again as soon as it is answered, over links that take none,
 //! would else go round at one instant for ever.
 //!
-//! Deliberately absent: calls that end before their work (turned away, cached, cut short by a fault). A run in which nothing
+//! Not covered: calls that end before their work (turned away, cached, cut short by a fault). A run in which nothing
 //! else happens ends at the engine's limit of events at one instant.
 
 use sim_core::random::distribution::Distribution;

@@ -2,8 +2,7 @@
 //!
 //! Every instance is a node of the engine, so links, partitions, crashes, pauses, slow nodes and clocks are the
 //! engine's own. A cluster's nodes are the users', then the instances' service by service, then the topics'.
-//! [`config`] is what a file says, [`plan`] the same made ready to run, [`node`] what runs. Deliberately absent: what
-//! a message means; a call has a key, a size, a class, and an end.
+//! [`config`] is what a file says, [`plan`] the same made ready to run, [`node`] what runs.
 
 pub mod balance;
 pub mod balance_config;

@@ -1,7 +1,6 @@
 //! The databases that can stand behind services: the nodes of other models, each inside a node of the graph.
 //!
-//! A node of a database keeps the name that it has among its own. Deliberately absent: calls of services, which
-//! `super::database` turns into clients' requests.
+//! A node of a database keeps the name that it has among its own.
 
 use std::fmt;
 use std::ops::Range;

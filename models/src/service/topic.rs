@@ -1,7 +1,7 @@
 //! A topic: what is published is kept, answered for at once, and delivered later to every subscription.
 //!
 //! Delivery is at least once: a message is gone only when a delivery has ended well, or when it is put aside as a dead
-//! letter. A message that waits to be delivered again keeps its place among those under way. Deliberately absent:
+//! letter. A message that waits to be delivered again keeps its place among those under way. Not modelled:
 //! durability; a broker that crashes forgets.
 
 use std::collections::VecDeque;

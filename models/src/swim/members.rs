@@ -1,8 +1,7 @@
 //! What a node believes of the others, and the updates it passes on.
 //!
 //! An update beats another about the same member by its incarnation, and among equals by being the worse news (SWIM
-//! §4.2). Passing on: those sent least often go first, each a limited number of times (§4.1). Deliberately absent:
-//! time, which is the protocol's.
+//! §4.2). Passing on: those sent least often go first, each a limited number of times (§4.1).
 
 use sim_core::lists::CollectVec as _;
 

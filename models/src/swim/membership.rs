@@ -1,8 +1,7 @@
 //! The members as each node believes them to be: for a look at one node, and for the judge who asks whether all beliefs came to
 //! be alike, and right.
 //!
-//! A suspect counts as a member: it may still defend itself. Deliberately absent: incarnations, which may differ as long as
-//! nobody is wrong about who is there.
+//! A suspect counts as a member: it may still defend itself.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

@@ -3,7 +3,7 @@
 //!
 //! [`config`] the settings, [`formulas`] the formulas, [`members`] what a node believes and what it passes on,
 //! `membership` whether all believe the same, [`node`] the protocol, [`memberlist`] a product's names and defaults.
-//! Every node knows all members from the start. Deliberately absent: joining by members that nobody heard of, leaving in
+//! Every node knows all members from the start. Not modelled: joining by members that nobody heard of, leaving in
 //! good order, and encryption.
 
 pub mod config;

@@ -1,7 +1,7 @@
 //! Bytes of records: whole numbers of variable length, lengths before contents, little by little in, little by little
 //! out. Reading answers `None` for what is not there, and never panics.
 //!
-//! Deliberately absent: versions and schemas; a run's disk is written and read by one build.
+//! Not covered: versions and schemas; a run's disk is written and read by one build.
 
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 

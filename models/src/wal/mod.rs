@@ -14,7 +14,7 @@
 //! may undo, and frames of the dead life would stand behind those of the new one. What is sound of it is copied to
 //! the other file, as a generation later than any that can be read on the disk.
 //!
-//! Deliberately absent: the repair of what was refused from other nodes' copies.
+//! Not modelled: the repair of what was refused from other nodes' copies.
 
 pub mod bytes;
 mod frame;

@@ -1,6 +1,4 @@
 //! Records of the log that are written when somebody looks at the file: until then a frame is what says how to make it.
-//!
-//! Deliberately absent: where the frames are, which is the disk's business.
 
 use std::fmt::Debug;
 use std::sync::{Arc, Mutex, PoisonError};

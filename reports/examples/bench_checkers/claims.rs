@@ -1,7 +1,5 @@
 //! What is claimed of the checkers' speed: a line each, with the milliseconds asked or taken by others, and whether the
 //! goal was met. What is read from files has a line of checking and one of parsing and checking together.
-//!
-//! Deliberately absent: parsing of what is made here and was never in a file.
 
 use std::path::{Path, PathBuf};
 

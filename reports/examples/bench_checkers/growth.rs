@@ -1,6 +1,4 @@
 //! Milliseconds against length for every checker, as a table and as a file of comma-separated values.
-//!
-//! Deliberately absent: judging the growth. The picture has the promised slope beside the measured one.
 
 use std::path::Path;
 

@@ -9,7 +9,7 @@
 //! ```
 //!
 //! With words, `claims` takes only the lines that hold one of them. Verdicts do not depend on the machine, the
-//! milliseconds do. Deliberately absent: more than one thread.
+//! milliseconds do.
 
 mod claims;
 mod growth;

@@ -1,6 +1,4 @@
 //! Histories of objects: true ones of given length, and what is made untrue or unknown in them.
-//!
-//! Deliberately absent: transactions ([`crate::transactions`]).
 
 use std::collections::VecDeque;
 

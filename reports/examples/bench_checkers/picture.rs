@@ -1,7 +1,5 @@
 //! The picture of cost against length: a small chart for each checker, both axes logarithmic, with the slope that its
 //! algorithm promises through the last point.
-//!
-//! Deliberately absent: measuring. It draws what a file says.
 
 use std::collections::BTreeMap;
 use std::path::Path;

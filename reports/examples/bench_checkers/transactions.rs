@@ -1,6 +1,4 @@
 //! Histories of transactions: over lists, over registers, and of the workloads with one invariant.
-//!
-//! Deliberately absent: violations, but for the recorded history of the corpora.
 
 use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;

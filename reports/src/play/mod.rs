@@ -1,7 +1,5 @@
 //! The player: a page on which a person steps through a run. Its scripts and styles are in the folder `player/`; here the run
 //! becomes the document that they show, and all of it one file.
-//!
-//! Deliberately absent: how a run is recorded (`sim_core::recording`), and anything fetched from elsewhere.
 
 mod document;
 mod pack;

@@ -1,7 +1,5 @@
 //! Amplification over time: attempts for each call over an edge between services. Without retries and hedges it is 1;
 //! what an overload adds to itself is what is above.
-//!
-//! Deliberately absent: windows without a call, which have no ratio.
 
 use checks::services::{edges, told};
 use sim_core::lists::CollectVec as _;

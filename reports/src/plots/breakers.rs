@@ -1,7 +1,5 @@
 //! Circuit breakers over time: for each edge the share of its callers whose breaker was open at the end of a window; one
 //! that tries again (half-open) counts half.
-//!
-//! Deliberately absent: breakers of single hosts.
 
 use checks::services::{edges, told};
 use sim_core::lists::CollectVec as _;

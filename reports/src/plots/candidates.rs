@@ -1,7 +1,5 @@
 //! Distributions per candidate: each metric on one axis, a row of columns for each candidate, its median and the middle
 //! 95% of its worlds.
-//!
-//! Deliberately absent: differences, which the worlds' common part hides here (see [`super::effect`]).
 
 use sim_core::lists::{CollectVec as _, Order as _};
 

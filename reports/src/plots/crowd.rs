@@ -1,6 +1,4 @@
 //! How many nodes were what: a stacked chart for clusters too large for a lane each.
-//!
-//! Deliberately absent: which node was what; the timeline gives the busiest a lane.
 
 use sim_core::lists::CollectVec as _;
 

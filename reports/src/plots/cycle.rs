@@ -1,7 +1,6 @@
 //! The cycle of a violation: its operations in a ring, and why each had to come before the next.
 //!
-//! Drawn for transactions, whose argument is a cycle of dependencies rather than an order in time. Deliberately absent:
-//! edges that are not on the shortest cycle.
+//! Drawn for transactions, whose argument is a cycle of dependencies rather than an order in time.
 
 use checks::verdict::Witness;
 use sim_core::lists::CollectVec as _;

@@ -1,7 +1,6 @@
 //! Metrics over many seeds: for each a histogram with its median and the middle 95% of the runs, failures marked.
 //!
-//! The first panel says how many runs failed, with the 95% interval (Wilson's) of the share that would. Deliberately
-//! absent: means, which hide what a distribution is looked at for; metrics that are
+//! The first panel says how many runs failed, with the 95% interval (Wilson's) of the share that would. Not covered: means, which hide what a distribution is looked at for; metrics that are
 //! equal in every run, and those of single clients.
 
 use checks::metrics::of_one_client;

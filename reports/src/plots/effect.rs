@@ -1,7 +1,5 @@
 //! The effect plot of a paired comparison: for each metric and candidate the mean difference to the baseline with its
 //! 95% interval, a line at zero, and in how many worlds each side won.
-//!
-//! Deliberately absent: the values themselves (see [`super::candidates`]); stars for significance.
 
 use checks::metrics::direction::Better;
 use sim_core::lists::CollectVec as _;

@@ -3,7 +3,7 @@
 //!
 //! On the diagonal all that is asked is answered; a system that is full leaves it and goes on level; one that collapses
 //! falls. The first stretches are pale and the last ones dark, so that a load that comes and goes shows whether the
-//! system comes back the way it went. Deliberately absent: runs without services, whose clients ask at one rate.
+//! system comes back the way it went.
 
 use checks::services::figures;
 use checks::services::tables::{Load, loads};

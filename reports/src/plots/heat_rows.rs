@@ -1,6 +1,4 @@
 //! Rows of shares over time, from light to dark: the frame of the pictures of who knows what.
-//!
-//! Deliberately absent: what the shares are of.
 
 use sim_core::record::Record;
 

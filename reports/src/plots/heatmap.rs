@@ -1,7 +1,7 @@
 //! A metric over two parameters: cells of a grid, or dots of a Latin hypercube, from light (least) to dark (greatest).
 //!
 //! The numbers stand in the cells, so that nothing depends on telling shades apart. Where there are more parameters, a
-//! cell is the mean over the others. Deliberately absent: interpolation between points that were not run.
+//! cell is the mean over the others. Not covered: interpolation between points that were not run.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 

@@ -1,6 +1,4 @@
 //! How far broadcasts go along a tree: for each, the hops to the node that is farthest and the mean over all nodes.
-//!
-//! Deliberately absent: which node is far, and whether a broadcast reached all; see the heat map of who heard.
 
 use checks::metrics::gossip::reaches;
 use sim_core::lists::CollectVec as _;

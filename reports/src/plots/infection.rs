@@ -1,7 +1,5 @@
 //! Infection curves over seeds: how far news had spread by when, with the bands in which half of the runs and 95% of
 //! them lie.
-//!
-//! Deliberately absent: single runs, whose curve is below [`super::who_heard`].
 
 use checks::metrics::spread::{Curve, News};
 use sim_core::lists::CollectVec as _;

@@ -1,7 +1,7 @@
 //! Latency: how long operations took that ended ok, as percentiles in a table and as the distribution, by kind.
 //!
 //! The share axis gives each nine the same room, because that is where systems differ; the time axis is logarithmic.
-//! Deliberately absent: operations that failed or ended unknown. Their time is the client's patience, not the
+//! Not covered: operations that failed or ended unknown. Their time is the client's patience, not the
 //! system's speed; the picture says how many there were.
 
 use sim_core::lists::{CollectVec as _, Order as _};

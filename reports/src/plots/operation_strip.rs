@@ -1,7 +1,5 @@
 //! The operations under a timeline: a row each for ok, failed and unknown; marks where they are few, columns where
 //! they are many. Each stands where it began, whatever became of it; a line leads to its end where that is known.
-//!
-//! Deliberately absent: what was asked; a strip shows how it went.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;

@@ -1,7 +1,7 @@
 //! Figures over time under the faults, one line each: the frame that several pictures share.
 //!
 //! A figure is a list of (time, value), a point a window. Its line ends where its node told nothing for several windows.
-//! The lines that reach highest are drawn, the others are counted. Deliberately absent: what the figures mean.
+//! The lines that reach highest are drawn, the others are counted.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;

@@ -1,7 +1,5 @@
 //! Two metrics against each other: every point of a sweep with its intervals, and the front of those that no other beats
 //! in both.
-//!
-//! Deliberately absent: a winner; which compromise is right is not in the numbers.
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};

@@ -2,7 +2,7 @@
 //! asked in each stretch and ended ok.
 //!
 //! Where they span more than a factor of twenty, the axis is logarithmic: on an even one all that is not the worst lies on the
-//! ground. Deliberately absent: operations that did not end ok; `throughput.svg` counts them.
+//! ground. Not covered: operations that did not end ok; `throughput.svg` counts them.
 
 use checks::services::figures;
 

@@ -2,7 +2,7 @@
 //! CAP and PACELC.
 //!
 //! Bars start at zero, whiskers are 95% confidence intervals of the mean, and every bar is labelled with its number, so
-//! nothing has to be read off an axis. Deliberately absent: where the numbers come from, and which are the better.
+//! nothing has to be read off an axis.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,6 +1,4 @@
 //! Queues over time: for each service the longest queue of any of its instances in a window.
-//!
-//! Deliberately absent: instances one by one; the file `services.csv` has them.
 
 use checks::services::{service_of, told};
 use sim_core::lists::CollectVec as _;

@@ -1,6 +1,6 @@
 //! Replicas over time: of how many objects each lacks something, and how many versions (siblings) of one it holds at most.
 //!
-//! Deliberately absent: runs whose replicas nobody looked at; the check `Agrees` has them looked at.
+//! Not covered: runs whose replicas nobody looked at; the check `Agrees` has them looked at.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::{Measure, Record};

@@ -1,7 +1,7 @@
 //! How much each metric depends on each parameter: a bar for the first-order effect, a mark for the standardized
 //! regression coefficient.
 //!
-//! Deliberately absent: interactions; a metric whose bars are all short while it varies has them.
+//! Not covered: interactions; a metric whose bars are all short while it varies has them.
 
 use sim_core::lists::CollectVec as _;
 

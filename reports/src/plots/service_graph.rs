@@ -2,7 +2,7 @@
 //! who are called at the right. Colours say which share failed; arrows also say how many attempts a call took.
 //!
 //! A box's colour is what the service answered, an arrow's what its caller got, so a box that is red beside a pale arrow
-//! was retried or stood in for. Deliberately absent: time; `percentiles.svg` and `services.csv` have it.
+//! was retried or stood in for.
 
 use checks::services::{EdgeFigures, Figures, figures, service_of};
 use sim_core::lists::{CollectVec as _, Order as _};

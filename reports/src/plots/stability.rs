@@ -1,7 +1,7 @@
 //! The stability map: for each load the shortest trigger after which the system does not come back, and so the stable,
 //! vulnerable and overloaded loads and the triggers that lead to a metastable failure.
 //!
-//! Deliberately absent: a smooth boundary; what lies between two loads that were tried is not known.
+//! Not covered: a smooth boundary; what lies between two loads that were tried is not known.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,7 +1,7 @@
 //! Staleness over time: the share of reads in a window that missed a write which had ended before they began, and how long
 //! the oldest such write had been over.
 //!
-//! Deliberately absent: histories that are not of registers of unique values, which say nothing of an answer's age.
+//! Not covered: histories that are not of registers of unique values, which say nothing of an answer's age.
 
 use checks::weak::staleness::measure;
 use sim_core::lists::CollectVec as _;

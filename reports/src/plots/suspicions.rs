@@ -1,8 +1,6 @@
 //! Who is suspected, and who knows: a row for each member that is ever suspected, darker as more of those who watch it
 //! suspect it or have given it up; and for the first crash a row for each of the others, who trust, suspect, or have
 //! declared it dead.
-//!
-//! Deliberately absent: detectors that nobody says watch anyone.
 
 use checks::metrics::detection::{Suspicion, suspicions};
 use sim_core::lists::CollectVec as _;

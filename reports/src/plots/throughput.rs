@@ -1,6 +1,6 @@
 //! Throughput: operations a second over time, ok above, failed and unknown below on their own scale, under the faults.
 //!
-//! Two panels, because a hundred failures a second are invisible beside ten thousand successes. Deliberately absent:
+//! Two panels, because a hundred failures a second are invisible beside ten thousand successes. Not covered:
 //! smoothing. A bar is a count over the stretch that the axis's title names.
 
 use sim_core::lists::CollectVec as _;

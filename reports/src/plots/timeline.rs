@@ -1,7 +1,6 @@
 //! The timeline: a lane per node with role and term, faults above, operations below, violations across.
 //!
-//! Above a number of nodes, only the busiest get lanes, and a chart counts what all were. Deliberately absent:
-//! messages; a timeline shows seconds, and messages last milliseconds.
+//! Above a number of nodes, only the busiest get lanes, and a chart counts what all were.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 

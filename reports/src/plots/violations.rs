@@ -1,7 +1,5 @@
 //! Moments worth a line across a timeline: violations, and the healing of all faults, labelled so that the labels do
 //! not run into each other.
-//!
-//! Deliberately absent: the argument; the witness has a picture of its own.
 
 use crate::canvas::{Anchor, Canvas, Paint, Rect};
 use crate::chart::Chart;

@@ -1,7 +1,5 @@
 //! PBS's curve: the share of measuring reads that would see a write, against the time between the write's end and the
 //! read's begin (Bailis et al., VLDB'12, figure 6).
-//!
-//! Deliberately absent: reads by clients, whose staleness is [`crate::plots::staleness`].
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,7 +1,5 @@
 //! One request's trace as a waterfall, a row a span, each below the span that caused it: the failed one of the most spans,
 //! where requests failed (the retries are the story), else the slowest. What lies on the critical path is filled: its own share of it is told at the right.
-//!
-//! Deliberately absent: the other traces; the file `traces.csv` has them.
 
 use std::collections::VecDeque;
 

@@ -2,7 +2,7 @@
 //! the same of all nodes together, the infection curve of the run.
 //!
 //! Of one rumor a node has heard or not. Of many updates it has a share of those made lately, within a fifth of the
-//! run, so that what was learnt long ago does not hide what is missing now. Deliberately absent: from whom.
+//! run, so that what was learnt long ago does not hide what is missing now.
 
 use checks::metrics::gossip::{HEARD, first_hearings};
 use sim_core::lists::CollectVec as _;

@@ -2,7 +2,7 @@
 //! argument, and the story in words below.
 //!
 //! Time runs to the right in order but not to scale, so that an operation of a millisecond and a silence of ten
-//! seconds both fit. Deliberately absent: operations that the argument does not need.
+//! seconds both fit.
 
 use checks::verdict::Witness;
 use sim_core::lists::{CollectVec as _, Order as _};

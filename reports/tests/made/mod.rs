@@ -1,6 +1,4 @@
 //! Records and verdicts made by hand, where a run would not give just this.
-//!
-//! Deliberately absent: anything random.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use reports::{Distributions, Failure, Finding, MetricOverSeeds};

@@ -1,6 +1,4 @@
 //! Reads an SVG back, as far as to judge it: balanced tags, finite numbers, texts inside the sheet and apart.
-//!
-//! Deliberately absent: a general XML parser.
 
 use reports::canvas::Rect;
 use reports::text::width;

@@ -1,7 +1,7 @@
 //! A toy protocol that elects leaders and stores one value by majority, and worlds to run it in: real records for the
 //! pictures' tests, without any model.
 //!
-//! Deliberately absent: correctness. It forgets its votes when it crashes, and answers reads from memory.
+//! Not covered: correctness. It forgets its votes when it crashes, and answers reads from memory.
 
 use sim_core::client::load::{Arrivals, Load};
 use sim_core::client::retry::{Backoff, RetryConfig};

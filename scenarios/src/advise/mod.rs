@@ -2,8 +2,7 @@
 //!
 //! [`needs`] is the vocabulary of the file, `architectures.ron` the list of architectures, `candidates` makes a scenario of each,
 //! and `requirements` turns the file into checks. A paired comparison runs all candidates with the same seeds. [`answer`] chooses
-//! the cheapest that meets every requirement in every run, and finds the requirements that decide. Deliberately absent: figures
-//! that no run has shown.
+//! the cheapest that meets every requirement in every run, and finds the requirements that decide.
 
 pub mod answer;
 mod candidates;

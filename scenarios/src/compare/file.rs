@@ -2,7 +2,7 @@
 //! has some (`compare/jitter`, `cap/raft-vs-quorum`); `squall compare` takes their names, and files of one's own, where it
 //! takes a scenario.
 //!
-//! A file is a comparison if it has the field `candidates`; no scenario has. Deliberately absent: running it.
+//! A file is a comparison if it has the field `candidates`; no scenario has.
 
 use std::path::Path;
 

@@ -2,8 +2,7 @@
 //!
 //! A gate bounds the difference of the means over the worlds that both have. The mean decides: two candidates that behave
 //! alike differ by exactly nothing in paired worlds, so chance alone raises no alarm. Whether the 95% interval of the
-//! difference leaves the bound out is said beside it. Deliberately absent: bounds on values, which are
-//! [`crate::options::goal::Requirement`].
+//! difference leaves the bound out is said beside it.
 
 use std::str::FromStr;
 

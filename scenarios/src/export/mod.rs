@@ -1,6 +1,6 @@
 //! A run in the formats of other tools, from its typed record and its trace with causes.
 //!
-//! Each format is a file here. Deliberately absent: pictures of our own, which are the crate `reports`.
+//! Each format is a file here.
 
 mod csv;
 mod itf;

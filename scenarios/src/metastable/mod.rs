@@ -7,7 +7,6 @@
 //! here is the search: per load and size a bisection of the trigger's duration, then per load a bisection of the size of
 //! the longest ([`size`]). A longer trigger may be the easier one to recover from, as it opens a breaker; where the system comes
 //! back from the longest, shorter ones are tried too.
-//! Deliberately absent: pictures.
 
 pub mod setup;
 pub mod size;

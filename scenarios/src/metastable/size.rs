@@ -1,7 +1,7 @@
 //! The smallest size of a trigger: below it even the longest is recovered from.
 //!
 //! For each load the sizes of the map say between which two it lies; a bisection with the longest duration narrows that.
-//! Deliberately absent: sizes that are a list of values, between which nothing lies.
+//! Not covered: sizes that are a list of values, between which nothing lies.
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};

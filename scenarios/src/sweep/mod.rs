@@ -2,7 +2,7 @@
 //!
 //! [`parameter`] says what is varied, [`design`] which points are run, [`goal`] what is looked for, [`verdict`] what
 //! follows. With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016) every point runs on a
-//! few seeds, the better half goes on with twice as many, until one is left. Deliberately absent: printing and pictures.
+//! few seeds, the better half goes on with twice as many, until one is left.
 
 pub mod design;
 pub mod verdict;

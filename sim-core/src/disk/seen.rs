@@ -1,7 +1,5 @@
 //! The bytes that a node sees of a file. Those at its end may be owed: they are made when somebody looks at them, which for a log
 //! that nobody reads back is never. Nothing tells them from bytes that were there from the first on.
-//!
-//! Deliberately absent: what is durable of them, which is the file's business.
 
 use std::cell::OnceCell;
 use std::fmt::Debug;

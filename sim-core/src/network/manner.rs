@@ -1,6 +1,4 @@
 //! What links do, worked out once from their configuration, so that a message's fate asks for no more than it must.
-//!
-//! Deliberately absent: the draws themselves, which are [`super::Network`]'s.
 
 use crate::network::NetworkConfig;
 use crate::network::link::LinkConfig;

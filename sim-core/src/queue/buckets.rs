@@ -1,7 +1,7 @@
 //! What is due later: entries in buckets by the first digit in which their instants differ from the present.
 //!
 //! A digit has four bits, or eight where many entries are pending: an entry is then moved half as often, and there is work enough
-//! for so many buckets. Deliberately absent: what is due next, in order, which is the queue's run.
+//! for so many buckets.
 
 use super::{Entry, sort};
 use crate::time::Time;

@@ -1,7 +1,6 @@
 //! A new entry put where it belongs in a sorted run, one place of which is free.
 //!
-//! Three ways: for short runs, and for longer ones from the first on or from the last. Deliberately
-//! absent: which is taken, and room, which are the queue's to find.
+//! Three ways: for short runs, and for longer ones from the first on or from the last.
 
 use std::hint::select_unpredictable;
 

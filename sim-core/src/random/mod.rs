@@ -5,7 +5,7 @@
 //! mixing of (block, lane), which costs a few nanoseconds, needs no state but the counter, and lets a draw that is
 //! not used cost nothing while the ones after it stay where they are.
 //!
-//! Deliberately absent: `rand_distr` and `rand`'s samplers, whose values may change between versions and build
+//! Not covered: `rand_distr` and `rand`'s samplers, whose values may change between versions and build
 //! features; see [`distribution`] for ours.
 
 pub mod distribution;

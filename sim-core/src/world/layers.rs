@@ -1,8 +1,7 @@
 //! Clients whose patience is layers: what happens is told to the layers, and what they ask for is carried out.
 //!
 //! The rules of histories stay the engine's: an operation of which any attempt may have landed ends unknown, and a late
-//! answer to an earlier attempt still answers it, whatever the layers have given up. Deliberately absent: the layers
-//! ([`crate::client::policy`]), and clients with a plain timeout and attempts (`clients`).
+//! answer to an earlier attempt still answers it, whatever the layers have given up.
 
 use std::ops::ControlFlow;
 

@@ -1,7 +1,6 @@
 //! Nodes that lie: what they send is one of their own earlier messages, or carries another node's name.
 //!
-//! So a node can lie in any protocol, without a word from it. Deliberately absent: lies made up for one protocol, which its
-//! own model tells.
+//! So a node can lie in any protocol, without a word from it.
 
 use std::collections::VecDeque;
 

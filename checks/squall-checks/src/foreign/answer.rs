@@ -1,6 +1,4 @@
 //! The answer to a question: the verdict, what was found beside it, and both in lines of text.
-//!
-//! Deliberately absent: pictures and JSON, which others make of it.
 
 use std::fmt;
 

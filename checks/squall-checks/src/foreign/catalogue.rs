@@ -1,6 +1,4 @@
 //! What can be asked of a history, by the names that `squall check --model` takes, each in a sentence.
-//!
-//! Deliberately absent: the other names that some of them have.
 
 /// Every model and consistency, with what it asks.
 pub const CATALOGUE: [(&str, &str); 43] = [

@@ -1,7 +1,5 @@
 //! Whether a history is of the kind that a question is about: an operation that a model does not have would be passed
 //! over, or make the answer no answer.
-//!
-//! Deliberately absent: judgement.
 
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::value::{Call, Micro};

@@ -1,7 +1,7 @@
 //! One question put to a history from anywhere: is it what this model, at this consistency, allows?
 //!
 //! It knows the names that the command line uses, which checker each belongs to, and what a format leaves to be
-//! assumed. Deliberately absent: reading files ([`crate::format`]), printing, and time.
+//! assumed.
 
 mod answer;
 mod catalogue;

@@ -1,6 +1,4 @@
 //! The name that was probably meant.
-//!
-//! Deliberately absent: the names themselves.
 
 /// `; did you mean "register"?`, if one of the names is near; else nothing.
 pub(super) fn hint<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> String {

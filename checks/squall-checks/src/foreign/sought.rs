@@ -1,7 +1,7 @@
 //! Transactions on registers in which no anomaly was inferred: the order of their versions is known only in part, so where
 //! the history is small an order of all of them is sought, and where it is not, the answer says what was not decided.
 //!
-//! Deliberately absent: the search itself ([`crate::transactions::unordered`]), and lists, which show the order.
+//! Not covered: the search itself ([`crate::transactions::unordered`]), and lists, which show the order.
 
 use sim_core::history::{Answer as Told, Entry, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};

@@ -1,6 +1,4 @@
 //! Who can answer a question, by the words it is asked in: which model, at which consistencies, and what is refused.
-//!
-//! Deliberately absent: asking ([`super`]).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;

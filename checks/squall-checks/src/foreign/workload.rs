@@ -1,7 +1,5 @@
 //! The workloads with one invariant, and what ages or vanishes, by the names that the command line uses, with what each
 //! has to be told.
-//!
-//! Deliberately absent: the judgement itself ([`crate::workloads`], [`crate::weak`]).
 
 use sim_core::time::Span;
 use sim_core::value::{Call, Value};

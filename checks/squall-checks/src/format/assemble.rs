@@ -4,7 +4,6 @@
 //! whose invocation was not recorded: it may have begun before everything else. A process that invokes while its operation
 //! is open has lost that one's end, which is then unknown; transactions' ends tell which they belong to. An end of another
 //! function or key than its invocation is refused, and so is one more end than a process has begun operations.
-//! Deliberately absent: any other repair.
 
 use indexmap::IndexMap;
 use sim_core::history::{Entry, Outcome, Reason};

@@ -1,6 +1,4 @@
 //! The usual events of a register into a history, without a detour: what [`Assembly::event`] would make of them.
-//!
-//! Deliberately absent: whatever needs a second thought, which is refused before anything is changed.
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::time::Time;

@@ -1,6 +1,4 @@
 //! What the files' words mean: `:f` and `:value` into a [`Call`], the value of an end into its answer, and back.
-//!
-//! Deliberately absent: keys, which [`super::assemble`] takes off before a value arrives here.
 
 use sim_core::value::{Call, Micro, Value};
 

@@ -1,6 +1,6 @@
 //! What the times of a file count, as far as their size tells.
 //!
-//! Deliberately absent: clocks that differ between clients.
+//! Not covered: clocks that differ between clients.
 
 use std::fmt;
 

@@ -1,6 +1,6 @@
 //! What EDN and JSON have in common: the tree that a value is read into before it is known what it means.
 //!
-//! Deliberately absent: exact numbers that are not whole, characters and tags, which no history needs: they become
+//! Not covered: exact numbers that are not whole, characters and tags, which no history needs: they become
 //! text or what they are tags of.
 
 use sim_core::lists::{CollectVec as _, Order as _};

@@ -1,6 +1,4 @@
 //! Numbers that are not whole, or do not fit into 64 bits: exact, and written in one way only, so that equal ones are equal text.
-//!
-//! Deliberately absent: arithmetic.
 
 use std::cmp::Ordering;
 use std::fmt;

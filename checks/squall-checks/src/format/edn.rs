@@ -1,7 +1,5 @@
 //! A reader of EDN's values, by bytes: as much of it as histories are written in, and nothing of it makes it fail that a
 //! history could do without (tags, characters, ratios, discards).
-//!
-//! Deliberately absent: events, and the steps of transactions ([`super::edn_events`]).
 
 use sim_core::value::Value;
 

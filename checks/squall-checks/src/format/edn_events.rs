@@ -1,6 +1,6 @@
 //! A reader of the events of a history in EDN: maps one after another, or within vectors or lists.
 //!
-//! Deliberately absent: a tree of the file, or of an event. Each field is read into its place, and a transaction's steps
+//! Not covered: a tree of the file, or of an event. Each field is read into its place, and a transaction's steps
 //! straight into [`Micro`]s, which is what makes a large file quick.
 
 use sim_core::value::{Key, Micro, Value};

@@ -1,7 +1,5 @@
 //! Events written exactly as Knossos and most tests of registers write them,
 //! `{:process 4, :type :invoke, :f :cas, :value [2 4]}`, read in one go.
-//!
-//! Deliberately absent: everything else, which is left to [`super::edn_events`] without a byte passed.
 
 use super::calls::{Function, Payload};
 use super::datum::Datum;

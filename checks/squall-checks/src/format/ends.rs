@@ -1,6 +1,4 @@
 //! How an operation ended, by what the format means by it.
-//!
-//! Deliberately absent: which invocation an end belongs to ([`super::assemble`]).
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::time::Time;

@@ -1,7 +1,4 @@
 //! One line of a history before it is paired: an invocation or an end, with what the file says beside it.
-//!
-//! Deliberately absent: what the operation means ([`super::calls`]) and which end belongs to which invocation
-//! ([`super::assemble`]).
 
 use sim_core::history::Reason;
 use sim_core::peer::Peer;

@@ -1,6 +1,4 @@
 //! The history of a file whose events are all paired: its keys, its times and its places in their final form.
-//!
-//! Deliberately absent: the pairs ([`super::assemble`]).
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};

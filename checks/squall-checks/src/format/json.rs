@@ -1,7 +1,7 @@
 //! A reader of JSON: an object a line, or arrays of objects over any lines, with the fields that Jepsen's events have.
 //!
 //! `{"process":0,"type":"invoke","f":"write","value":5}`; a transaction's value is `[["append",3,1],["r",4,null]]`.
-//! Deliberately absent: arithmetic with fractions and with numbers beyond 64 bits, which become text, and arrays within arrays.
+//! Not covered: arithmetic with fractions and with numbers beyond 64 bits, which become text, and arrays within arrays.
 
 use std::borrow::Cow;
 

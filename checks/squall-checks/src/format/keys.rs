@@ -1,6 +1,6 @@
 //! The names of keys: text and keywords are numbered in the order they appear, and keep their name for messages.
 //!
-//! Whole numbers from 0 name themselves. Deliberately absent: any other use of a name than printing it.
+//! Whole numbers from 0 name themselves.
 
 use sim_core::peer::Peer;
 use sim_core::value::Key;

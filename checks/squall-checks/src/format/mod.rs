@@ -5,7 +5,7 @@
 //! One convention holds for all but Porcupine's logs, which have their tool's own: a read of `nil` may have read anything, and
 //! a register starts at `nil`, or at the 0 or `""` that somebody saw before anyone wrote it.
 //!
-//! Deliberately absent: any judgement. What a format leaves open (which value a register starts with, what a read
+//! Not covered: any judgement. What a format leaves open (which value a register starts with, what a read
 //! of `nil` means) is settled here, once, so that the checkers see only the vocabulary of [`sim_core::value`].
 
 mod assemble;

@@ -1,6 +1,6 @@
 //! Events that name no process, and whether the node that they name may stand for it.
 //!
-//! Deliberately absent: a guess. Clients are told apart by their nodes only if every end then has an invocation and no client has
+//! Not covered: a guess. Clients are told apart by their nodes only if every end then has an invocation and no client has
 //! two at once.
 
 use super::event::{Event, Kind, Process};

@@ -1,6 +1,4 @@
 //! Which operations of each client have not ended yet, while a file is read.
-//!
-//! Deliberately absent: the operations, which are known by their position.
 
 use crate::intern::Table;
 

@@ -1,6 +1,6 @@
 //! Whether the lines of a file are in the order in which things happened, by what their events say of it.
 //!
-//! `:index` is the order where all events have one of their own, else `:time`. Deliberately absent: clocks that differ between clients.
+//! `:index` is the order where all events have one of their own, else `:time`. Not covered: clocks that differ between clients.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 

@@ -1,6 +1,6 @@
 //! From a file's bytes to a history: its text, its format, its events in their order, and their pairs.
 //!
-//! Deliberately absent: reading a file piece by piece. A history is held in memory whole by every checker.
+//! Not covered: reading a file piece by piece. A history is held in memory whole by every checker.
 
 use std::path::Path;
 

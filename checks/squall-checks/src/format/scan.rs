@@ -1,6 +1,6 @@
 //! A cursor over a file's bytes: white space, numbers and faults that know where they are.
 //!
-//! Deliberately absent: line counting while reading. A fault keeps its offset, and the line is counted when it is told.
+//! Not covered: line counting while reading. A fault keeps its offset, and the line is counted when it is told.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;

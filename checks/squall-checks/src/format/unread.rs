@@ -1,6 +1,4 @@
 //! Fields of events that nothing reads, and that yet tell operations apart: perhaps a name of the key or of the client.
-//!
-//! Deliberately absent: what they mean.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,6 +1,4 @@
 //! Strongly connected components by Tarjan's algorithm (SIAM J. Computing 1:2, 1972), with its stack on the heap.
-//!
-//! Deliberately absent: the condensed graph; a caller that needs it has the numbers of the components.
 
 use super::Graph;
 

@@ -1,7 +1,7 @@
 //! Dense directed graphs for the checkers: nodes are numbers from 0, edges carry a small set of labels, rows lie one
 //! after another in memory. Strongly connected components, shortest paths, and shortest cycles through an edge.
 //!
-//! Deliberately absent: node weights, removal, and recursion: a history may hold a chain of a million operations.
+//! Not covered: node weights, removal, and recursion: a history may hold a chain of a million operations.
 
 mod components;
 mod paths;

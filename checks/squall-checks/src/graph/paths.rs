@@ -1,6 +1,4 @@
 //! Shortest paths and shortest cycles by breadth-first search, with arrays that are reused between searches.
-//!
-//! Deliberately absent: all shortest paths, and weights.
 
 use super::Graph;
 

@@ -1,7 +1,5 @@
 //! An order of the nodes in which every edge leads forward, if there is one, without building a [`super::Graph`]: first
 //! the order of their numbers is tried, then Kahn's (CACM 5:11, 1962).
-//!
-//! Deliberately absent: the cycle, where there is none; for that a graph is built.
 
 use sim_core::lists::CollectVec as _;
 

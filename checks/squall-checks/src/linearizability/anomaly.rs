@@ -1,7 +1,5 @@
 //! What a violation is called, and one sentence that says what happened: the shapes that people know, sought among the
 //! few operations that are left of it.
-//!
-//! Deliberately absent: proof. The sentence names what strikes the eye; the story carries the argument.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;

@@ -1,6 +1,4 @@
 //! The verdict alone, without its explanation: each part by the quickest method that fits it.
-//!
-//! Deliberately absent: words. [`Decision::explain`] has them made by [`super::shrink`] and [`super::explain`].
 
 use sim_core::history::History;
 

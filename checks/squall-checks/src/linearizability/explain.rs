@@ -1,7 +1,5 @@
 //! A violation in words: the few operations that [`super::shrink`] left, what real time fixes about their order, and
 //! why each order that is left is impossible.
-//!
-//! Deliberately absent: pictures. The witness has the operations and arrows that a picture is drawn from.
 
 use sim_core::history::{Entry, History};
 use sim_core::lists::CollectVec as _;

@@ -1,6 +1,6 @@
 //! A fixed, quick hash for the checkers' own tables, and an interner over it.
 //!
-//! Deliberately absent: any defence against chosen collisions. Equality is always compared in full, so a collision
+//! Not covered: any defence against chosen collisions. Equality is always compared in full, so a collision
 //! costs time and never a verdict.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};

@@ -1,7 +1,6 @@
 //! The configurations already tried: sets of bits with a hash kept as bits flip, and a table of what was seen.
 //!
 //! A configuration that was reached with more pending operations used than an equal one before it is not new.
-//! Deliberately absent: forgetting.
 
 use super::hash::mix;
 

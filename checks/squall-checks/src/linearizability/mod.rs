@@ -3,7 +3,6 @@
 //!
 //! A history is parted into objects that know nothing of each other; each is judged by a near-linear algorithm where
 //! its values are unique, and by a search otherwise; a violation is shrunk to a few operations and told in words.
-//! Deliberately absent: other consistency models, and reading files ([`crate::format`]).
 
 mod anomaly;
 mod dead_ends;

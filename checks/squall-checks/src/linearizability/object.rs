@@ -1,6 +1,4 @@
 //! Linearizability of objects that other crates define, by a specification of their own.
-//!
-//! Deliberately absent: the reduction of a violation to a few operations, which needs to know what an operation does.
 
 use std::fmt::Debug;
 use std::hash::Hash;

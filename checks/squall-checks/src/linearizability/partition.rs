@@ -2,7 +2,7 @@
 //! Wing, "Linearizability", 1990, §3.2), so each is judged alone.
 //!
 //! Keys part a history of registers, a map or anything else keyed. Transactions part into the groups of keys that
-//! some transaction joins. A set that is never read as a whole parts into its elements. Deliberately absent: parts
+//! some transaction joins. A set that is never read as a whole parts into its elements. Not covered: parts
 //! of queues and stacks, whose elements are bound to each other.
 
 use indexmap::IndexMap;

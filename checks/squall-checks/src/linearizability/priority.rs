@@ -1,7 +1,7 @@
 //! Which of two values of a priority queue comes first: numbers by their value, whatever their size; lists by their first element
 //! that differs, so that `[priority item]` is ordered by its priority.
 //!
-//! Deliberately absent: an order of numbers among texts. A history that needs one is not judged.
+//! Not covered: an order of numbers among texts. A history that needs one is not judged.
 
 use std::cmp::Ordering;
 

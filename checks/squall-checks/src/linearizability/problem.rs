@@ -1,7 +1,7 @@
 //! One object's operations, stripped to what a linearization must respect: what was asked, what was answered, and
 //! between which two positions of the history it happened.
 //!
-//! Deliberately absent: failed operations, which did not happen, and unanswered reads, which bind nothing.
+//! Not covered: failed operations, which did not happen, and unanswered reads, which bind nothing.
 
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::value::{Call, Value};

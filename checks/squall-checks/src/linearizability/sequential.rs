@@ -2,7 +2,7 @@
 //! process's own order agrees with, real time or not. It is not local, so all objects are searched together.
 //!
 //! A configuration is how far each process has come, the state of each object, and which pending operations were used;
-//! none is tried twice, and an operation that only observes takes effect as soon as it can. Deliberately absent:
+//! none is tried twice, and an operation that only observes takes effect as soon as it can. Not covered:
 //! anything quicker. The problem is NP-complete (Gibbons & Korach, 1997).
 
 use indexmap::{IndexMap, IndexSet};

@@ -3,7 +3,7 @@
 //! Every step keeps the argument sound: were the whole linearizable, so would be what is left. What happened after
 //! the contradiction is cut off; a read may go; an operation's end may be forgotten; a pending operation may go if
 //! nothing that is left speaks of its value; and all operations of one value may go together where values are
-//! independent. Deliberately absent: the very smallest sub-history; what is found is one from which nothing more can go.
+//! independent. Not covered: the very smallest sub-history; what is found is one from which nothing more can go.
 
 use indexmap::IndexSet;
 use sim_core::history::Answer;

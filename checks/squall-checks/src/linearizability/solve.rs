@@ -1,6 +1,4 @@
 //! One object judged by the quickest method that fits it, and what else its specification can tell.
-//!
-//! Deliberately absent: the parts of a history ([`super::partition`]), and words.
 
 use sim_core::value::{Call, Value};
 

@@ -1,7 +1,7 @@
 //! Numbers an object's values from 0 in the order in which they are first seen, one object after another with one table.
 //!
 //! Most values are small whole numbers: those are looked up in a list, which is never emptied; each of its places says in which round
-//! it was written. Deliberately absent: a way back from the number to the value.
+//! it was written.
 
 use indexmap::IndexMap;
 use sim_core::value::Value;

@@ -1,7 +1,5 @@
 //! How long replicas went on giving different answers once writes and faults were over, as clients saw it, and how long
 //! they held different states, where somebody looked.
-//!
-//! Deliberately absent: whether they agree at all, which is the check `weak::convergence`.
 
 use sim_core::history::Entry;
 use sim_core::record::Record;

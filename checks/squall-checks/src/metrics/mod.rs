@@ -1,7 +1,6 @@
 //! Metrics: numbers about one finished run, by name. Their summaries over many runs are in [`crate::statistics`].
 //!
-//! All come from the record alone. A metric that a run says nothing about is absent rather than zero. Deliberately
-//! absent: judgement ([`crate::property`]) and wall-clock figures.
+//! All come from the record alone. A metric that a run says nothing about is absent rather than zero.
 
 mod about;
 mod anomalies;

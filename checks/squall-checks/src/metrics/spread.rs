@@ -1,7 +1,5 @@
 //! How far news had spread by when: the infection curve of a run, in a hundred points, so that the curves of many runs
 //! can be kept and laid over each other.
-//!
-//! Deliberately absent: the numbers that are read off it, which are in [`super::gossip`] and [`super::detection`].
 
 use serde::{Deserialize, Serialize};
 use sim_core::lists::CollectVec as _;

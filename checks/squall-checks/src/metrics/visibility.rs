@@ -1,7 +1,5 @@
 //! PBS's t-visibility: how long after a write was acknowledged a read must begin to be sure to see it (Bailis et al.,
 //! VLDB'12, §3.3). The nodes keep the number for each write; this is its distribution.
-//!
-//! Deliberately absent: reads by clients, whose staleness is `staleness`.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;

@@ -1,6 +1,4 @@
 //! What several metrics ask of every operation, found in one walk: a history is larger than the caches.
-//!
-//! Deliberately absent: what they make of it.
 
 use sim_core::history::Outcome;
 use sim_core::record::Record;

@@ -4,7 +4,7 @@
 //!
 //! The names of the figures are agreed with whoever tells them: `requests`, `errors`, `turned away`, `latency p50 us`,
 //! `latency p99 us`, `utilisation %`, `queue`; for an edge `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `breaker a→b`, `hosts open a→b`.
-//! Deliberately absent: percentiles over the whole run, which windows' percentiles cannot give; what is shown is the
+//! Not covered: percentiles over the whole run, which windows' percentiles cannot give; what is shown is the
 //! middle window's and the worst window's. The files are [`tables`].
 
 pub mod tables;

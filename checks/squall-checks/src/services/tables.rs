@@ -1,7 +1,7 @@
 //! The figures of a graph of services as CSV files: window by window for services and edges, span by span for traces,
 //! stretch by stretch for the load and for an objective's error budget.
 //!
-//! Times are seconds since the start with nine decimals. Deliberately absent: writing the files.
+//! Times are seconds since the start with nine decimals.
 
 use std::fmt::Write as _;
 

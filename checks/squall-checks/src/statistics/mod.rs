@@ -1,6 +1,6 @@
 //! Statistics over runs: summaries, quantiles, confidence intervals of means and of paired differences.
 //!
-//! Sums go in the order given, so equal inputs give equal bytes. Deliberately absent: anything that looks at a record.
+//! Sums go in the order given, so equal inputs give equal bytes.
 
 pub(crate) mod gaps;
 pub mod paired;

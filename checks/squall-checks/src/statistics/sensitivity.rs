@@ -2,7 +2,7 @@
 //!
 //! Both after Saltelli et al., *Global Sensitivity Analysis: The Primer* (2008), 1.2.5 and 1.2.8. The coefficients say
 //! direction and size where the outcome is near linear (their R² says how near); the first-order effect, the share of
-//! the outcome's variance that fixing a parameter would remove on average, needs no line. Deliberately absent:
+//! the outcome's variance that fixing a parameter would remove on average, needs no line. Not covered:
 //! interactions beyond what the two leave over.
 
 use sim_core::lists::CollectVec as _;

@@ -4,7 +4,7 @@
 //! Two policies that are the same can be exchanged in any world, so each difference might as well have had the other
 //! sign. The p-value is the share of all choices of signs whose sum is at least as far from zero as the one seen. So
 //! two equal policies fall below 0.05 in at most 5% of comparisons, whatever the shape of the differences and however
-//! few they are; Student's t promises that for normal ones only. Deliberately absent: intervals.
+//! few they are; Student's t promises that for normal ones only.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,7 +1,5 @@
 //! Sorting by a number, digit by digit from the least: for the long lists of every run's metrics, of which comparisons, each a
 //! guess, take several times as long.
-//!
-//! Deliberately absent: short lists and numbers of very different size, which the standard library sorts.
 
 /// The bits of a digit.
 const DIGIT: u32 = 11;

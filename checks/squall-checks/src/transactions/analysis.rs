@@ -1,8 +1,7 @@
 //! From inferred dependencies to an answer: components, the cycles in each, and what all anomalies together rule out.
 //!
 //! What counts as a violation follows Elle: an anomaly that a model or the caller forbids makes the history invalid;
-//! a history that shows no dependency at all proves nothing, and is unknown. Deliberately absent: how anything was
-//! inferred.
+//! a history that shows no dependency at all proves nothing, and is unknown.
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};

@@ -5,7 +5,6 @@
 //! snapshot isolation allows only cycles with two adjacent anti-dependencies (Fekete et al., TODS'05; Cerone &
 //! Gotsman, PODC'16). Every question is answered in time polynomial in the component and with a bound on the work, so
 //! there is no time-out: where the bound is met, that a cycle exists is still known, only not each of its names.
-//! Deliberately absent: what an edge means in words.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;

@@ -1,7 +1,5 @@
 //! The elements of all lists, numbered: by an array where a list's elements are small numbers given out in order, as
 //! those of generated workloads are, and by a table where they are anything else.
-//!
-//! Deliberately absent: what is inferred from them (see [`super::list_append`]).
 
 use std::ops::{Index, IndexMut};
 

@@ -1,7 +1,5 @@
 //! Puts a cycle into words: why each transaction must come before the next, and that the last must come before the
 //! first.
-//!
-//! Deliberately absent: pictures; [`crate::verdict::Witness`] has the edges to draw.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,6 +1,4 @@
 //! The anomalies found so far: how many of each, and the first few told in full.
-//!
-//! Deliberately absent: which of them matter; that depends on what was asked (see [`super::analysis`]).
 
 use std::collections::BTreeMap;
 

@@ -2,8 +2,7 @@
 //! quadratic where many read a version and many replaced it in an order that nobody knows.
 //!
 //! A hub adds no circle: whoever it leads back to is one that both read and replaced the version, and that edge from a
-//! transaction to itself is left out when a component is written out. Deliberately absent: other labels than that of
-//! anti-dependencies.
+//! transaction to itself is left out when a component is written out.
 
 use super::order::RW;
 use crate::graph::Edge;

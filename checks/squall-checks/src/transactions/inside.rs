@@ -1,8 +1,6 @@
 //! What a single transaction shows by itself: a read that contradicts its own earlier steps (Cerone et al.'s INT), a
 //! read of what it writes only later, an earlier version of its own that another one saw; and two transactions that
 //! read one version and both replaced it.
-//!
-//! Deliberately absent: dependencies between transactions, save lost updates, which need no order of versions.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Micro, Value};

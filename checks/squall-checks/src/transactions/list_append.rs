@@ -1,8 +1,6 @@
 //! Dependencies between transactions that append to lists: the longest read of a key gives the order of its versions
 //! (Elle §4.2.2, §5), every other read must be a beginning of it, and whoever appended an element that no read saw
 //! came after all that were seen.
-//!
-//! Deliberately absent: cycles (see [`super::cycles`]).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};

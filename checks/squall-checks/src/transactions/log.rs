@@ -1,7 +1,7 @@
 //! A history as transactions see it: those that happened, may have happened and certainly did not, their steps, and
 //! keys as dense numbers.
 //!
-//! A plain read, write or append of one key counts as a transaction of one step, a compare-and-set as one of two. Deliberately absent: calls that are
+//! A plain read, write or append of one key counts as a transaction of one step, a compare-and-set as one of two. Not covered: calls that are
 //! neither (they are passed over), and any inference.
 
 use std::borrow::Cow;

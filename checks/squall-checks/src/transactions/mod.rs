@@ -4,7 +4,7 @@
 //!
 //! Two kinds of history: lists to which elements are appended ([`Workload::ListAppend`]), where one read tells the
 //! order of all versions before it, and registers that are overwritten ([`Workload::RwRegister`]), where only part of
-//! that order can be inferred. Deliberately absent: predicates, any time-out, and the search for an order of versions
+//! that order can be inferred. Not covered: predicates, any time-out, and the search for an order of versions
 //! that nothing tells (see [`unordered`]).
 
 mod analysis;

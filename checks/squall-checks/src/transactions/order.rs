@@ -3,7 +3,7 @@
 //!
 //! Real time relates almost all pairs, so it is written down in two short forms: for the search for components, as a
 //! chain of auxiliary nodes through which every earlier end reaches every later beginning (linear in the history);
-//! within a component, as the transitive reduction (Elle §6 does the same). Deliberately absent: clocks; only
+//! within a component, as the transitive reduction (Elle §6 does the same). Not covered: clocks; only
 //! the positions of events in the history count.
 
 use sim_core::lists::{CollectVec as _, Order as _};

@@ -3,7 +3,7 @@
 //! [`super::versions`]).
 //!
 //! Only what a transaction shows to others counts: the first read of a key that it did not write before, and its last
-//! write (Elle §5; Adya's external reads and final writes). Deliberately absent: cycles.
+//! write (Elle §5; Adya's external reads and final writes).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};

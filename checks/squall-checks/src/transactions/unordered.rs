@@ -4,7 +4,7 @@
 //!
 //! Snapshot isolation is the absence of circles in which no two anti-dependencies are adjacent (Cerone & Gotsman,
 //! "Analysing Snapshot Isolation", PODC'16); the pruning is that of Huang et al., "Efficient Black-box Checking of
-//! Snapshot Isolation in Databases" (VLDB'23), without their solver. Deliberately absent: long histories; the problem
+//! Snapshot Isolation in Databases" (VLDB'23), without their solver. Not covered: long histories; the problem
 //! is NP-complete (Biswas & Enea, OOPSLA'19), and beyond a bound the answer is that it was given up.
 
 use sim_core::lists::{CollectVec as _, Order as _};

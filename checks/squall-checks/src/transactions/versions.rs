@@ -2,8 +2,7 @@
 //! vouches for it, what a transaction wrote follows what it read, later transactions of a process saw later versions,
 //! transactions later in real time did, or the system itself told its order (Elle §5).
 //!
-//! A source that contradicts the ones before it is reported as `cyclic-versions` and not used, as in Elle. Deliberately
-//! absent: dependencies between transactions.
+//! A source that contradicts the ones before it is reported as `cyclic-versions` and not used, as in Elle.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,8 +1,6 @@
 //! Whether all replicas came to be alike, by what was seen of their states from outside: eventual convergence of what is
 //! stored, not of what is read (compare [`super::convergence`], which R + W > N satisfies even where nothing is ever
 //! repaired).
-//!
-//! Deliberately absent: which state it is, and the comparison itself, which takes the model's word for what is alike.
 
 use sim_core::history::Entry;
 use sim_core::record::{Measure, Record};

@@ -1,7 +1,7 @@
 //! Eventual convergence: once writes have ceased and some time has passed, all reads of a key give one answer (Vogels,
 //! "Eventually Consistent", CACM 2009; Terry et al., SOSP'95).
 //!
-//! Deliberately absent: which answer it is, save that a write whose end is unknown may land at any time, so that reads
+//! Not covered: which answer it is, save that a write whose end is unknown may land at any time, so that reads
 //! of its value prove nothing.
 
 use sim_core::history::Outcome;

@@ -2,7 +2,7 @@
 //!
 //! Lost: the last write of a key was acknowledged, and yet reads after it had settled see an older version (a lost update)
 //! or none (a lost write), and nobody ever saw it. Resurrected: a version had been seen or acknowledged, and what it
-//! replaced is there again at the end. Sets are judged by element, see `elements.rs`. Deliberately absent: versions overwritten in time, whose loss nobody can tell, and reads that
+//! replaced is there again at the end. Sets are judged by element, see `elements.rs`. Not covered: versions overwritten in time, whose loss nobody can tell, and reads that
 //! are merely late (see [`super::staleness`]).
 
 use sim_core::history::Entry;

@@ -1,7 +1,7 @@
 //! Elements of sets whose acknowledged insertion was lost, or whose acknowledged removal was undone.
 //!
 //! An element is due if it was inserted and no removal can have come after; it is gone for good if it was removed and no
-//! insertion can have come after. Later reads must agree. Deliberately absent: elements whose last insertion and removal
+//! insertion can have come after. Later reads must agree. Not covered: elements whose last insertion and removal
 //! were concurrent, which may be there or not.
 
 use sim_core::history::{Entry, History};

@@ -5,7 +5,6 @@
 //!
 //! Cost: O(n^1.5) for the first two, O(n·k) clock steps for causal consistency over k sessions, for n operations.
 //! The axioms are those of Biswas & Enea, "On the Complexity of Checking Transactional Consistency" (OOPSLA'19).
-//! Deliberately absent: anything that needs a search.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;

@@ -7,8 +7,7 @@
 //! [`updates`]: acknowledged writes replaced by ones that did not know of them.
 //! [`sequential`]: one order of all operations that respects every session's own.
 //!
-//! All read registers of unique values: a value says who wrote it. Deliberately absent: linearizability, and
-//! stronger isolation (see [`crate::transactions`]).
+//! All read registers of unique values: a value says who wrote it.
 
 pub mod agreement;
 pub mod convergence;

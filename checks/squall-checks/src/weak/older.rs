@@ -3,7 +3,7 @@
 //!
 //! A demand "all of these are no newer than that one" leads through a node of its own, so that many demands on a growing
 //! list cost as much as the list. Keys whose demands agree with the order in which their writes began are let pass at once.
-//! Linear in the demands. Deliberately absent: which versions these are, and what demands it ([`super::sessions`]).
+//! Linear in the demands.
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,7 +1,6 @@
 //! What sessions saw, in dense numbers: committed transactions, whom each of their reads came from, what each wrote.
 //!
-//! A transaction whose end is unknown counts as committed if somebody read it, else as if it never was. Deliberately
-//! absent: any order beyond that of the sessions.
+//! A transaction whose end is unknown counts as committed if somebody read it, else as if it never was.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Micro, Value};

@@ -3,7 +3,7 @@
 //!
 //! It is serializability of single operations that respects sessions, and decided as that
 //! ([`crate::transactions::unordered`]): what must be is filled in, the rest is searched. Other objects, and values that
-//! repeat, are searched by [`crate::linearizability::sequential`]. Deliberately absent: long histories with many writers
+//! repeat, are searched by [`crate::linearizability::sequential`]. Not covered: long histories with many writers
 //! of one key, for which the problem is NP-complete.
 
 use sim_core::history::{Entry, History};

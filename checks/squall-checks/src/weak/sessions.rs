@@ -5,8 +5,6 @@
 //! What a session has read once is taken to be in all states it reads later, which is what lets a client see whether
 //! writes arrived in their order. Cost: linear in reads and writes, with logarithms of how often one key was touched; for the
 //! last two in reads times sessions.
-//! Deliberately absent: their combination, which is causal consistency (Brzezinski et al., PDP'04;
-//! [`super::isolation`]).
 
 use std::ops::Range;
 

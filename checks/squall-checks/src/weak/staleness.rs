@@ -4,7 +4,7 @@
 //!
 //! Both are what must be so whatever happened between begin and end of each operation: only a write that began after
 //! the one that was read had ended, and itself ended before the read began, makes the read stale. O(n log n).
-//! Deliberately absent: the least k for which an order of all operations exists, which is larger at times.
+//! Not covered: the least k for which an order of all operations exists, which is larger at times.
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};

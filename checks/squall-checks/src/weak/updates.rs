@@ -5,7 +5,7 @@
 //! al., SOSP'07, §4.4; Preguiça et al., "Dotted Version Vectors", 2010). Once a key is quiet, each acknowledged write must
 //! be there, or be known to something that is there. A blind write knows nothing, whatever it comes after: a store of one
 //! version a key loses updates even where it is linearizable, for reads and writes alone cannot exchange. O(n).
-//! Deliberately absent: deletions, which leave no name to be known by, and losses that a later write made up for.
+//! Not covered: deletions, which leave no name to be known by, and losses that a later write made up for.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};

@@ -1,7 +1,7 @@
 //! Money moved between accounts: every read of all of them sums to the same total, under snapshot isolation and
 //! whatever is stronger.
 //!
-//! Deliberately absent: whether the transfers themselves were right; only their sum is.
+//! Not covered: whether the transfers themselves were right; only their sum is.
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};

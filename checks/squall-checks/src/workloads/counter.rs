@@ -1,7 +1,7 @@
 //! A counter that is added to concurrently: a read lies between what must have arrived and what can have.
 //!
 //! At least all increments acknowledged before the read began and all decrements attempted before it ended; at most the
-//! other way round. Linear in the events. Deliberately absent: the exact check, which is linearizability of a counter.
+//! other way round. Linear in the events.
 
 use sim_core::history::{Entry, History, Outcome};
 use sim_core::lists::CollectVec as _;

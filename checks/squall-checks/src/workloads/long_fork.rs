@@ -3,7 +3,7 @@
 //!
 //! A read that saw one key written and another not puts the one before the other; a fork is two keys put both ways.
 //! Linear in the transactions, quadratic in the keys that one of them reads. Registers, and lists that are appended to
-//! once. Deliberately absent: keys written more often.
+//! once. Not covered: keys written more often.
 
 use sim_core::value::{Micro, Value};
 

@@ -3,7 +3,7 @@
 //! together.
 //!
 //! They find less than the general checkers, need less of a history, and say it in the workload's own words. After
-//! Jepsen's workloads of the same names. Deliberately absent: the generators of these workloads.
+//! Jepsen's workloads of the same names.
 
 pub mod bank;
 pub mod consumed;

@@ -1,8 +1,7 @@
 //! A set that elements are added to, read as a whole: what became of every element that was added.
 //!
 //! Known from when its addition was acknowledged or some read saw it; lost if from some read after that on it is never
-//! seen again; stale if it was known, missing in a later read, and seen again. Linear in what was read. Deliberately
-//! absent: removal (see [`crate::weak::durability`]).
+//! seen again; stale if it was known, missing in a later read, and seen again. Linear in what was read. Not covered: removal (see [`crate::weak::durability`]).
 
 use serde::Serialize;
 use sim_core::history::{Entry, History};

@@ -2,7 +2,7 @@
 //! broken invariant together (Berenson et al., "A Critique of ANSI SQL Isolation Levels", SIGMOD'95, A5B).
 //!
 //! That a write replaced a version is known where its transaction had read that version, and of the initial version of
-//! every write. Registers of unique values, and lists. Deliberately absent: longer circles of anti-dependencies (see
+//! every write. Registers of unique values, and lists. Not covered: longer circles of anti-dependencies (see
 //! [`crate::transactions`]).
 
 use sim_core::lists::CollectVec as _;

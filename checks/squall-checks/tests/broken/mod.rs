@@ -1,7 +1,5 @@
 //! The table of checkers: for each name that `squall check --model` takes, the slow twin that it is tried against, and a
 //! system broken for it, which it must catch, while it lets the sound one pass.
-//!
-//! Deliberately absent: the twins themselves, which live where the table says.
 
 mod objects;
 mod stores;

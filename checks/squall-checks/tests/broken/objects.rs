@@ -1,6 +1,4 @@
 //! Objects in one place, used by four clients at once: sound, or broken in one way each.
-//!
-//! Deliberately absent: stores of several keys ([`super::stores`]).
 
 use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;

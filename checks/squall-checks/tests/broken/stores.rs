@@ -1,6 +1,4 @@
 //! Stores of several keys: sound, or of replicas of which any answers, snapshots that look for no conflict, reads of halves.
-//!
-//! Deliberately absent: single objects ([`super::objects`]).
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::time::Time;

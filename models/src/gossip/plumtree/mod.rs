@@ -6,7 +6,7 @@
 //! that link into the tree; a link is exchanged for one that is shorter by a threshold (§3.8), where [`Tree::threshold`]
 //! says so. The engine has no connections that break, so neighbours send keep-alives, which a [`crate::detector`] judges.
 //! [`config`] is what a file says. Other models spread their news along a [`Tree`] through a [`port`], as [`crate::crdt`]
-//! does. Deliberately absent: announcements that are held back to be sent together.
+//! does. Not modelled: announcements that are held back to be sent together.
 
 pub mod config;
 pub mod message;

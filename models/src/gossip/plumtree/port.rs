@@ -1,7 +1,5 @@
 //! What a node of the tree asks of whatever it is part of: of the engine, where it stands alone, or of a model that spreads
 //! its news along the tree and puts content into payloads.
-//!
-//! Deliberately absent: what a payload holds; the tree knows its name.
 
 use sim_core::node::Context;
 use sim_core::peer::Peer;

@@ -1,7 +1,7 @@
 //! Long paths exchanged for short ones (Leitão, Pereira & Rodrigues, SRDS'07, §3.8).
 //!
 //! A tree is as short as it was for the first broadcast along it, and repairs make it longer. Whoever hears of a payload
-//! over a shorter way before it comes takes that way from then on. Deliberately absent: announcements that come after the
+//! over a shorter way before it comes takes that way from then on. Not modelled: announcements that come after the
 //! payload, which were on a slower way.
 
 use sim_core::peer::Peer;

@@ -9,7 +9,7 @@
 //! in and compares, so this holds in any order of events, as long as a contact (a call, with its answer and the feedback on
 //! it where there are such) fits into a cycle.
 //!
-//! [`config`] is what a file says, [`node`] what runs. Deliberately absent: a second rumor ([`crate::gossip::anti_entropy`] has a whole database), and membership: every
+//! [`config`] is what a file says, [`node`] what runs. Not modelled: a second rumor ([`crate::gossip::anti_entropy`] has a whole database), and membership: every
 //! node can call every other.
 
 pub mod config;

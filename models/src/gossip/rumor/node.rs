@@ -1,6 +1,4 @@
 //! A node that hears a rumor, tells it, and stops telling it.
-//!
-//! Deliberately absent: who else there is; everybody can call everybody.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Which entry a full cache gives up: the least recently used, the first that came, any, or the least often used.
 //!
-//! An entry is known by its place, a small number. Deliberately absent: keys, and what an entry holds.
+//! An entry is known by its place, a small number.
 
 mod frequency;
 mod line;

@@ -1,7 +1,7 @@
 //! What logs have held, place by place, by the digests of everything up to there.
 //!
 //! Mostly all logs hold the same: so the digest of whoever held a place first is in a list of its own, and the rest is looked at
-//! only where a log differs. Deliberately absent: the logs themselves; of an entry that is gone its digests remain.
+//! only where a log differs.
 
 use sim_core::peer::Peer;
 use sim_core::room;

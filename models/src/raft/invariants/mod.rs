@@ -2,7 +2,7 @@
 //! matching, leader completeness, state machine safety. The first violation stops the run.
 //!
 //! Only what changed is looked at. Each place of a log carries the digest of everything up to it, so that two logs
-//! agree up to a place if and only if they agree there in one number. Deliberately absent: liveness, which no step
+//! agree up to a place if and only if they agree there in one number. Not covered: liveness, which no step
 //! can show, and what the disk must keep, which shows in these five when it is lost.
 
 mod held;

@@ -1,7 +1,7 @@
 //! The instances of an autoscaled service as the platform knows them: who shall run, who is ready, and who has room for a call.
 //!
 //! The platform stores this apart from all nodes, as Kubernetes does in its API server, so no crash loses it. It is also what
-//! service discovery answers. Deliberately absent: time that discovery takes, which is the callers' (`ttl`).
+//! service discovery answers.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

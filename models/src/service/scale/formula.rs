@@ -1,7 +1,7 @@
 //! The number of instances that a rule wants, by the load of each.
 //!
 //! Target tracking is the algorithm of Kubernetes' HorizontalPodAutoscaler ("Algorithm details" in its documentation, and
-//! `pkg/controller/podautoscaler/replica_calculator.go`). Deliberately absent: how fast the number may change ([`super::pace`]).
+//! `pkg/controller/podautoscaler/replica_calculator.go`).
 
 use sim_core::lists::CollectVec as _;
 

@@ -1,6 +1,4 @@
 //! What comes to an instance's door: calls, which are let in or turned away, words about tied copies, and health checks.
-//!
-//! Deliberately absent: when work is taken up, and its end.
 
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};

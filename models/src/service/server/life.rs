@@ -1,6 +1,4 @@
 //! An instance's life: pauses, and the stages of a deployment.
-//!
-//! Deliberately absent: crashes, which are the engine's; only what callers notice of one is here.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;

@@ -2,7 +2,7 @@
 //!
 //! The quantile of the normal distribution is a polynomial of degree five on each of eight parts of each binade of the tail's
 //! share, fitted to [`normal::quantile`] at the roots of Chebyshev's polynomial; the exponential is 2^(i/32) and a polynomial
-//! of degree four. Deliberately absent: tails of less than 2⁻²¹, which the exact functions have to themselves.
+//! of degree four. Not covered: tails of less than 2⁻²¹, which the exact functions have to themselves.
 
 use std::sync::OnceLock;
 

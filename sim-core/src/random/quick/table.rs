@@ -3,7 +3,7 @@
 //! One step instead of two: where [`super::log_normal`] computes a quantile and then an exponential, the steps of which wait for
 //! each other, this is one polynomial of degree five on each of eight parts of each binade of both tails, through the values
 //! at the roots of Chebyshev's polynomial. For a distribution that is drawn from again and again; making it takes 15 µs, as long as some
-//! six hundred draws. Deliberately absent: tails of less than 2⁻¹¹ and wide distributions, left to [`super::log_normal`].
+//! six hundred draws. Not covered: tails of less than 2⁻¹¹ and wide distributions, left to [`super::log_normal`].
 
 use std::sync::OnceLock;
 

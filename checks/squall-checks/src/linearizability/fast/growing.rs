@@ -2,7 +2,7 @@
 //! of gaps in which it can be, between the last begin of an addition that it saw and the first end of one that it did
 //! not see. Taken from the least set to the greatest, each as early as it can be. O(n log n + what was read).
 //!
-//! Deliberately absent: removing, asking for one element, and adding one twice, for which the search is there.
+//! Not covered: removing, asking for one element, and adding one twice, for which the search is there.
 
 use indexmap::IndexMap;
 use sim_core::lists::Order as _;

@@ -5,8 +5,7 @@
 //! since and ends now. Then a chain that can happen at once takes its place, the one first whose time ends first; or a
 //! pending operation that nobody saw anything of. Late is right where the order is given: of a refusal that began before
 //! its value came, nothing more is asked. If nothing can take a refused value's place, its chain is put before the one
-//! that came last before it, and all is laid down anew. Deliberately absent: all orders, and proof: [`super::refused`]
-//! verifies.
+//! that came last before it, and all is laid down anew.
 
 use super::chain::{Chain, NONE, Refusal, Zone};
 use crate::linearizability::problem::PENDING;

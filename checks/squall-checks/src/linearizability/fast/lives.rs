@@ -1,6 +1,4 @@
 //! What becomes of each value of a queue, stack or priority queue: when it was added and when it was taken.
-//!
-//! Deliberately absent: which container it is.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

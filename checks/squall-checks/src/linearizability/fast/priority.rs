@@ -2,7 +2,7 @@
 //! lesser one is certainly there, for that leaves most room to the greater ones. O(n log n), as Lee & Mathur's
 //! (arXiv 2410.04581, §5), by greed over values instead of over time.
 //!
-//! Deliberately absent: equal priorities.
+//! Not covered: equal priorities.
 
 use sim_core::sorted::SortedMap;
 

@@ -2,7 +2,7 @@
 //! Sezgin & Vafeiadis, "Aspect-oriented linearizability proofs", 2013, §3: VOrd and VWit), found by sweeps in
 //! O(n log n) as Lee & Mathur do (arXiv 2410.04581, §5).
 //!
-//! Deliberately absent: repeated values.
+//! Not covered: repeated values.
 
 use sim_core::lists::Order as _;
 

@@ -3,7 +3,7 @@
 //!
 //! The chains are laid down one after another ([`super::laying`]), in one way and another, and what is laid down is
 //! verified against all operations, so that it is a linearization. That there is none is said only of a refusal that no
-//! order at all can explain. Deliberately absent: all orders, for which the search is there.
+//! order at all can explain.
 
 use sim_core::lists::Order as _;
 

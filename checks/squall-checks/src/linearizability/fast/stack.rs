@@ -5,7 +5,7 @@
 //! or pushed after. So the gaps fall into stretches that are covered by values certainly there, and each stretch is a
 //! history of its own. The lowest value of a stretch is there throughout, so it was pushed before it and popped after
 //! it; if no value can have been, there is no linearization, and if several can, any of them will do. Without it the
-//! stretch falls into smaller ones. Deliberately absent: repeated values.
+//! stretch falls into smaller ones. Not covered: repeated values.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

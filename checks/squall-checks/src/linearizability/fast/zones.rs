@@ -7,7 +7,7 @@
 //! A compare-and-set that succeeded binds the value it replaced to the one it brought: nothing comes between. So values
 //! form chains, each begun by a write, and a chain has one zone as a value has. Inside it the order is fixed, and agrees
 //! with time if no operation ended before one began that comes earlier in it. A pending operation counts if its value
-//! was seen. What compare-and-sets that failed saw is judged by [`super::refused`]. Deliberately absent: appending, and
+//! was seen. What compare-and-sets that failed saw is judged by [`super::refused`]. Not covered: appending, and
 //! values brought in twice, for which the search is there.
 
 use sim_core::value::{Call, Value};

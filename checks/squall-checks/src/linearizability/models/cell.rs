@@ -1,7 +1,6 @@
 //! A cell: a register, one key of a map, a text or list that grows by appending.
 //!
-//! A state is the number of the value that the cell holds. Deliberately absent: several cells changed at once, which
-//! is [`super::multi`].
+//! A state is the number of the value that the cell holds.
 
 use indexmap::IndexMap;
 use sim_core::value::{Call, Value};

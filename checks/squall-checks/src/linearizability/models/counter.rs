@@ -1,6 +1,6 @@
 //! A counter: a whole number that is added to.
 //!
-//! Deliberately absent: overflow. A sum that does not fit saturates, which no counter of a test reaches.
+//! Not covered: overflow. A sum that does not fit saturates, which no counter of a test reaches.
 
 use sim_core::value::{Call, Value};
 

@@ -1,6 +1,4 @@
 //! The objects that can be judged, each a [`super::problem::Spec`]: small states, and what each operation makes of them.
-//!
-//! Deliberately absent: any knowledge of concurrency.
 
 pub(crate) mod cell;
 pub(crate) mod counter;

@@ -2,7 +2,6 @@
 //! claims to be strictly serializable.
 //!
 //! A transaction's steps happen in their order at one instant, so a read sees the transaction's own writes.
-//! Deliberately absent: other isolation, which is for the checkers of transactions.
 
 use indexmap::IndexMap;
 use sim_core::history::Answer;

@@ -1,6 +1,6 @@
 //! A lock: free or held.
 //!
-//! Deliberately absent: who holds it, as in Knossos' mutex. Acquiring a held lock and releasing a free one are
+//! Not covered: who holds it, as in Knossos' mutex. Acquiring a held lock and releasing a free one are
 //! impossible; an attempt that was told `false` saw that it was so.
 
 use sim_core::value::{Call, Value};

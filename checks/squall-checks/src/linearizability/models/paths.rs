@@ -1,7 +1,5 @@
 //! Lists that share their beginnings: a list is a node of a tree, its elements are those on the way from the root, so
 //! adding and taking an element at the end cost the same however long the list is.
-//!
-//! Deliberately absent: taking from the front.
 
 use indexmap::IndexMap;
 

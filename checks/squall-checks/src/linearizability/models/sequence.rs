@@ -1,6 +1,6 @@
 //! Sequences: the queue, the stack, the priority queue and the log, which differ in where they add and take.
 //!
-//! Deliberately absent: capacity. A taker who finds nothing is told so at once; nobody waits.
+//! Not covered: capacity. A taker who finds nothing is told so at once; nobody waits.
 
 use std::cmp::Ordering;
 

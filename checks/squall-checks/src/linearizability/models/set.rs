@@ -1,6 +1,6 @@
 //! A set: elements that are there or not.
 //!
-//! Deliberately absent: the order and the multiplicity of what a read lists.
+//! Not covered: the order and the multiplicity of what a read lists.
 
 use indexmap::IndexMap;
 use sim_core::lists::CollectVec as _;

@@ -9,7 +9,7 @@
 //! configuration is given up if one like it, which had used fewer pending operations, was tried before. What pending
 //! operations are good for, the object says: a pending push, say, happens just before the pop that needs it.
 //!
-//! Deliberately absent: time limits. A budget counts configurations, so that a verdict is a function of the history.
+//! Not covered: time limits. A budget counts configurations, so that a verdict is a function of the history.
 
 mod plan;
 

@@ -1,7 +1,5 @@
 //! The operations on one object as the search needs them: those that must take effect in the order of their invocation
 //! and of their ends, the pending ones, and what can be foreseen at each end.
-//!
-//! Deliberately absent: the search ([`super`]), which changes nothing here.
 
 use sim_core::lists::CollectVec as _;
 

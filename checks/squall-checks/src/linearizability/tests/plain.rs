@@ -1,7 +1,5 @@
 //! The search as Porcupine has it, written down plainly: the objects of [`super::brute`], a cache of configurations,
 //! and nothing clever.
-//!
-//! Deliberately absent: everything that [`crate::linearizability`] does to be quick.
 
 use indexmap::IndexSet;
 use sim_core::history::{Entry, History, Outcome};

@@ -6,7 +6,7 @@
 //! "A Framework for Transactional Consistency Models with Atomic Visibility" (CONCUR'15); Daudjee & Salem, "Lazy
 //! Database Replication with Snapshot Isolation" (VLDB'06); Kingsbury & Alvaro, "Elle" (VLDB'20), whose names these are.
 //!
-//! Deliberately absent: how an anomaly is found (see the neighbouring modules), and predicates, which no history of
+//! Not covered: how an anomaly is found (see the neighbouring modules), and predicates, which no history of
 //! ours has.
 
 mod sets;

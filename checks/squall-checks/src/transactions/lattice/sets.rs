@@ -1,6 +1,4 @@
 //! Sets of anomalies and of models, and what follows from them along the lattice.
-//!
-//! Deliberately absent: names ([`super::tables`]).
 
 use super::tables::{ANOMALIES, MODELS};
 use super::{Anomaly, Model, anomaly};

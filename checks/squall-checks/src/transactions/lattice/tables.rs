@@ -1,6 +1,4 @@
 //! The rows of the lattice: anomalies with what they imply, models with what they forbid, and other names of models.
-//!
-//! Deliberately absent: what follows from them ([`super::sets`]).
 
 /// Every anomaly with the ones whose presence it implies.
 pub(super) const ANOMALIES: &[(&str, &[&str])] = &[
