@@ -2,7 +2,6 @@
 //! D 4.2–4.3); and how many of them make a quorum.
 
 use std::fmt;
-use std::hint::select_unpredictable;
 
 use sim_core::peer::Peer;
 
@@ -85,12 +84,11 @@ impl Membership {
         holds(&self.voters) && (!self.is_joint() || holds(&self.outgoing))
     }
 
-    /// The highest number that a commit quorum has reached, given how far each voter is. It is known to have reached `known`.
+    /// The highest number that a commit quorum has reached, given how far each voter is.
     pub fn reached(
         &self,
         quorums: Option<Quorums>,
         scratch: &mut Vec<Index>,
-        known: Index,
         of: impl Fn(Peer) -> Index,
     ) -> Index {
         let mut side = |voters: &[Peer]| {
@@ -98,46 +96,14 @@ impl Membership {
             if size > voters.len() {
                 return 0;
             }
-            // Mostly just as many as it takes are further than what is known.
-            let (count, least) = further(voters.iter().map(|peer| of(*peer)), known);
-            if count == size {
-                return least;
-            }
             scratch.clear();
             scratch.extend(voters.iter().map(|peer| of(*peer)));
-            if scratch.len() <= FEW { least_of_highest(scratch, size) } else { nth_highest(scratch, size) }
+            scratch.sort_unstable();
+            scratch[voters.len() - size]
         };
         let now = side(&self.voters);
         if self.is_joint() { now.min(side(&self.outgoing)) } else { now }
     }
-}
-
-/// Up to so many numbers are each compared with every other, which takes no guesses.
-const FEW: usize = 9;
-
-/// How many of these are further than this, and the least of them; all below 2⁶³.
-#[inline]
-fn further(numbers: impl Iterator<Item = Index>, known: Index) -> (usize, Index) {
-    // What is not further wraps round to more than what is.
-    let beyond = numbers.map(|number| number.wrapping_sub(known).wrapping_sub(1));
-    let (count, least) = beyond.fold((0, Index::MAX), |(count, least), beyond| {
-        (count + (!beyond >> (Index::BITS - 1)) as usize, least.min(beyond))
-    });
-    (count, least.wrapping_add(known).wrapping_add(1))
-}
-
-/// The highest number that so many of these have reached.
-#[inline]
-fn least_of_highest(numbers: &[Index], size: usize) -> Index {
-    numbers.iter().fold(0, |best, number| {
-        let count = numbers.iter().map(|other| usize::from(other >= number)).sum::<usize>();
-        select_unpredictable(count >= size, best.max(*number), best)
-    })
-}
-
-/// The same, by sorting. `size` is at least 1 and at most their number.
-fn nth_highest(numbers: &mut [Index], size: usize) -> Index {
-    *numbers.select_nth_unstable_by(size - 1, |a, b| b.cmp(a)).1
 }
 
 impl fmt::Display for Membership {
@@ -156,7 +122,7 @@ impl fmt::Display for Membership {
 
 #[cfg(test)]
 mod tests {
-    use super::{Membership, Purpose, further, least_of_highest, nth_highest};
+    use super::{Membership, Purpose};
     use crate::raft::config::Quorums;
     use sim_core::peer::Peer;
 
@@ -174,35 +140,15 @@ mod tests {
         assert_eq!(joint.all_voters().count(), 5);
     }
 
-    proptest::proptest! {
-        /// Few numbers are compared, many sorted: each way is the other's twin.
-        #[test]
-        fn comparing_and_sorting_find_the_same(
-            mut numbers in proptest::collection::vec(0u64..6, 1..12),
-            size in 1usize..12,
-        ) {
-            let size = size.min(numbers.len());
-            let least = least_of_highest(&numbers, size);
-            for known in 0..6 {
-                let (count, further) = further(numbers.iter().copied(), known);
-                assert_eq!(count >= size, least > known);
-                assert!(count != size || further == least);
-            }
-            assert_eq!(least, nth_highest(&mut numbers, size));
-        }
-    }
-
     #[test]
     fn the_index_a_quorum_has_reached() {
         let of = |peer: Peer| [9, 7, 5, 3, 1][peer.index()];
         let five = Membership::of(peers(&[0, 1, 2, 3, 4]));
         let mut scratch = Vec::new();
-        for known in 0..=3 {
-            assert_eq!(five.reached(None, &mut scratch, known, of), 5);
-            let two = Some(Quorums { election: 4, commit: 2 });
-            assert_eq!(five.reached(two, &mut scratch, known, of), 7);
-            let joint = Membership { outgoing: peers(&[2, 3, 4]), ..Membership::of(peers(&[0, 1, 2])) };
-            assert_eq!(joint.reached(None, &mut scratch, known, of), 3);
-        }
+        assert_eq!(five.reached(None, &mut scratch, of), 5);
+        let two = Some(Quorums { election: 4, commit: 2 });
+        assert_eq!(five.reached(two, &mut scratch, of), 7);
+        let joint = Membership { outgoing: peers(&[2, 3, 4]), ..Membership::of(peers(&[0, 1, 2])) };
+        assert_eq!(joint.reached(None, &mut scratch, of), 3);
     }
 }

@@ -44,16 +44,28 @@ pub(super) struct Progress {
     pub(super) matched: Index,
     /// What it is sent next.
     pub(super) next: Index,
-    /// Where it agrees is being found out: one append at a time, and this says whether it is on its way.
-    pub(super) probing: Option<bool>,
+    pub(super) state: Replication,
     /// The ends of the appends on their way.
     pub(super) in_flight: VecDeque<Index>,
     pub(super) heard: Time,
     /// The latest round it answered.
     pub(super) round: u64,
-    pub(super) sending: Option<Sending>,
     /// How a learner catches up; nothing for a voter.
     pub(super) chase: Option<Chase>,
+}
+
+/// How a leader replicates to a follower, under the names of etcd's raft.
+#[derive(Debug)]
+pub(super) enum Replication {
+    /// The leader searches for the last index at which the logs agree (§5.3), with one append at a time.
+    Probe {
+        /// Whether that append is in flight. A reply or the next heartbeat ends the pause.
+        is_paused: bool,
+    },
+    /// The logs agree, and the leader sends appends without waiting for replies (D 10.2.2).
+    Replicate,
+    /// The follower needs entries that the leader has compacted, and receives a snapshot (D 5.1).
+    Snapshot(Sending),
 }
 
 impl Leading {
@@ -118,17 +130,21 @@ pub(super) fn batch(latest: &mut Option<Batch>, log: &Log, from: Index, most: u3
 }
 
 impl Progress {
+    /// The snapshot that the follower is receiving.
+    pub(super) fn sending(&mut self) -> Option<&mut Sending> {
+        if let Replication::Snapshot(sending) = &mut self.state { Some(sending) } else { None }
+    }
+
     /// Nothing is known of it yet; it is tried at the log's end.
     pub(super) fn unknown(peer: Peer, last: Index, now: Time) -> Progress {
         Progress {
             peer,
             matched: 0,
             next: last + 1,
-            probing: Some(false),
+            state: Replication::Probe { is_paused: false },
             in_flight: VecDeque::new(),
             heard: now,
             round: 0,
-            sending: None,
             chase: None,
         }
     }

@@ -14,7 +14,7 @@ use super::entry::{Entry, Index, Payload};
 use super::membership::{Membership, Purpose};
 use super::message::{Message, Timer};
 use super::node::{RaftNode, Role};
-use super::progress::{Leading, Progress, batch};
+use super::progress::{Leading, Progress, Replication, batch};
 
 type Ctx<'a> = Context<'a, Message, Timer>;
 
@@ -106,8 +106,12 @@ impl RaftNode {
         let Leading { progress, batch: latest, .. } = leading.as_mut();
         let progress = &mut progress[place];
         while progress.next <= last {
-            let busy = progress.probing.unwrap_or(progress.in_flight.len() >= in_flight_max);
-            if busy || progress.sending.is_some() {
+            let is_paused = match progress.state {
+                Replication::Probe { is_paused } => is_paused,
+                Replication::Replicate => progress.in_flight.len() >= in_flight_max,
+                Replication::Snapshot(_) => true,
+            };
+            if is_paused {
                 return;
             }
             let previous_index = progress.next - 1;
@@ -120,8 +124,8 @@ impl RaftNode {
             let entries = Some(batch);
             let append = Message::Append { term, previous_index, previous_term, commit, round, entries };
             ctx.send(progress.peer, append);
-            if progress.probing.is_some() {
-                progress.probing = Some(true);
+            if let Replication::Probe { is_paused } = &mut progress.state {
+                *is_paused = true;
                 return;
             }
             progress.in_flight.push_back(end);
@@ -171,14 +175,16 @@ impl RaftNode {
             let round = leading.rounds.latest();
             let progress = &mut leading.progress[place];
             // What was sent and not answered since the last heartbeat is taken for lost.
-            progress.probing = progress.probing.map(|_| false);
+            if let Replication::Probe { is_paused } = &mut progress.state {
+                *is_paused = false;
+            }
             let previous = progress.next - 1;
-            let known = if progress.sending.is_some() { None } else { self.log.term(previous) };
+            let known = if progress.sending().is_some() { None } else { self.log.term(previous) };
             let (previous_index, previous_term) = known.map_or((0, 0), |term| (previous, term));
             let (term, commit, entries) = (self.term, self.commit, None);
             let peer = progress.peer;
             ctx.send(peer, Message::Append { term, previous_index, previous_term, commit, round, entries });
-            if progress.sending.is_some() {
+            if progress.sending().is_some() {
                 self.resend_chunk(place, ctx);
             } else if known.is_none() {
                 self.start_snapshot(place, ctx);
@@ -194,7 +200,7 @@ impl RaftNode {
         progress.heard = now;
         progress.round = progress.round.max(round);
         // The heartbeat beside a snapshot asks for nothing.
-        if progress.sending.is_none() {
+        if progress.sending().is_none() {
             self.follower_has(place, matched, ctx);
         }
         self.check_rounds(ctx);
@@ -208,8 +214,8 @@ impl RaftNode {
         let progress = &mut leading.progress[place];
         let (before, further) = (progress.matched, matched > progress.matched);
         progress.matched = before.max(matched);
-        if progress.probing.is_some() {
-            progress.probing = None;
+        if let Replication::Probe { .. } = progress.state {
+            progress.state = Replication::Replicate;
             progress.in_flight.clear();
             progress.next = progress.matched + 1;
         } else {
@@ -248,13 +254,13 @@ impl RaftNode {
         let Some((place, progress)) = self.progress_of(from) else { return };
         progress.heard = now;
         progress.round = progress.round.max(round);
-        let expected = progress.probing.is_none() || progress.next == previous + 1;
+        let expected = matches!(progress.state, Replication::Replicate) || progress.next == previous + 1;
         let forgot = previous <= progress.matched && conflict.1 == 0 && conflict.0 <= progress.matched;
         if forgot {
             // It had more than it has: its disk was lost.
             progress.matched = 0;
         }
-        let stale = previous <= progress.matched || !expected || progress.sending.is_some();
+        let stale = previous <= progress.matched || !expected || progress.sending().is_some();
         if let Some(leading) = self.leading.as_mut().filter(|_| forgot) {
             leading.recount(self.commit);
         }
@@ -266,7 +272,7 @@ impl RaftNode {
             let next = if has_term { end_of_term } else { first };
             if let Some((_, progress)) = self.progress_of(from) {
                 progress.next = next.min(previous).max(progress.matched + 1);
-                progress.probing = Some(false);
+                progress.state = Replication::Probe { is_paused: false };
                 progress.in_flight.clear();
             }
             self.feed(place, ctx);
@@ -298,7 +304,7 @@ impl RaftNode {
             let progress = leading.of(peer);
             if peer == me { own } else { progress.map_or(0, |progress| progress.matched) }
         };
-        let reached = self.membership().reached(quorums, &mut scratch, self.commit, far);
+        let reached = self.membership().reached(quorums, &mut scratch, far);
         self.scratch = scratch;
         let any_term = self.shared.raft.bug == Some(Bug::CommitsOldTerms);
         if reached > self.commit && (any_term || self.log.term(reached) == Some(self.term)) {

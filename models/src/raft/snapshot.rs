@@ -16,6 +16,7 @@ use super::machine::Machine;
 use super::membership::Membership;
 use super::message::{Chunk, Message, Timer};
 use super::node::RaftNode;
+use super::progress::Replication;
 use super::state::State;
 use super::storage::Deferred;
 
@@ -79,7 +80,8 @@ impl RaftNode {
         let (Some(snapshot), Some(leading)) = (self.snapshot.clone(), self.leading.as_mut()) else { return };
         let progress = &mut leading.progress[place];
         progress.in_flight.clear();
-        progress.sending = Some(Sending { snapshot, offset: 0, waiting: false, doubtful: false });
+        progress.state =
+            Replication::Snapshot(Sending { snapshot, offset: 0, waiting: false, doubtful: false });
         ctx.mark("snapshot sent");
         self.send_chunk(place, ctx);
     }
@@ -90,7 +92,9 @@ impl RaftNode {
         let term = self.term;
         let Some(leading) = self.leading.as_mut() else { return };
         let progress = &mut leading.progress[place];
-        let Some(sending) = progress.sending.as_mut().filter(|sending| !sending.waiting) else { return };
+        let Replication::Snapshot(sending @ Sending { waiting: false, .. }) = &mut progress.state else {
+            return;
+        };
         sending.waiting = true;
         let state = &sending.snapshot.state;
         let start = (sending.offset as usize).min(state.len());
@@ -191,12 +195,12 @@ impl RaftNode {
         let Some((place, progress)) = self.progress_of(from) else { return };
         progress.heard = now;
         if installed {
-            if progress.sending.as_ref().is_some_and(|sending| sending.snapshot.position.index <= index) {
-                progress.sending = None;
+            if progress.sending().is_some_and(|sending| sending.snapshot.position.index <= index) {
+                progress.state = Replication::Replicate;
             }
             return self.follower_has(place, index, ctx);
         }
-        let Some(sending) = progress.sending.as_mut() else { return };
+        let Some(sending) = progress.sending() else { return };
         // A reply is to the chunk on its way if it tells of more. One that tells of less is an old one, come twice or late, unless
         // the follower lost what it had: that is believed once for each chunk sent again, so that one chunk at a time is on its way.
         let further = received > sending.offset;
@@ -212,7 +216,7 @@ impl RaftNode {
     pub(super) fn resend_chunk(&mut self, place: usize, ctx: &mut Ctx<'_>) {
         let newest = self.snapshot.clone();
         let Some(leading) = self.leading.as_mut() else { return };
-        let Some(sending) = leading.progress[place].sending.as_mut() else { return };
+        let Some(sending) = leading.progress[place].sending() else { return };
         if let Some(newest) = newest
             && newest.position.index > sending.snapshot.position.index
             && sending.offset == 0

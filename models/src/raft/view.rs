@@ -14,7 +14,7 @@ use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
 
-use super::progress::Progress;
+use super::progress::{Progress, Replication};
 
 /// How many of the last entries a view shows.
 const ENTRIES_SHOWN: u64 = 8;
@@ -205,13 +205,13 @@ impl RaftNode {
 
 /// What a leader is doing with a follower.
 fn mode(progress: &Progress) -> String {
-    match (&progress.sending, progress.probing) {
-        (Some(sending), _) => {
+    match &progress.state {
+        Replication::Snapshot(sending) => {
             let snapshot = &sending.snapshot;
             let (sent, total) = (sending.offset, snapshot.state.len());
             format!("the snapshot up to {}, {sent} of {total} bytes sent", snapshot.position)
         }
-        (None, Some(_)) => "probing".to_string(),
-        (None, None) => format!("{} in flight", progress.in_flight.len()),
+        Replication::Probe { .. } => "probing".to_string(),
+        Replication::Replicate => format!("{} in flight", progress.in_flight.len()),
     }
 }
