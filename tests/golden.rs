@@ -1,6 +1,8 @@
 //! Golden fingerprints: every library scenario, at three seeds, does what it always did, byte for byte, and is judged
 //! as it always was. SQUALL_UPDATE_GOLDEN=1 writes the files anew, and SQUALL_UPDATE_GOLDEN=raft/healthy that of one
 //! scenario. State the reason in the commit. SQUALL_GOLDEN=raft/ runs only scenarios whose names begin so.
+//!
+//! A debug build checks the first seed; `cargo test --release --test all golden` checks all three. The gate runs both.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -15,7 +17,7 @@ const SEEDS: [u64; 3] = [1, 2, 3];
 const NODES_MAX: u32 = 100_000;
 
 /// One line a seed: seed, fingerprint, events, verdict.
-fn lines(name: &str) -> String {
+fn lines(name: &str, seeds: &[u64]) -> String {
     let load = |set: &[String]| scenarios::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
     let mut loaded = load(&[]);
     if loaded.scenario.cluster.nodes > NODES_MAX {
@@ -23,7 +25,7 @@ fn lines(name: &str) -> String {
         loaded = load(&["run.duration=\"12s\"".to_string(), "checks=[]".to_string()]);
     }
     let mut text = String::new();
-    for seed in SEEDS {
+    for &seed in seeds {
         let outcome = run(&loaded, seed, &RunOptions::default());
         for check in outcome.checks.iter().filter(|check| check.name != "invariants") {
             if let Verdict::Fail(witness) = &check.verdict {
@@ -59,16 +61,17 @@ fn a_part_does_what_it_always_did(part: usize) {
         update.as_deref().is_none_or(|wanted| wanted == "1" || wanted == *name)
             && only.as_deref().is_none_or(|start| name.starts_with(start))
     };
+    let seeds = if cfg!(debug_assertions) && update.is_none() { &SEEDS[..1] } else { &SEEDS };
     let mut complaints = Vec::new();
     for name in scenarios::library::names().into_iter().filter(is_one).skip(part).step_by(PARTS) {
-        let (path, now) = (file(name), lines(name));
+        let (path, now) = (file(name), lines(name, seeds));
         if update.is_some() {
             std::fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
             std::fs::write(&path, &now).expect("a golden file");
             continue;
         }
         let then = std::fs::read_to_string(&path).unwrap_or_default();
-        if then != now {
+        if !then.starts_with(&now) || then.lines().count() != SEEDS.len() {
             complaints.push(format!("{name}\n  was\n{then}  is\n{now}"));
         }
     }

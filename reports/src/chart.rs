@@ -144,5 +144,5 @@ impl Chart {
 fn drawn<E: std::error::Error + Send + Sync>(
     outcome: Result<(), plotters::drawing::DrawingAreaErrorKind<E>>,
 ) {
-    debug_assert!(outcome.is_ok(), "a canvas takes everything");
+    assert!(outcome.is_ok(), "a canvas takes everything");
 }

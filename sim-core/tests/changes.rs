@@ -108,22 +108,25 @@ fn a_fault_lines_luck_belongs_to_its_identity() {
 fn one_message_takes_the_latency_that_is_written() {
     let (plain, _) = changed(config(3, Span::ms(100)), &[]);
     let (from, to, kind, number) = message(2);
-    let deliver = Change::Deliver { from, to, kind, number, after: Span::ms(30) };
+    let deliver = Change::Deliver { from, to, kind, number, after: Span::us(30) };
     let (mut hastened, _) = changed(config(3, Span::ms(100)), &[deliver]);
-    assert_eq!(hastened[1].1 + Span::ms(70), plain[1].1);
+    assert_eq!(hastened[1].1, Time::ZERO + Span::ms(200) + Span::us(30));
     hastened[1] = plain[1];
     assert_eq!(hastened, plain);
 }
 
 #[test]
 fn the_next_timer_fires_early_and_once() {
-    let (plain, _) = changed(config(3, Span::ZERO), &[]);
-    let early = Span(plain[0].1.0 + (plain[1].1.0 - plain[0].1.0) / 4);
-    let (hastened, record) =
-        changed(config(3, Span::ZERO), &[Change::Timeout { node: "n0".into(), at: early }]);
-    assert_eq!(hastened[..2], [plain[0], (plain[1].0, Time::ZERO + early)]);
-    assert_eq!(hastened[2].1.since(hastened[1].1), plain[2].1.since(plain[1].1), "the old arming is void");
-    assert_eq!((record.faults[0].fault.as_str(), record.faults[0].at), ("Timeout", Time::ZERO + early));
+    let (plain, _) = changed(config(3, Span::ms(100)), &[]);
+    let timeout = Change::Timeout { node: "n0".into(), at: Span::ms(130) };
+    let (hastened, record) = changed(config(3, Span::ms(100)), &[timeout]);
+    // Each message keeps its latency, and all beats from the second on are 70 ms early.
+    let later: Arrivals = hastened[1..9].iter().map(|(number, at)| (*number, *at + Span::ms(70))).collect();
+    assert_eq!((hastened[0], later.as_slice()), (plain[0], &plain[1..9]));
+    assert_eq!(
+        (record.faults[0].fault.as_str(), record.faults[0].at),
+        ("Timeout", Time::ZERO + Span::ms(130))
+    );
 }
 
 #[test]

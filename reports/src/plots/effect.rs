@@ -65,7 +65,7 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
     canvas.text(MARGIN, top + 16.0, &fit(&name, LABEL.size, true, LABELS + CHART * 0.3), &LABEL.bold());
     let base = metric.policies[input.baseline].mean;
     let (own, own_unit, own_size) = unit_of(&metric.name, base);
-    debug_assert_eq!(own, name, "the same metric");
+    assert_eq!(own, name, "the same metric");
     let baseline = format!("baseline {}{}", short(base / own_size), unit_after(own_unit));
     canvas.text(WIDTH - MARGIN, top + 16.0, &baseline, &SMALL.color(MUTED).end());
     let rect = Rect::new(MARGIN + LABELS, top + 30.0, CHART, ROW * others.len() as f64);

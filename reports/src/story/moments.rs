@@ -347,8 +347,10 @@ fn outline(record: &Record, all: &mut Candidates) {
     if let Some(change) = record.statuses.iter().find(|change| rises(&change.role)) {
         all.add(20, "leader", change.at, format!("{} becomes {}", record.name_of(change.node), change.role));
     }
-    all.add(2, "mark", Time::ZERO, "the run starts".into());
-    all.add(1, "mark", record.ended, "the run ends".into());
+    if record.ended > Time::ZERO {
+        all.add(2, "mark", Time::ZERO, "the run starts".into());
+        all.add(1, "mark", record.ended, "the run ends".into());
+    }
 }
 
 /// The first and the last time that the rarest marks were made.

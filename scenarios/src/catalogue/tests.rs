@@ -1,3 +1,5 @@
+//! Lists and explanations of names.
+
 use super::{Kind, explain, list};
 
 #[test]

@@ -127,14 +127,17 @@ mod tests {
         }
     }
 
-    /// Who answers a third of the requests is no choice, though all fail the check that asks for more.
     #[test]
-    fn among_candidates_that_all_fail_their_checks_an_outage_is_not_recommended() {
+    fn neither_an_outage_nor_a_candidate_that_fails_is_recommended_without_a_word() {
         let checked = SHOP.replace("checks: []", "checks: [Available(\"99.9%\")]");
         let found = compared_of(&checked, &[1, 3, 2]);
         let said = found.conclusions.join("\n");
         assert!(!found.is_sound(0) && found.is_sound(1), "{said}");
         assert!(said.contains("choose 3") && !said.contains("or 1"), "{said}");
-        assert!(said.ends_with("every candidate had an unexpected result in most runs"), "{said}");
+        let doubt = "every candidate had an unexpected result in most runs";
+        assert!(!said.contains(doubt), "{said}");
+        let too_slow = SHOP.replace("checks: []", "checks: [Latency(share: \"50%\", below: \"1ms\")]");
+        let said = compared_of(&too_slow, &[3, 4]).conclusions.join("\n");
+        assert!(said.ends_with(doubt), "{said}");
     }
 }

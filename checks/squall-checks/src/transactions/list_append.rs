@@ -271,7 +271,7 @@ impl<'l> Lists<'l> {
                 continue;
             }
             let before = self.before(element);
-            debug_assert!(before != Some(number as u32), "no version comes before itself");
+            assert!(before != Some(number as u32), "no version comes before itself");
             if let Some(before) = before {
                 let writer = self.elements[before].writer;
                 if writer != NONE && writer != element.writer {
