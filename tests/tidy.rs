@@ -113,7 +113,8 @@ fn every_module_says_what_it_owns() {
 fn crates_depend_one_way() {
     let allowed: &[(&str, &[&str])] = &[
         ("files", &[]),
-        ("sim-core", &["files"]),
+        ("derive", &[]),
+        ("sim-core", &["files", "squall-derive"]),
         ("models", &["sim-core"]),
         ("checks/squall-checks", &["files", "sim-core"]),
         ("scenarios", &["files", "models", "checks", "sim-core"]),
@@ -121,7 +122,7 @@ fn crates_depend_one_way() {
         ("player", &[]),
         (".", &["files", "scenarios", "reports"]),
     ];
-    let house = ["files", "sim-core", "models", "checks", "scenarios", "reports", "squall-player"];
+    let house = ["squall-derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "squall-player"];
     let mut complaints = Vec::new();
     for (name, arrows) in allowed {
         let text = fs::read_to_string(root().join(name).join("Cargo.toml")).expect("a manifest");

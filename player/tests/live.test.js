@@ -121,6 +121,55 @@ test('a server that is down starts again at a click', async () => {
   await player.end();
 });
 
+test('a follower times out at a click, and an earlier run comes back', async () => {
+  const player = await live(`${report('raft/leader-crash')}#t=2s&node=n1`);
+  const button = (name) => player.page.getByRole('button', { name, exact: true });
+  await player.ask(button('Time out'));
+  assert.match(await player.text('lines'), /^Timeout\(node: "n1", at: "2s"\)/);
+  assert.match(await player.text('details'), /^×n1: pre-candidate/);
+  const timedOut = await player.print();
+  assert.equal(timedOut, told(await player.text('command')));
+  await player.ask(player.page.getByRole('button', { name: /^Undo Timeout/ }));
+  await player.ask(button('Slow'));
+  assert.equal(await player.print(), told(await player.text('command')));
+  await player.page.click('#p-earlier summary');
+  await player.page.getByRole('button', { name: /Timeout\(node/ }).click();
+  await player.page.waitForFunction((print) => document.getElementById('p-print').textContent.endsWith(print), timedOut, { timeout: 60_000 });
+  await player.end();
+});
+
+test('a message on its way is delivered at once, and a link keeps it selected', async () => {
+  const address = report('raft/forgotten-vote');
+  const lines = execFileSync(process.env.SQUALL, ['replay', 'raft/forgotten-vote', '--json'], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const sent = String(lines).trim().split('\n').map((line) => JSON.parse(line)).find(({ what }) => what === 'send');
+  const player = await live(`${address}#t=${sent.at_ns + 1000}ns&message=${sent.id}`);
+  await player.drawn();
+  assert.match(await player.page.evaluate(() => location.hash), new RegExp(`message=${sent.id}`));
+  await player.ask(player.page.getByRole('button', { name: 'Deliver now' }));
+  assert.match(await player.text('details'), /arrived after 1(\.0+)? µs/);
+  assert.equal(await player.print(), told(await player.text('command')));
+  await player.end();
+});
+
+test('no fault is offered after all faults have healed', async () => {
+  const player = await live(`${report('raft/minority-partition')}#t=15.5s&node=n0`);
+  await player.drawn();
+  assert.match(await player.text('details'), /Faults strike before 12\.000 s only/);
+  assert.equal(await player.page.getByRole('button', { name: 'Crash', exact: true }).count(), 0);
+  await player.end();
+});
+
+test('a file is opened and runs', async () => {
+  const player = await live(report('solo/restart'));
+  const file = join(folder, 'mine.ron');
+  writeFileSync(file, Buffer.from(`\ufeff${execFileSync(process.env.SQUALL, ['show', 'raft/first-election'])}`, 'utf16le'));
+  await player.page.click('#p-edit');
+  await player.page.setInputFiles('#p-file', file);
+  await player.page.waitForFunction(() => document.getElementById('p-print').textContent !== '', null, { timeout: 60_000 });
+  assert.equal(await player.print(), native(file));
+  await player.end();
+});
+
 test('a server that crashes at an event is shown as down', async () => {
   const player = await live(`${report('raft/leader-crash')}#t=2.9s&node=n1`);
   await player.page.emulateMedia({ reducedMotion: 'reduce' });
@@ -176,6 +225,10 @@ test('a hundred seeds are judged, and one that failed is opened', async () => {
   assert.match(await player.text('verdict'), /^fail/);
   assert.match(await player.text('name'), new RegExp(`seed ${seed}$`));
   assert.equal(await player.print(), native('raft/forgotten-vote', '--seed', seed));
+  assert.match(await player.text('seeds'), /100 of 100/);
+  await player.type((await page.locator('#p-text').inputValue()).replace('bug: Some(ForgetsVotes)', 'bug: None'));
+  await player.ask(page.getByRole('button', { name: 'Run', exact: true }));
+  assert.equal(await player.text('seeds'), '', 'those verdicts are of another text');
   await player.end();
 });
 
@@ -187,6 +240,10 @@ test('a part of a long run that was not recorded is recorded in the page', async
   assert.doesNotMatch(await player.said(), /only/);
   await player.press('Shift+ArrowRight');
   assert.match(await player.page.evaluate(() => location.hash), /t=9\.\d+s&line=\d+/);
+  const receiver = await live(await player.page.evaluate(() => location.href));
+  const said = await player.said();
+  await receiver.page.waitForFunction((text) => document.getElementById('p-said').textContent === text, said, { timeout: 60_000 });
+  await receiver.end();
   await player.end();
 });
 

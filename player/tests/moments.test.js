@@ -111,3 +111,16 @@ test('a telephone needs no scrolling sideways, in either theme', async () => {
     await player.end();
   }
 });
+
+test('a condition leads to the event that makes it true, and space plays after a click', async () => {
+  const player = await open(report('raft/leader-crash'));
+  await player.page.fill('#p-word', 'term >= 2');
+  await player.page.click('#p-event-next');
+  await player.drawn();
+  const terms = await player.page.locator('#p-states tr', { hasText: /^term/ }).locator('td').allTextContents();
+  assert.deepEqual(terms.filter((term) => term === '2'), ['2'], String(terms));
+  await player.page.locator('#p-moments button').first().click();
+  await player.press(' ');
+  assert.match(await player.page.textContent('#p-play'), /Pause/);
+  await player.end();
+});
