@@ -142,7 +142,7 @@ test('a message on its way is delivered at once, and a link keeps it selected', 
   const address = report('raft/forgotten-vote');
   const lines = execFileSync(process.env.SQUALL, ['replay', 'raft/forgotten-vote', '--json'], { stdio: ['ignore', 'pipe', 'ignore'] });
   const sent = String(lines).trim().split('\n').map((line) => JSON.parse(line)).find(({ what }) => what === 'send');
-  const player = await live(`${address}#t=${sent.at_ns + 1000}ns&message=${sent.id}`);
+  const player = await live(`${address}#t=${sent.at + 1000}ns&message=${sent.id}`);
   await player.drawn();
   assert.match(await player.page.evaluate(() => location.hash), new RegExp(`message=${sent.id}`));
   await player.ask(player.page.getByRole('button', { name: 'Deliver now' }));
