@@ -122,7 +122,8 @@ fn crates_depend_one_way() {
         ("player", &[]),
         (".", &["files", "scenarios", "reports"]),
     ];
-    let house = ["squall-derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "squall-player"];
+    let house =
+        ["squall-derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "squall-player"];
     let mut complaints = Vec::new();
     for (name, arrows) in allowed {
         let text = fs::read_to_string(root().join(name).join("Cargo.toml")).expect("a manifest");

@@ -45,6 +45,7 @@ fn visible(what: &str, ours: f64, published: f64) {
 }
 
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn pbs_ssd() {
     let rows = [
         (1, 1, 0.66, 0.66, 1.85),
@@ -65,6 +66,7 @@ fn pbs_ssd() {
 }
 
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn pbs_disk() {
     let rows = [
         (1, 1, 0.66, 10.99, 45.5),
@@ -118,6 +120,7 @@ fn fit(name: &str, seeds: u64, rows: &[Row]) {
 }
 
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn pbs_wan() {
     // Each of the three replicas in a region of its own, reader and writer in regions drawn independently. Over 30 seeds
     // one seed's 99.9th percentile of writes varies by 4 ms: twenty leave 0.9 ms, a third of the tolerance.
@@ -134,6 +137,7 @@ fn pbs_wan() {
 }
 
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn pbs_ymmr() {
     // The tails are Pareto and exponential with means of hundreds of milliseconds: 80,000 samples still leave some per cent.
     fit(
@@ -162,6 +166,7 @@ fn unavailable(set: &[&str], seeds: u64) -> (f64, f64) {
 }
 
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn availability_of_majorities() {
     const FIVE: [&str; 2] = ["model.Quorum.n=5", "model.Quorum.members=Some(5)"];
     const NINETY: &str = "network.topology.between_regions.loss=5.131670%";

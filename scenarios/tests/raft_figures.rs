@@ -72,6 +72,7 @@ fn the_earliest_time_out_is_where_it_should_be() {
 /// the curves of the same figure in the dissertation (`leaderelection/benchmarks-*.svg` in its sources), whose
 /// medians and maxima are those of the text. One network and one disk serve all ranges.
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn downtime_after_a_leader_crash_is_that_of_figure_16() {
     const SEEDS: u64 = 4_000;
     let mut complaints = Vec::new();
@@ -110,6 +111,7 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
 /// The narrow ranges of figure 16: the narrower the range, the longer the downtime. Without any randomness a run may not end
 /// within its 2,000 s; it counts with these.
 #[test]
+#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn narrower_ranges_take_longer() {
     let mean = |min_ms: u32, max_us: u32| {
         let mut overrides = range(min_ms, min_ms);

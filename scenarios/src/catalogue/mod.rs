@@ -123,7 +123,10 @@ pub fn list(kind: Kind) -> Vec<Item> {
 }
 
 fn variants(of: Shape) -> Vec<Item> {
-    of.members().iter().map(|variant| item(variant.name, first_sentence(variant.text))).collect_vec()
+    of.members()
+        .iter()
+        .map(|variant| item(variant.name, first_sentence(&types::sentence(variant.text))))
+        .collect_vec()
 }
 
 /// The roles, marks and kinds of messages of each model that names them.

@@ -59,6 +59,15 @@ pub(super) fn fields_of(variant: &Member) -> &'static [Member] {
     if let Shape::Fields(fields) = variant.shape { fields } else { &[] }
 }
 
+/// A comment as it is, and the summary of a model or a check as a sentence.
+pub(super) fn sentence(text: &str) -> String {
+    if text.is_empty() || text.ends_with(['.', '…', '?']) {
+        return text.to_string();
+    }
+    let (first, rest) = text.split_at(text.ceil_char_boundary(1));
+    format!("{}{rest}.", first.to_uppercase())
+}
+
 /// A field in one line, under this name.
 pub(super) fn field_line(name: &str, field: &Member) -> String {
     let optional = if field.is_optional() { "may be left out" } else { "required" };
@@ -80,7 +89,7 @@ pub(super) fn describe_member(member: &Member, is_variant: bool) -> String {
         of if of.is_empty() => of,
         of => format!("({of})"),
     };
-    let mut text = format!("{}{of} — {}", member.name, member.text);
+    let mut text = format!("{}{of} — {}", member.name, sentence(member.text));
     for field in fields_of(member) {
         text.push_str(&format!("\n  {}", describe_member(field, false)));
     }
