@@ -87,7 +87,8 @@ export class Layout {
     this.radius = Math.max(9, Math.min(height / 8.5, width / 15, around / 2.8, 46));
     const rx = Math.max(40, x - margin - this.radius * 2.2);
     const words = Math.max(12, Math.min(19, width / 44));
-    const ry = Math.max(40, y - this.radius - 1.5 * words - 10);
+    const wall = this.run.document.faults.some((fault) => fault.groups.length > 1) ? 10 : 0;
+    const ry = Math.max(40, y - this.radius - 1.5 * words - 10 - wall);
     // Equal distances along the ellipse, from the top on.
     const points = Array.from({ length: 721 }, (_, step) => {
       const turn = (step / 360 - 0.5) * Math.PI;

@@ -218,8 +218,9 @@ export class Ring {
     if (view.selected?.operation && view.running.get(client)?.place === view.selected.operation) frame(3, 2, color('ink'));
     sheet.place({ client }, x, y, size);
     sheet.keepOff(x, y, size);
-    // Where there is little room, those are named that the caption is about.
-    const isActor = view.actors.includes(client);
+    // Where there is little room, those are named that the caption or a violation is about.
+    const isAccused = run.document.checks.some(({ operations }) => operations.includes(view.running.get(client)?.place));
+    const isActor = isAccused || view.actors.includes(client);
     if (!isActor && (this.layout.clients.length > 16 || sheet.canvas.clientWidth < 500)) return;
     const letter = this.letter * 0.85;
     const asked = view.running.get(client)?.asked;

@@ -87,7 +87,7 @@ pub enum Change {
         /// Time at which its faults end.
         at: Span,
     },
-    /// Fire the timer of a node that is due next, before its time: a follower stands for election.
+    /// Fire the timer of a node that is due next, before its time. A Raft follower then stands for election.
     Timeout {
         /// The node.
         node: String,

@@ -38,12 +38,13 @@ impl RaftNode {
     }
 
     pub(super) fn on_election_timer(&mut self, ctx: &mut Ctx<'_>) {
-        self.armed = None;
+        let now = ctx.now();
+        // The change `Timeout` fires it before its time.
+        let is_forced = self.armed.take().is_some_and(|due| now < due);
         if self.role == Role::Leader {
             return;
         }
-        let now = ctx.now();
-        if now < self.deadline {
+        if now < self.deadline && !is_forced {
             self.armed = Some(self.deadline);
             return ctx.arm(Timer::Election, self.deadline.since(now));
         }

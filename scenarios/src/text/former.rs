@@ -1,6 +1,6 @@
 //! Former names of fields. Files and `--set` accept them for good: each field has its former name as a serde alias.
 
-/// Each field that had another name, and that name. No other field of a built-in type has one of the first names.
+/// Each field that had another name, and that name.
 const FORMER: [(&str, &str); 11] = [
     ("batch_window", "gather"),
     ("capacity", "room"),
