@@ -11,8 +11,7 @@ use sim_core::lists::Order as _;
 use sim_core::record::{Record, TraceSpan};
 use sim_core::time::{Span, Time};
 
-use crate::metrics::About;
-use crate::metrics::Metrics;
+use crate::metrics::about::{About, Metrics};
 
 /// What is measured here.
 pub(crate) const METRICS: &[About] = &[About::open(

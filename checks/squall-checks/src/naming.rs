@@ -1,6 +1,6 @@
 //! A history with the names that its file gave to keys, so that every checker speaks of them as their user does.
 
-use sim_core::history::History;
+use sim_core::history::{Entry, History};
 use sim_core::time::Time;
 use sim_core::value::{Key, Micro};
 
@@ -74,4 +74,12 @@ impl KeyNames {
             Micro::Read(_, None) => format!("[:r {key} _]"),
         }
     }
+}
+
+pub(crate) fn begun_at(entry: &Entry) -> String {
+    moment(entry.invoked, entry.invoked_index)
+}
+
+pub(crate) fn ended_at(entry: &Entry) -> String {
+    moment(entry.completed, entry.completed_index)
 }

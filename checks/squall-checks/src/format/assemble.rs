@@ -11,32 +11,19 @@ use sim_core::lists::CollectVec as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation};
 
-use super::Format;
 use super::calls::{self, Function, Payload};
 use super::clock::Clock;
 use super::datum::Datum;
+use super::dialect::Dialect;
 use super::ends::end;
-use super::event::{Event, Keyed, Kind, Process};
-use super::finish::Assembled;
+use super::event::{Event, Keyed, Kind, NODE, Process};
 use super::keys::KeyTable;
-use super::nameless::{NODE, Nameless};
+use super::nameless::Nameless;
 use super::open::Clients;
-use super::order::{self, By, Watch};
+use super::order::{By, Watch};
 use super::repairs::Repairs;
 use super::scan::Fault;
-use super::tuples::{self, Evidence, Tuples, evidence};
-
-/// What the format leaves to be known.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Dialect {
-    pub(super) format: Format,
-    pub(super) ours: bool,
-    pub(super) nil_is_anything: bool,
-    /// Whether times count seconds, as some of them have fractions.
-    pub(super) seconds: bool,
-    /// Whether the node of an event stands for its process.
-    pub(super) by_node: bool,
-}
+use super::tuples::{Evidence, Tuples, evidence};
 
 /// The history under way.
 pub(super) struct Assembly {
@@ -106,7 +93,7 @@ impl Assembly {
 
     /// Takes in the next event in the order that counts.
     #[inline]
-    fn next(&mut self, event: &mut Event) -> Result<(), Fault> {
+    pub(super) fn next(&mut self, event: &mut Event) -> Result<(), Fault> {
         if let Tuples::Perhaps(waiting) = &mut self.tuples {
             match evidence(event) {
                 Evidence::Keyed => self.decide(Tuples::Yes)?,
@@ -120,20 +107,9 @@ impl Assembly {
         self.take(event)
     }
 
-    /// The history, now that all events are there.
-    pub(super) fn finish(mut self) -> Result<Assembled, Fault> {
-        if let Some((by, events)) = self.sorting.take() {
-            order::sorted(events, by).iter_mut().try_for_each(|event| self.next(event))?;
-        }
-        if let Tuples::Perhaps(waiting) = &self.tuples {
-            self.decide(tuples::at_the_end(waiting))?;
-        }
-        Ok(self.history())
-    }
-
     /// Says what the values are, and takes the events that waited for it.
     #[cold]
-    fn decide(&mut self, tuples: Tuples) -> Result<(), Fault> {
+    pub(super) fn decide(&mut self, tuples: Tuples) -> Result<(), Fault> {
         match std::mem::replace(&mut self.tuples, tuples) {
             Tuples::Perhaps(waiting) => waiting.into_iter().try_for_each(|mut event| self.take(&mut event)),
             Tuples::No | Tuples::Yes => Ok(()),

@@ -4,9 +4,7 @@
 //! text or what they are tags of.
 
 use sim_core::lists::{CollectVec as _, Order as _};
-use sim_core::value::{Key, Value};
-
-use super::keys::KeyTable;
+use sim_core::value::Value;
 
 /// A value of a file.
 #[derive(Clone, Debug, PartialEq)]
@@ -73,18 +71,5 @@ impl Datum {
         let Datum::List(items) = self else { return None };
         let [first, second] = <[Datum; 2]>::try_from(items).ok()?;
         Some((first, second))
-    }
-
-    /// The key it names, if it can name one.
-    pub(super) fn key(&self, keys: &mut KeyTable) -> Option<Key> {
-        match self {
-            Datum::Int(n) => match u64::try_from(*n) {
-                Ok(n) => keys.number(n),
-                Err(_) => Some(keys.named(&n.to_string())),
-            },
-            Datum::Text(text) | Datum::Word(text) => Some(keys.named(text)),
-            Datum::List(_) | Datum::Set(_) => Some(keys.named(&self.clone().into_value().to_string())),
-            Datum::Nil | Datum::Bool(_) | Datum::Map(_) => None,
-        }
     }
 }

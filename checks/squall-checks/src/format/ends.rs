@@ -5,9 +5,9 @@ use sim_core::time::Time;
 use sim_core::value::{Call, Value};
 
 use super::Format;
-use super::assemble::Dialect;
 use super::calls::{self, Payload};
 use super::datum::Datum;
+use super::dialect::Dialect;
 use super::event::{Ending, Event, Kind};
 
 /// Gives an operation its end.

@@ -7,7 +7,9 @@ use sim_core::value::Key;
 use super::calls::{Function, Payload};
 use super::datum::Datum;
 use super::keys::KeyTable;
-use super::nameless::NODE;
+
+/// The field that may tell clients apart where nothing else does.
+pub(super) const NODE: &str = "node";
 
 /// What kind of event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

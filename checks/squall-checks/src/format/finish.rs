@@ -8,8 +8,10 @@ use sim_core::value::{Call, Micro, Value};
 use super::assemble::Assembly;
 use super::clock::Clock;
 use super::keys::{self, KeyNames, settled};
+use super::order;
 use super::repairs::Repairs;
-use super::tuples::Tuples;
+use super::scan::Fault;
+use super::tuples::{self, Tuples};
 
 /// What was read.
 pub(super) struct Assembled {
@@ -25,8 +27,19 @@ pub(super) struct Assembled {
 }
 
 impl Assembly {
+    /// The history, now that all events are there.
+    pub(super) fn finish(mut self) -> Result<Assembled, Fault> {
+        if let Some((by, events)) = self.sorting.take() {
+            order::sorted(events, by).iter_mut().try_for_each(|event| self.next(event))?;
+        }
+        if let Tuples::Perhaps(waiting) = &self.tuples {
+            self.decide(tuples::at_the_end(waiting))?;
+        }
+        Ok(self.history())
+    }
+
     /// What was read.
-    pub(super) fn history(self) -> Assembled {
+    fn history(self) -> Assembled {
         let mut repairs = Repairs { orphans: self.orphans.len(), ..self.repairs };
         if matches!(self.tuples, Tuples::Yes) {
             repairs.keyless = self.entries.iter().filter(|entry| entry.operation.key.is_none()).count();

@@ -13,8 +13,8 @@ use super::datum::Datum;
 use super::decimal::Decimal;
 use super::edn::unicode;
 use super::event::{Event, Field, Keyed, Kind, Process};
+use super::header::MARK;
 use super::keys::KeyTable;
-use super::read::MARK;
 use super::scan::{Fault, Scanner, text_of, whole_number};
 
 /// All events of a file.

@@ -5,6 +5,7 @@
 use sim_core::peer::Peer;
 use sim_core::value::Key;
 
+use super::datum::Datum;
 use super::unread::Unread;
 use crate::intern::Table;
 
@@ -90,4 +91,19 @@ impl KeyTable {
 /// The number that a key has once the whole file is known.
 pub(super) fn settled(key: Key, shift: u64) -> Key {
     if key.0 >= NAMED { Key(key.0 - shift) } else { key }
+}
+
+impl Datum {
+    /// The key it names, if it can name one.
+    pub(super) fn key(&self, keys: &mut KeyTable) -> Option<Key> {
+        match self {
+            Datum::Int(n) => match u64::try_from(*n) {
+                Ok(n) => keys.number(n),
+                Err(_) => Some(keys.named(&n.to_string())),
+            },
+            Datum::Text(text) | Datum::Word(text) => Some(keys.named(text)),
+            Datum::List(_) | Datum::Set(_) => Some(keys.named(&self.clone().into_value().to_string())),
+            Datum::Nil | Datum::Bool(_) | Datum::Map(_) => None,
+        }
+    }
 }

@@ -3,10 +3,7 @@
 //! Not covered: a guess. Clients are told apart by their nodes only if every end then has an invocation and no client has
 //! two at once.
 
-use super::event::{Event, Kind, Process};
-
-/// The field that may tell clients apart where nothing else does.
-pub(super) const NODE: &str = "node";
+use super::event::{Event, Kind, NODE, Process};
 
 /// What the events that name no process have in common.
 #[derive(Debug, Default)]

@@ -7,24 +7,16 @@ use std::path::Path;
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Call;
 
-use super::assemble::{Assembly, Dialect, NAMED_FROM};
+use super::assemble::{Assembly, NAMED_FROM};
 use super::calls::{self, Function};
+use super::dialect::Dialect;
 use super::finish::Assembled;
+use super::header::{CUT, CUT_EDN, HEADER_EDN};
 use super::order::{By, is_by_client, repeated_index, second_history};
 use super::repairs::{Order, notes};
 use super::scan::Fault;
 use super::unread::Unread;
 use super::{Clock, Foreign, Format, FormatError, NilReads, ReadOptions, edn_events, json, text};
-
-/// The first words of a file of our own.
-pub(super) const HEADER_EDN: &str = ";; squall-history 1\n";
-/// The first line of a JSON file of our own.
-pub(super) const HEADER_JSON: &str = "{\"squall-history\":1}\n";
-/// The field of that line which marks the file.
-pub(super) const MARK: &str = "squall-history";
-/// How the second line begins where the run ended before its end, and the field of JSON's first line for that.
-pub(super) const CUT_EDN: &str = ";; cut short: ";
-pub(super) const CUT: &str = "cut";
 
 /// A history, and what had to be assumed to read it.
 #[derive(Clone, Debug, PartialEq)]

@@ -13,8 +13,8 @@ use sim_core::lists::Order as _;
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
+use super::header::{CUT, CUT_EDN, HEADER_EDN, HEADER_JSON, MARK};
 use super::keys::KeyNames;
-use super::read::{CUT, CUT_EDN, HEADER_EDN, HEADER_JSON, MARK};
 use super::{calls, event};
 
 /// The two ways of writing the same fields.

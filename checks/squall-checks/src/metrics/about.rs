@@ -1,4 +1,9 @@
-//! What a metric says of itself.
+//! What a metric says of itself, and the table of metrics by name.
+
+use indexmap::IndexMap;
+
+/// Names with values.
+pub type Metrics = IndexMap<String, f64>;
 
 /// Which way is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

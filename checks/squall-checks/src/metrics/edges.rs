@@ -6,7 +6,7 @@ use sim_core::record::Record;
 
 use super::About;
 use super::Metrics;
-use crate::services::service_of;
+use crate::services::instance::service_of;
 
 /// What is measured here.
 pub(super) const METRICS: &[About] = &[

@@ -2,7 +2,7 @@
 //!
 //! All come from the record alone. A metric that a run says nothing about is absent rather than zero.
 
-mod about;
+pub(crate) mod about;
 mod anomalies;
 mod availability;
 mod convergence;
@@ -28,12 +28,11 @@ mod visibility;
 pub mod waiting;
 mod walk;
 
-use indexmap::IndexMap;
 use sim_core::history::Entry;
 use sim_core::record::Record;
 use sim_core::time::Time;
 
-pub use about::About;
+pub use about::{About, Metrics};
 pub use own::{MetricSet, add, all, is_extended};
 pub use recovery::sustained_recovery;
 pub use traffic::{elections_won, leaderless, leads};
@@ -50,9 +49,6 @@ pub struct Phases {
     /// When clients stop asking.
     pub stop_at: Time,
 }
-
-/// Names with values.
-pub type Metrics = IndexMap<String, f64>;
 
 /// All metrics of a run.
 #[must_use]

@@ -19,6 +19,7 @@ mod list_append;
 mod log;
 mod order;
 mod reach;
+mod registers;
 mod rw_register;
 mod trial;
 pub mod unordered;

@@ -8,7 +8,7 @@ use sim_core::lists::CollectVec as _;
 
 use super::findings::Findings;
 use super::log::shorten;
-use super::rw_register::{External, Registers};
+use super::registers::{External, Registers};
 use super::{End, Options, order};
 use crate::graph::{Edge, Graph, components};
 use crate::verdict::Witness;

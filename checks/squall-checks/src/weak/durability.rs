@@ -14,7 +14,7 @@ use super::{elements, kept};
 use crate::format::KeyNames;
 use crate::intern::Table;
 use crate::metrics::lost::kept as kept_by_log;
-use crate::naming::{Named, moment};
+use crate::naming::{Named, begun_at, ended_at};
 use crate::transactions::{End, Log, register};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 use sim_core::lists::CollectVec as _;
@@ -164,14 +164,6 @@ fn thin_air(log: &Log<'_>, known: &Table<(u32, &Value), ()>, initial: &Value) ->
         }
     }
     None
-}
-
-pub(super) fn begun_at(entry: &Entry) -> String {
-    moment(entry.invoked, entry.invoked_index)
-}
-
-pub(super) fn ended_at(entry: &Entry) -> String {
-    moment(entry.completed, entry.completed_index)
 }
 
 /// The last read of a key sees an older version than one that was seen or acknowledged last.

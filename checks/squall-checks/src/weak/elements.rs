@@ -8,8 +8,8 @@ use sim_core::history::{Entry, History};
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 
-use super::durability::{begun_at, ended_at};
 use crate::intern::Table;
+use crate::naming::{begun_at, ended_at};
 use crate::verdict::{Witness, WitnessEdge};
 
 /// The element that an operation inserts or removes.
