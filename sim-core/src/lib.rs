@@ -107,6 +107,7 @@ pub mod peer;
 pub mod places;
 pub mod prelude;
 pub mod processor;
+mod quantity;
 #[doc(hidden)]
 pub mod queue;
 pub mod random;

@@ -234,7 +234,7 @@ plain!(Span Time: "length of time (ns us ms s min h d)");
 
 impl<'de> Deserialize<'de> for Span {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-        crate::units::from_text(deserializer, "a length of time such as \"150ms\"")
+        crate::quantity::from_text(deserializer, "a length of time such as \"150ms\"")
     }
 }
 

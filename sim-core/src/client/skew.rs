@@ -1,12 +1,8 @@
 //! Skewed workloads: while a fault lasts, many operations are of one kind and on one key.
 
 use crate::client::session::Clients;
-use crate::client::workload::Ask;
+use crate::client::workload::Wanted;
 use crate::random::{Rng, fold};
-use crate::value::Key;
-
-/// What operations ask for.
-pub(crate) type Wanted = (Ask, Option<Key>);
 
 /// A skew in force.
 pub(crate) struct Skew {

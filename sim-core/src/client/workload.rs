@@ -5,12 +5,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::client::skew::Wanted;
 use crate::describe::Describe;
 use crate::random::Rng;
 use crate::random::zipf::Zipf;
 use crate::value::{Call, Key, Micro, Operation, Value};
 use crate::words::in_words;
+
+/// What operations ask for.
+pub(crate) type Wanted = (Ask, Option<Key>);
 
 /// Workload of a client group: weighted kinds of operations on a set of keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]

@@ -1,11 +1,8 @@
 //! Configuration of a world, and its validation.
 
-use serde::{Deserialize, Serialize};
-
 use crate::client::load::Load;
 use crate::client::workload::{Ask, Mix};
 use crate::client::{ClientConfig, Routing};
-use crate::describe::Describe;
 use crate::disk::DiskConfig;
 use crate::fault::FaultLine;
 use crate::fault::target::Names;
@@ -16,6 +13,7 @@ use crate::processor::ProcessorConfig;
 use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::world::layout::{Layout, Machines};
+pub use crate::world::settings::{ClockConfig, ConfigError, Schedule};
 
 /// Configuration of a world. `C` is the configuration of the model's nodes.
 #[derive(Clone, Debug)]
@@ -36,17 +34,6 @@ pub struct WorldConfig<C> {
     pub tie_break: Option<u64>,
 }
 
-/// Schedule of a run, in three parts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-pub struct Schedule {
-    /// End of the faults. All faults heal, and none strikes later.
-    pub heal_at: Span,
-    /// Time from which clients issue no new operations.
-    pub stop_at: Span,
-    /// End of the run.
-    pub end_at: Span,
-}
-
 /// A group of equal nodes.
 #[derive(Clone, Debug)]
 pub struct NodeGroup<C> {
@@ -65,43 +52,6 @@ pub struct NodeGroup<C> {
     /// Zones of the nodes, assigned in turn. Empty: all zones of the topology.
     pub places: Vec<String>,
 }
-
-/// Bounds of the clock error. Each node draws its own error uniformly within them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields, default)]
-pub struct ClockConfig {
-    /// Maximum initial error of the wall clock, in either direction. Default: 0.
-    pub offset: Span,
-    /// Maximum drift of the clock in parts per million, fast or slow. Default: 0.
-    pub drift_ppm: f64,
-    /// Error bound that the clock reports to its node. Default: 0.
-    pub uncertainty: Span,
-}
-
-impl ClockConfig {
-    /// Whether the clock is perfect.
-    #[must_use]
-    pub fn is_true(&self) -> bool {
-        *self == ClockConfig::default()
-    }
-}
-
-/// An invalid field in the configuration of a world.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfigError {
-    /// Path of the field: `faults[2].target`.
-    pub path: String,
-    /// Error and remedy.
-    pub message: String,
-}
-
-impl std::fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}: {}", self.path, self.message)
-    }
-}
-
-impl std::error::Error for ConfigError {}
 
 impl WorldConfig<u32> {
     /// A simple world to start from: equal nodes that know their number, on equal links. Each client adds to a counter

@@ -11,7 +11,7 @@ use crate::network::topology::{Placement, Topology};
 use crate::peer::Peer;
 use crate::processor::ProcessorConfig;
 use crate::record::{NodeInfo, Record};
-use crate::world::config::{ClockConfig, ConfigError, Schedule};
+use crate::world::settings::{ClockConfig, ConfigError, Schedule};
 
 /// Up to this many nodes, a record names each.
 pub(super) const NAMED_NODES: u32 = 100_000;

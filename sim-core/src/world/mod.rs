@@ -25,6 +25,7 @@ mod nodes;
 mod patience;
 mod pending;
 mod plan;
+mod settings;
 mod timers;
 
 use std::ops::ControlFlow;

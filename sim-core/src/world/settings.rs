@@ -1,0 +1,54 @@
+//! The parts of a world's configuration that are the same for every model, and its error.
+
+use serde::{Deserialize, Serialize};
+
+use crate::describe::Describe;
+use crate::time::Span;
+
+/// Schedule of a run, in three parts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+pub struct Schedule {
+    /// End of the faults. All faults heal, and none strikes later.
+    pub heal_at: Span,
+    /// Time from which clients issue no new operations.
+    pub stop_at: Span,
+    /// End of the run.
+    pub end_at: Span,
+}
+
+/// Bounds of the clock error. Each node draws its own error uniformly within them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields, default)]
+pub struct ClockConfig {
+    /// Maximum initial error of the wall clock, in either direction. Default: 0.
+    pub offset: Span,
+    /// Maximum drift of the clock in parts per million, fast or slow. Default: 0.
+    pub drift_ppm: f64,
+    /// Error bound that the clock reports to its node. Default: 0.
+    pub uncertainty: Span,
+}
+
+impl ClockConfig {
+    /// Whether the clock is perfect.
+    #[must_use]
+    pub fn is_true(&self) -> bool {
+        *self == ClockConfig::default()
+    }
+}
+
+/// An invalid field in the configuration of a world.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConfigError {
+    /// Path of the field: `faults[2].target`.
+    pub path: String,
+    /// Error and remedy.
+    pub message: String,
+}
+
+impl std::fmt::Display for ConfigError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}: {}", self.path, self.message)
+    }
+}
+
+impl std::error::Error for ConfigError {}
