@@ -17,7 +17,8 @@ use super::message::Message;
 use super::node::{CrdtNode, Ctx, Out, Timer};
 use super::state::Objects;
 use crate::gossip::plumtree::message::Message as Told;
-use crate::gossip::plumtree::node::{PlumtreeNode, Timer as Reminder};
+use crate::gossip::plumtree::message::Timer as Reminder;
+use crate::gossip::plumtree::node::PlumtreeNode;
 use crate::gossip::plumtree::port::Port;
 
 /// A node of the tree with what its payloads hold.

@@ -27,7 +27,7 @@ use super::lattice::{Author, Lattice};
 use super::message::Message;
 use super::spread::{Due, Spread};
 use super::state::{Objects, State};
-use crate::gossip::plumtree::node::Timer as Reminder;
+use crate::gossip::plumtree::message::Timer as Reminder;
 use crate::life::{Heard, first_number};
 use crate::wal::bytes::{Reader, Writer};
 use crate::wal::{Recovery, Ticket, Wal};

@@ -13,11 +13,12 @@ use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
 use super::Shared;
-use super::batch::{Batch, Log};
+use super::batch::Batch;
 use super::groups::message::GroupMessage;
 use super::leader::Leading;
 use super::message::{Message, Timer};
 use super::metadata::Metadata;
+use super::replica::Log;
 use super::storage::{Change, Restored};
 use crate::wal::Journal;
 

@@ -13,13 +13,14 @@ use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Key, Value};
 
-use super::batch::{Batch, Verdict};
+use super::batch::Batch;
 use super::broker::{Broker, Ctx};
 use super::config::{Acks, Truncation};
 use super::groups::message::Found;
 use super::groups::serving::{Pulls, tell};
 use super::message::{Fetch, Message, Outcome};
 use super::metadata::Partition;
+use super::replica::Verdict;
 
 /// Most batches of a message.
 const BATCHES: usize = 256;

@@ -3,7 +3,7 @@
 //! | file | content |
 //! |---|---|
 //! | `config` | the settings |
-//! | `batch` | records, batches, and the log of a replica with its epochs and producers |
+//! | `batch`, `replica` | records and batches; the log of a replica with its epochs and producers |
 //! | `metadata` | brokers and partitions, as the controller tells them |
 //! | `controller` | sessions of brokers, leaders, in-sync replicas |
 //! | `broker`, `leader`, `follower` | appending, replication, the high watermark, truncation |
@@ -36,6 +36,7 @@ pub mod metadata;
 mod producer;
 mod producers;
 pub mod projection;
+pub mod replica;
 mod storage;
 pub mod transactions;
 mod view;

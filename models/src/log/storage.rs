@@ -5,8 +5,9 @@ use std::sync::Arc;
 use sim_core::time::Time;
 use sim_core::value::Key;
 
-use super::batch::{Batch, Entry, Kind, Log, Record, Stamp};
+use super::batch::{Batch, Entry, Kind, Record, Stamp};
 use super::cleanup::compact;
+use super::replica::Log;
 use crate::wal::bytes::{Count, Reader, Sink, Writer};
 
 /// A change of a replica.

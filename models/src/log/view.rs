@@ -12,13 +12,14 @@ use sim_core::sorted::SortedMap;
 use sim_core::value::{Key, Value};
 
 use super::Member;
-use super::batch::{Entry, Log};
+use super::batch::Entry;
 use super::broker::{Broker, Replica};
 use super::controller::Controller;
 use super::groups::config::ConsumerGroup;
 use super::groups::consumer::Consumer;
 use super::groups::coordinator::Group;
 use super::metadata::{Metadata, Partition};
+use super::replica::Log;
 use super::storage::Restored;
 use crate::model::{ReplicaState, Replicas, Stored};
 use crate::wal::peek;

@@ -6,11 +6,41 @@ use std::sync::Arc;
 use sim_core::carried::Carried;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
+use sim_core::sorted::SortedMap;
 use sim_core::value::Value;
 
-use super::mirror::{Standing, View};
 use super::task::{Change, Tasks};
 use crate::raft;
+
+/// Leader and mirrors of a queue.
+#[derive(Clone, PartialEq, Hash)]
+pub struct View {
+    /// Number of the leader's term, from 1 up.
+    pub epoch: u64,
+    /// The leader.
+    pub leader: Peer,
+    /// The mirrors, each with its life.
+    pub mirrors: SortedMap<Peer, u32>,
+    /// Number of the oldest task.
+    pub oldest: u64,
+}
+
+/// How fit a broker is to lead, the fittest last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Standing {
+    /// It must not lead.
+    Unfit,
+    /// It restarted as a mirror.
+    Restarted,
+    /// It led, and restarted.
+    Returned,
+    /// A mirror that lacks tasks.
+    Partial,
+    /// A mirror with all tasks.
+    Whole,
+    /// It leads.
+    Leads,
+}
 
 /// A delivery: number of the task, and number of the delivery, which no other has.
 pub type Delivery = (u64, u64);
@@ -260,5 +290,13 @@ impl fmt::Debug for Message {
             }
             Message::Copied { epoch, number } => write!(f, "copied up to {number}, epoch {epoch}"),
         }
+    }
+}
+
+impl fmt::Debug for View {
+    /// `epoch 2, n1 leads, mirrors n2`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mirrors: Vec<String> = self.mirrors.keys().map(Peer::to_string).collect_vec();
+        write!(f, "epoch {}, {} leads, mirrors {}", self.epoch, self.leader, mirrors.join(" "))
     }
 }

@@ -7,7 +7,6 @@
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
-use std::fmt;
 use std::sync::Arc;
 
 use sim_core::disk::{SyncId, SyncResult};
@@ -19,39 +18,9 @@ use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
 use super::config::Promote;
-use super::message::{Message, Timer};
+use super::message::{Message, Standing, Timer, View};
 use super::task::{Change, Tasks};
 use crate::wal::Journal;
-
-/// Leader and mirrors of a queue.
-#[derive(Clone, PartialEq, Hash)]
-pub struct View {
-    /// Number of the leader's term, from 1 up.
-    pub epoch: u64,
-    /// The leader.
-    pub leader: Peer,
-    /// The mirrors, each with its life.
-    pub mirrors: SortedMap<Peer, u32>,
-    /// Number of the oldest task.
-    pub oldest: u64,
-}
-
-/// How fit a broker is to lead, the fittest last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Standing {
-    /// It must not lead.
-    Unfit,
-    /// It restarted as a mirror.
-    Restarted,
-    /// It led, and restarted.
-    Returned,
-    /// A mirror that lacks tasks.
-    Partial,
-    /// A mirror with all tasks.
-    Whole,
-    /// It leads.
-    Leads,
-}
 
 /// Something that waits for the disk.
 #[derive(Debug)]
@@ -441,12 +410,4 @@ fn discard(tasks: &mut Tasks, ctx: &mut Ctx<'_>) {
         ctx.measure("tasks discarded", i64::try_from(tasks.all.len()).unwrap_or(i64::MAX));
     }
     *tasks = Tasks::default();
-}
-
-impl fmt::Debug for View {
-    /// `epoch 2, n1 leads, mirrors n2`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mirrors: Vec<String> = self.mirrors.keys().map(Peer::to_string).collect_vec();
-        write!(f, "epoch {}, {} leads, mirrors {}", self.epoch, self.leader, mirrors.join(" "))
-    }
 }

@@ -14,18 +14,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use sim_core::carried::Carried;
 use sim_core::fingerprint::content;
-use sim_core::lists::CollectVec as _;
-use sim_core::peer::Peer;
 use sim_core::value::Operation;
 
 use super::membership::Membership;
+pub use super::numbers::{Index, Term};
 use crate::wal::bytes::{Reader, Sink, Writer};
-
-/// A period with at most one leader (§5.1).
-pub type Term = u64;
-
-/// A place in the log, from 1 up.
-pub type Index = u64;
 
 /// One entry.
 #[derive(Debug)]
@@ -230,11 +223,6 @@ impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.index, self.term)
     }
-}
-
-/// Names in brackets: `n0 n3 n4`.
-pub(super) fn names(peers: &[Peer]) -> String {
-    peers.iter().map(Peer::to_string).collect_vec().join(" ")
 }
 
 #[cfg(test)]

@@ -3,10 +3,11 @@
 
 use std::fmt;
 
+use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
 use super::config::Quorums;
-use super::entry::{Index, names};
+use super::numbers::Index;
 
 /// One membership, as an entry of the log carries it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -118,6 +119,11 @@ impl fmt::Display for Membership {
         }
         Ok(())
     }
+}
+
+/// Names in brackets: `n0 n3 n4`.
+fn names(peers: &[Peer]) -> String {
+    peers.iter().map(Peer::to_string).collect_vec().join(" ")
 }
 
 #[cfg(test)]

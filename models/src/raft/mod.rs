@@ -33,6 +33,7 @@ pub mod machine;
 pub mod membership;
 pub mod message;
 mod node;
+mod numbers;
 mod progress;
 mod read;
 mod reconfigure;

@@ -1,6 +1,21 @@
-//! What nodes of the tree say, and how large it is.
+//! What nodes of the tree say, how large it is, and their timers.
 
 use std::hash::{Hash, Hasher};
+
+/// What a node is reminded of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Timer {
+    /// To join.
+    Join,
+    /// To say that it is here, and look who is not.
+    Keepalive,
+    /// To mix passive views.
+    Shuffle,
+    /// To broadcast.
+    Broadcast,
+    /// An announced payload has not come.
+    Missing(u64),
+}
 
 /// How far an announced payload would have come, where nodes tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

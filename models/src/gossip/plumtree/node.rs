@@ -11,25 +11,10 @@ use sim_core::time::{Span, Time};
 
 use crate::detector::Watch;
 use crate::gossip::plumtree::Plumtree;
-use crate::gossip::plumtree::message::{Hops, Message};
+use crate::gossip::plumtree::message::{Hops, Message, Timer};
 use crate::gossip::plumtree::port::Port;
 use crate::gossip::plumtree::views::Views;
 use crate::life::{Heard, first_number};
-
-/// What a node is reminded of.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Timer {
-    /// To join.
-    Join,
-    /// To say that it is here, and look who is not.
-    Keepalive,
-    /// To mix passive views.
-    Shuffle,
-    /// To broadcast.
-    Broadcast,
-    /// An announced payload has not come.
-    Missing(u64),
-}
 
 /// What the nodes of a run share.
 #[derive(Debug)]

@@ -6,8 +6,7 @@ use sim_core::peer::Peer;
 use sim_core::random::Rng;
 use sim_core::time::{Span, Time};
 
-use super::message::Message;
-use super::node::Timer;
+use super::message::{Message, Timer};
 
 /// The surroundings of a node of the tree.
 pub trait Port {

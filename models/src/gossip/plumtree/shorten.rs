@@ -40,8 +40,9 @@ mod tests {
     use sim_core::time::{Span, Time};
 
     use crate::gossip::plumtree::config::Tree;
+    use crate::gossip::plumtree::message::Timer;
     use crate::gossip::plumtree::message::{Hops, Message};
-    use crate::gossip::plumtree::node::{PlumtreeNode, Timer};
+    use crate::gossip::plumtree::node::PlumtreeNode;
     use crate::gossip::plumtree::port::Port;
 
     /// Keeps what node 0 sends.

@@ -6,7 +6,8 @@ use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
 
-use super::super::batch::{Entry, Log};
+use super::super::batch::Entry;
+use super::super::replica::Log;
 use super::config::Cleanup;
 
 /// The segments of a log, the oldest first. Producers append to the last one.
@@ -97,7 +98,8 @@ mod tests {
     use sim_core::time::{Span, Time};
     use sim_core::value::{Key, Value};
 
-    use super::super::super::batch::{Batch, Log, Record};
+    use super::super::super::batch::{Batch, Record};
+    use super::super::super::replica::Log;
     use super::super::config::{Cleanup, Compaction};
     use super::{compact, compactable, expired};
 

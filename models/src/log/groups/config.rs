@@ -6,8 +6,6 @@ use sim_core::peer::Peer;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
-use super::super::config::{Acks, PartitionedLog};
-
 /// A consumer group. Its members are nodes of the cluster and have the group's name: `billing0`, `billing1` and so on.
 /// Each partition belongs to one member at a time. A member polls for records, works on them one after another, and
 /// polls again.
@@ -126,69 +124,9 @@ impl Default for ConsumerGroup {
     }
 }
 
-/// Names of the other groups of nodes.
-const TAKEN: [&str; 4] = ["n", "controller", "view", "app"];
-
-/// Minimum of most lengths, which bounds the number of messages.
-const SHORTEST: Span = Span::ms(10);
-
 impl ConsumerGroup {
     /// The member that a node is in one of its lives. A static member is the same in all of them, with life 0.
     pub(super) fn member(&self, node: Peer, life: u32) -> (Peer, u32) {
         (node, if self.static_membership { 0 } else { life })
-    }
-
-    /// Checks the settings. `others` are the names of the groups before this one.
-    ///
-    /// # Errors
-    /// The invalid field, and why it is invalid.
-    pub(in crate::log) fn check(
-        &self,
-        mut others: impl Iterator<Item = String>,
-        log: &PartitionedLog,
-    ) -> Result<(), (&'static str, String)> {
-        let is_plain = |c: char| c.is_ascii_lowercase() || c == '-';
-        if self.name.is_empty() || !self.name.chars().all(is_plain) {
-            return Err(("name", format!("small letters and hyphens, found {:?}", self.name)));
-        }
-        if TAKEN.contains(&self.name.as_str()) || others.any(|other| other == self.name) {
-            return Err(("name", format!("{:?} is the name of other nodes already", self.name)));
-        }
-        for (field, found) in [("members", self.members), ("max_poll_records", self.max_poll_records)] {
-            if !(1..=100_000).contains(&found) {
-                return Err((field, format!("1 to 100000, found {found}")));
-            }
-        }
-        if self.topic >= log.topics {
-            return Err(("topic", format!("0 to {}, found {}", log.topics.saturating_sub(1), self.topic)));
-        }
-        match self.output {
-            Some(output) if output == 0 || output == self.topic || output >= log.topics => {
-                let why = "another topic than 0 and `topic`, below `topics`, found";
-                return Err(("output", format!("{why} {output}")));
-            }
-            None if self.commit == Commit::Transaction => {
-                return Err(("output", "commit: Transaction needs a topic for the records".into()));
-            }
-            Some(_) if log.acks != Acks::All => {
-                return Err(("output", "consumers that write need acks: All".into()));
-            }
-            _ => {}
-        }
-        self.work.validate().map_err(|why| ("work", why))?;
-        let session = self.heartbeat_interval.saturating_add(self.heartbeat_interval);
-        let lengths = [
-            ("heartbeat_interval", self.heartbeat_interval, SHORTEST, ""),
-            ("session_timeout", self.session_timeout, session, "2 * heartbeat_interval = "),
-            ("max_poll_interval", self.max_poll_interval, SHORTEST, ""),
-            ("auto_commit_interval", self.auto_commit_interval, SHORTEST, ""),
-            ("transaction_timeout", self.transaction_timeout, SHORTEST, ""),
-        ];
-        for (field, found, least, what) in lengths {
-            if found < least {
-                return Err((field, format!("{what}{least} at least, found {found}")));
-            }
-        }
-        Ok(())
     }
 }

@@ -1,0 +1,241 @@
+//! The log of a replica.
+//!
+//! Offsets count records from 0. The end of a log is the offset of its next record. A log is only ever cut between
+//! batches, because replicas copy whole batches. Records that a compaction removes leave empty ones behind, so that the
+//! others keep their offsets.
+
+use std::sync::Arc;
+
+use sim_core::lists::CollectVec as _;
+use sim_core::sorted::{SortedMap, SortedSet};
+use sim_core::time::Time;
+
+use super::batch::{Batch, Entry, Record};
+use super::producers::Producers;
+pub use super::producers::Verdict;
+
+/// The log of a replica.
+#[derive(Clone, Debug, Default)]
+pub struct Log {
+    /// Offset of the first record.
+    start: u64,
+    entries: Vec<Entry>,
+    producers: Producers,
+    /// What was known of the producers at the start.
+    before: Producers,
+    /// Offset up to which the log is compacted.
+    compacted: u64,
+    /// Deletions that a compaction has met, each with the time from which it may go.
+    pub(super) deletions: SortedMap<u64, Time>,
+}
+
+impl Log {
+    /// Offset of the next record.
+    #[must_use]
+    pub fn end(&self) -> u64 {
+        self.entries.last().map_or(self.start, Entry::end)
+    }
+
+    /// Offset of the first record.
+    #[must_use]
+    pub fn start(&self) -> u64 {
+        self.start
+    }
+
+    /// Offset up to which the log is compacted.
+    #[must_use]
+    pub fn compacted(&self) -> u64 {
+        self.compacted
+    }
+
+    /// Epoch of the last batch; 0 if the log is empty.
+    #[must_use]
+    pub fn last_epoch(&self) -> u64 {
+        self.entries.last().map_or(0, |last| last.epoch)
+    }
+
+    /// All batches.
+    #[must_use]
+    pub fn entries(&self) -> &[Entry] {
+        &self.entries
+    }
+
+    /// Batches with records between two offsets, `most` at most. The first may begin before them.
+    #[must_use]
+    pub fn between(&self, from: u64, until: u64, most: usize) -> Vec<Entry> {
+        let first = self.entries.partition_point(|entry| entry.end() <= from);
+        let rest = self.entries[first..].iter().take_while(|entry| entry.end() <= until);
+        rest.take(most).cloned().collect_vec()
+    }
+
+    /// Records before an offset.
+    pub fn records(&self, until: u64) -> impl Iterator<Item = &Record> {
+        let entries = self.entries.iter().take_while(move |entry| entry.end() <= until);
+        entries.flat_map(|entry| &entry.batch.records).filter(|record| !record.is_removed())
+    }
+
+    /// The latest epoch up to this one that the log has, and where it ends: KIP-101's `OffsetForLeaderEpoch`.
+    #[must_use]
+    pub fn end_of(&self, epoch: u64) -> (u64, u64) {
+        let behind = self.entries.partition_point(|entry| entry.epoch <= epoch);
+        behind
+            .checked_sub(1)
+            .map_or((0, self.start), |last| (self.entries[last].epoch, self.entries[last].end()))
+    }
+
+    /// What a leader with this log does with a batch.
+    #[must_use]
+    pub fn judge(&self, batch: &Batch) -> Verdict {
+        self.producers.judge(batch, self.end())
+    }
+
+    /// The last stable offset, up to a high watermark: no transaction is open before it.
+    #[must_use]
+    pub fn stable(&self, high_watermark: u64) -> u64 {
+        self.producers.first_open().map_or(high_watermark, |open| open.min(high_watermark))
+    }
+
+    /// Whether a consumer receives a batch; `is_committed` if it reads only what is committed.
+    #[must_use]
+    pub fn shows(&self, entry: &Entry, is_committed: bool) -> bool {
+        !(entry.batch.kind.is_marker() || is_committed && self.producers.is_aborted(entry.offset))
+    }
+
+    /// Adds a batch at the end of a log that keeps all records.
+    pub fn append(&mut self, epoch: u64, batch: Arc<Batch>) -> &Entry {
+        self.append_at(epoch, Time::ZERO, batch)
+    }
+
+    /// Adds a batch at the end.
+    pub fn append_at(&mut self, epoch: u64, at: Time, batch: Arc<Batch>) -> &Entry {
+        let entry = Entry { offset: self.end(), epoch, at, batch };
+        self.producers.note(&entry);
+        self.entries.push(entry);
+        &self.entries[self.entries.len() - 1]
+    }
+
+    /// Removes the batches that end behind an offset. Returns the number of their records.
+    pub fn truncate(&mut self, end: u64) -> u64 {
+        let before = self.end();
+        let kept = self.entries.partition_point(|entry| entry.end() <= end);
+        if kept < self.entries.len() {
+            self.entries.truncate(kept);
+            self.producers = self.before.clone();
+            self.entries.iter().for_each(|entry| self.producers.note(entry));
+        }
+        if self.entries.is_empty() {
+            self.start = self.start.min(end);
+        }
+        self.compacted = self.compacted.min(self.end());
+        before - self.end()
+    }
+
+    /// Removes the batches that end up to an offset, at which the log begins from now on. Returns the number of their
+    /// records.
+    pub fn begin_at(&mut self, start: u64) -> u64 {
+        let before = self.start;
+        let gone = self.entries.partition_point(|entry| entry.end() <= start);
+        self.entries.drain(..gone).for_each(|entry| self.before.note(&entry));
+        self.start = self.start.max(start);
+        self.deletions = self.deletions.split_off(&self.start);
+        self.start - before
+    }
+
+    /// Removes the records at these offsets. The log is compacted up to `until` then.
+    pub(super) fn remove(&mut self, gone: &SortedSet<u64>, until: u64) {
+        let end = self.entries.partition_point(|entry| entry.end() <= until);
+        for entry in &mut self.entries[..end] {
+            if gone.range(entry.offset..entry.end()).next().is_some() {
+                let mut batch = (*entry.batch).clone();
+                let records = (entry.offset..).zip(&mut batch.records);
+                let removed = records.filter(|(offset, _)| gone.contains(offset));
+                removed.for_each(|(_, record)| *record = Record::default());
+                entry.batch = Arc::new(batch);
+            }
+        }
+        self.compacted = self.compacted.max(until);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::super::batch::{Batch, Kind, Record, Stamp};
+    use super::{Log, Verdict};
+
+    fn batch(stamp: Option<(u64, u64)>, size: usize) -> Arc<Batch> {
+        let stamp = stamp.map(|(epoch, sequence)| Stamp { producer: 7, epoch, sequence });
+        let records = vec![Record { key: None, value: 1.into() }; size];
+        Arc::new(Batch { stamp, records, ..Batch::default() })
+    }
+
+    fn log(epochs: &[u64]) -> Log {
+        let mut log = Log::default();
+        epochs.iter().for_each(|epoch| _ = log.append(*epoch, batch(None, 2)));
+        log
+    }
+
+    #[test]
+    fn epochs_end_where_the_next_begins() {
+        let log = log(&[1, 1, 3, 3, 4]);
+        for (epoch, expected) in
+            [(0, (0, 0)), (1, (1, 4)), (2, (1, 4)), (3, (3, 8)), (4, (4, 10)), (9, (4, 10))]
+        {
+            assert_eq!(log.end_of(epoch), expected, "epoch {epoch}");
+        }
+    }
+
+    #[test]
+    fn a_log_is_cut_between_batches() {
+        let mut log = log(&[1, 1, 2]);
+        assert_eq!(log.between(2, 6, 9).len(), 2);
+        assert_eq!(log.between(2, 5, 9).len(), 1);
+        assert_eq!((log.truncate(5), log.end(), log.last_epoch()), (2, 4, 1));
+        assert_eq!((log.truncate(4), log.truncate(0), log.end()), (0, 4, 0));
+    }
+
+    #[test]
+    fn batches_of_a_producer_come_once_and_in_order() {
+        let mut log = Log::default();
+        let judge = |log: &Log, epoch, sequence| log.judge(&batch(Some((epoch, sequence)), 2));
+        assert_eq!((judge(&log, 0, 2), judge(&log, 0, 0)), (Verdict::OutOfOrder, Verdict::Append));
+        (0..7).for_each(|number| _ = log.append(1, batch(Some((0, 2 * number)), 2)));
+        assert_eq!((judge(&log, 0, 14), judge(&log, 0, 16)), (Verdict::Append, Verdict::OutOfOrder));
+        // Five are known, and older ones no more.
+        assert_eq!((judge(&log, 0, 4), judge(&log, 0, 2)), (Verdict::Known(4), Verdict::OutOfOrder));
+        assert_eq!((judge(&log, 1, 14), judge(&log, 1, 0)), (Verdict::OutOfOrder, Verdict::Append));
+        log.append(1, batch(Some((1, 0)), 2));
+        assert_eq!(judge(&log, 0, 14), Verdict::OutOfOrder);
+        log.truncate(12);
+        assert_eq!((judge(&log, 0, 12), judge(&log, 0, 10)), (Verdict::Append, Verdict::Known(10)));
+    }
+    #[test]
+    fn transactions_hold_back_and_hide_records() {
+        let mut log = Log::default();
+        let batch = |producer, epoch, kind| {
+            let stamp = Some(Stamp { producer, epoch, sequence: 0 });
+            Arc::new(Batch { stamp, kind, records: vec![Record::default()] })
+        };
+        for (producer, epoch, kind) in [
+            (1, 1, Kind::Transactional),
+            (2, 1, Kind::Transactional),
+            (2, 2, Kind::Abort),
+            (1, 2, Kind::Commit),
+            (2, 2, Kind::Transactional),
+        ] {
+            assert_eq!(log.judge(&batch(producer, epoch, kind)), Verdict::Append);
+            log.append(1, batch(producer, epoch, kind));
+        }
+        assert_eq!((log.stable(5), log.stable(3)), (4, 3));
+        let shown = |is_committed| log.entries().iter().map(|entry| log.shows(entry, is_committed)).collect();
+        let (all, committed): (Vec<bool>, Vec<bool>) = (shown(false), shown(true));
+        assert_eq!(all, [true, true, false, false, true]);
+        assert_eq!(committed, [true, false, false, false, true]);
+        // A late batch of an ended transaction, and a repeated marker.
+        assert_eq!(log.judge(&batch(1, 1, Kind::Transactional)), Verdict::Fenced);
+        assert_eq!(log.judge(&batch(1, 2, Kind::Commit)), Verdict::Known(4));
+        log.truncate(2);
+        assert_eq!(log.stable(2), 0);
+    }
+}
