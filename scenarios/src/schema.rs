@@ -5,8 +5,10 @@
 //! together.
 
 mod check;
+mod check_text;
 mod defaults;
 mod model;
+mod model_text;
 pub mod registry;
 
 use models::model::Cluster;

@@ -8,10 +8,10 @@ use std::str::FromStr;
 
 use checks::metrics::direction::{Better, better};
 use checks::statistics::paired::Difference;
-use serde_json::{Value, json};
 use sim_core::lists::CollectVec as _;
 
-use super::judge::Comparison;
+use super::comparison::Comparison;
+pub use super::passage::Passage;
 use super::{WorldKey, Worlds};
 use crate::options::goal::Requirement;
 
@@ -27,27 +27,6 @@ pub struct Gate {
     relative: bool,
     /// As it was asked for.
     pub text: String,
-}
-
-/// A candidate at a gate.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Passage {
-    /// The gate, as it was asked for.
-    pub gate: String,
-    /// The candidate's label.
-    pub candidate: String,
-    /// Whether it may pass.
-    pub passes: bool,
-    /// Whether the data leave no doubt: the 95% interval of the difference leaves the bound out.
-    pub is_sure: bool,
-    /// The worlds in which the candidate lacks the metric and the baseline has it.
-    pub lacks: u64,
-    /// The worlds in which the baseline lacks the metric and the candidate has it: nothing is worse there.
-    pub gains: u64,
-    /// Candidate − baseline, and the baseline's mean, over the worlds in which both have the metric.
-    pub difference: Difference,
-    /// The baseline's mean over them.
-    pub baseline: f64,
 }
 
 impl FromStr for Gate {
@@ -155,52 +134,13 @@ impl Gate {
     }
 }
 
-impl Passage {
-    /// In a sentence.
+impl Comparison {
+    /// Holds the candidates against gates, which then decide.
     #[must_use]
-    pub fn words(&self) -> String {
-        let verdict = if self.passes { "passes" } else { "FAILS" };
-        let Passage { gate, candidate, lacks, gains, difference, baseline, .. } = self;
-        if *lacks > 0 {
-            return format!(
-                "gate {gate}: {candidate} {verdict}: {lacks} runs lack the metric or were cut short, and the baseline's did not"
-            );
-        }
-        if difference.worlds == 0 {
-            let why = match gains {
-                0 => "nothing to compare, because no whole run has the metric".to_string(),
-                _ => format!("{gains} runs have the metric, and none of the baseline's"),
-            };
-            return format!("gate {gate}: {candidate} {verdict}: {why}");
-        }
-        let share = match baseline {
-            0.0 => String::new(),
-            _ => format!("{:+.2}%, ", 100.0 * difference.mean / baseline),
-        };
-        let interval = if difference.worlds > 1 { format!("{:.4}", difference.ci95) } else { "?".into() };
-        let doubt = if self.is_sure { "" } else { "; the interval includes the bound: add seeds to be sure" };
-        format!(
-            "gate {gate}: {candidate} {verdict}: {share}{:+.4} ± {interval} against {baseline:.4} ({} runs{doubt})",
-            difference.mean, difference.worlds
-        )
-    }
-
-    /// As a document has it.
-    #[must_use]
-    pub fn to_json(&self) -> Value {
-        let told = (self.difference.worlds > 0).then_some(self.difference);
-        json!({
-            "gate": self.gate,
-            "candidate": self.candidate,
-            "passes": self.passes,
-            "sure": self.is_sure,
-            "difference": told.map(|own| own.mean),
-            "relative": told.filter(|_| self.baseline != 0.0).map(|own| own.mean / self.baseline),
-            "ci95": told.filter(|own| own.worlds > 1).map(|own| own.ci95),
-            "worlds": self.difference.worlds,
-            "lacks": self.lacks,
-            "gains": self.gains,
-        })
+    pub fn gated(mut self, gates: &[Gate], known: &Worlds) -> Comparison {
+        self.passages = gates.iter().flat_map(|gate| gate.judge(&self, known)).collect_vec();
+        self.conclusions.extend(self.passages.iter().map(Passage::words));
+        self
     }
 }
 

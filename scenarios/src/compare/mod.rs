@@ -6,11 +6,13 @@
 //! [`words`] in sentences, [`gate`] for scripts.
 
 pub mod available;
+pub(crate) mod comparison;
 pub mod file;
 pub mod gate;
 pub mod grid;
 pub mod judge;
 mod outage;
+mod passage;
 pub mod size;
 pub mod words;
 
@@ -28,9 +30,9 @@ use crate::error::ScenarioError;
 use crate::load::Loaded;
 use crate::options::goal::Requirement;
 
+pub use self::comparison::{Comparison, MetricComparison};
 pub use self::gate::Gate;
 pub use self::grid::{Source, candidates, refuse_equal};
-pub use self::judge::{Comparison, MetricComparison};
 pub use crate::campaign::{Candidate, World, WorldKey, Worlds};
 pub use crate::options::metric::{self, Metric};
 pub use crate::options::vary::Vary;

@@ -2,7 +2,7 @@
 
 use sim_core::lists::CollectVec as _;
 
-use super::judge::Comparison;
+use super::comparison::Comparison;
 use super::{WorldKey, Worlds};
 use crate::campaign::world::AVAILABILITY;
 

@@ -10,7 +10,7 @@ use checks::metrics::direction::Better;
 use sim_core::lists::CollectVec as _;
 
 use super::Worlds;
-use super::judge::{Comparison, MetricComparison};
+use super::comparison::{Comparison, MetricComparison};
 use crate::load::Loaded;
 use crate::schema::{CheckSpec, Scenario};
 

@@ -6,7 +6,7 @@ use checks::statistics::signs::sign_test;
 use sim_core::lists::CollectVec as _;
 
 use super::Plan;
-use super::judge::{Bound, Comparison, MetricComparison, pairs};
+use super::comparison::{Bound, Comparison, MetricComparison, pairs};
 
 /// With fewer worlds no difference can be told: even where one side wins all of them, a fair coin does so too often among
 /// so many pairs.

@@ -9,12 +9,10 @@ use std::sync::Arc;
 
 use models::model::{Cluster, Delays, Held, Model, Moment, Replicas, Stored, Words};
 use models::survivors::Survivors;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 use sim_core::any::{AnyConfig, AnyNode};
 use sim_core::client::ClientConfig;
 use sim_core::client::level::Level;
-use sim_core::describe::{Describe, Description, Shape};
 use sim_core::disk::Disk;
 use sim_core::network::NetworkConfig;
 use sim_core::observer::Watcher;
@@ -26,8 +24,6 @@ use sim_core::world::limits::Pulse;
 use sim_core::world::{ConfigError, NodeGroup, States};
 
 use super::Scenario;
-use super::registry::{self, Entry};
-use crate::text::{raise, tree_of};
 
 /// The model and its settings.
 #[derive(Clone)]
@@ -119,7 +115,7 @@ pub(crate) struct Wrong {
 }
 
 impl ModelSpec {
-    /// A model with its settings. To read it from files too, a program adds it to [`registry`].
+    /// A model with its settings. To read it from files too, a program adds it to [`registry`](super::registry).
     pub fn new<M: Model>(model: M) -> ModelSpec {
         ModelSpec { name: M::NAME, model: Arc::new(model) }
     }
@@ -128,17 +124,6 @@ impl ModelSpec {
     #[must_use]
     pub fn name(&self) -> &'static str {
         self.name
-    }
-
-    /// The type of the settings, as a test names it: `squall::models::raft::Raft`, `store::Store`.
-    #[must_use]
-    pub fn type_path(&self) -> String {
-        let path = registry::models().find(self.name).map_or("", |entry| entry.settings);
-        match path.strip_prefix("models::") {
-            // Where settings have a module of their own, the model's module has their type too.
-            Some(rest) => format!("squall::models::{}", rest.replace("::config::", "::")),
-            None => path.to_string(),
-        }
     }
 
     /// The settings, if they are those of this model.
@@ -159,34 +144,5 @@ impl fmt::Debug for ModelSpec {
     }
 }
 
-/// Two models are equal if files say the same of them.
-impl PartialEq for ModelSpec {
-    fn eq(&self, other: &ModelSpec) -> bool {
-        let text = |own: &ModelSpec| ron::ser::to_string(own).ok();
-        self.name == other.name && text(self) == text(other)
-    }
-}
-
 /// As an enum with a variant for each model.
 pub(super) const ENUM: &str = "ModelSpec";
-
-impl Serialize for ModelSpec {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let position = registry::models().names().iter().position(|name| *name == self.name);
-        serializer.serialize_newtype_variant(ENUM, position.unwrap_or(0) as u32, self.name, &*self.model)
-    }
-}
-
-impl Describe for ModelSpec {
-    const SHAPE: Shape = Shape::Named(|| Description {
-        members: registry::models().entries.iter().map(Entry::variant).collect(),
-        ..Description::new(ENUM, "The model and its settings.", true, &[])
-    });
-}
-
-impl<'de> Deserialize<'de> for ModelSpec {
-    /// Only scenario text holds models: each reads its own settings from the tree, so that no reader is compiled for others.
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ModelSpec, D::Error> {
-        registry::read_model(&tree_of(deserializer)?).map_err(raise)
-    }
-}

@@ -6,7 +6,7 @@ use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 use sim_core::value::{Call, Value};
 
-use super::seen::Change;
+use super::change::Change;
 use super::steps;
 use super::subject::{Subject, brought, told};
 use super::teller::{Rank, Teller};

@@ -6,6 +6,7 @@
 //! has the sentences.
 
 mod answers;
+mod change;
 mod facts;
 mod figures;
 mod seen;

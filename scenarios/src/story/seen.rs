@@ -15,6 +15,7 @@ use sim_core::time::Time;
 use sim_core::trace::{Line, Trace};
 use sim_core::value::{Key, Value};
 
+use super::change::Change;
 use super::facts::Facts;
 use super::steps;
 use crate::drive::{drive, names};
@@ -35,27 +36,6 @@ pub(super) struct Seen {
     pub(super) facts: Facts,
     /// The lines with which each operation began and ended.
     operations: SortedMap<u64, (u64, u64)>,
-}
-
-/// A change of what a node remembers, in the fields that it shows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Change {
-    /// The event that made it.
-    pub(super) line: u64,
-    /// When.
-    pub(super) at: Time,
-    /// The node's name.
-    pub(super) node: String,
-    /// The field, and which of several.
-    pub(super) field: (&'static str, String),
-    /// What it was; empty for nothing.
-    pub(super) before: String,
-    /// What it is; empty for nothing.
-    pub(super) after: String,
-    /// Whether the field is worth a stop.
-    pub(super) is_headline: bool,
-    /// Whether the node had just booted: what it lost was not on its disk.
-    pub(super) is_boot: bool,
 }
 
 /// Which fields are remembered: name and item.

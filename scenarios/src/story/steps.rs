@@ -7,7 +7,7 @@ use sim_core::time::Time;
 use sim_core::trace::Line;
 use sim_core::value::Value;
 
-use super::seen::Change;
+use super::change::Change;
 use super::subject::told;
 use crate::plain::{shortened, visible};
 

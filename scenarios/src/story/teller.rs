@@ -7,7 +7,8 @@ use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
-use super::seen::{Change, Seen};
+use super::change::Change;
+use super::seen::Seen;
 use super::steps;
 use super::subject::{Kind, Subject};
 use super::{Step, Story};

@@ -16,7 +16,7 @@ use super::Plan;
 use super::design::numbers;
 use super::goal::{Objective, Requirement};
 use super::parameter::Values;
-use crate::compare::judge::{is_sound, summary_json};
+use crate::compare::comparison::{is_sound, summary_json};
 use crate::compare::size;
 use crate::compare::{World, WorldKey, Worlds};
 use crate::version::VERSION;
