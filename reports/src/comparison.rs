@@ -7,7 +7,7 @@ use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::number::{percent, short, unit_after, unit_of, whole};
 use crate::plots::phases::PhaseTable;
-use crate::study::Table;
+use crate::table::Table;
 
 /// A paired comparison, ready to be shown.
 #[derive(Clone, Debug, PartialEq)]

@@ -10,6 +10,8 @@ use crate::comparison::Comparison;
 use crate::input::{Distributions, Run};
 use crate::page::{Picture, exploration_page, live_page, played_page, run_page};
 use crate::paint::dark;
+pub use crate::pictures::run_pictures;
+use crate::pictures::{WITNESSES_MAX, witness_file};
 use crate::play::{Played, Source};
 use crate::plots::candidates::candidates;
 use crate::plots::distributions::distributions;
@@ -26,28 +28,6 @@ use crate::study::{Study, write_study};
 use crate::sweep::Sweep;
 use crate::text::count;
 use crate::write::{PAGE, ReportError, make_folder, remove_stale, write_file};
-
-/// At most this many witnesses have pictures.
-const WITNESSES_MAX: usize = 9;
-
-/// Draws every picture of a run that has something to show.
-#[must_use]
-pub fn run_pictures(run: &Run<'_>) -> Vec<Picture> {
-    let mut pictures: Vec<Picture> = RUN_PLOTS
-        .iter()
-        .filter_map(|(name, plot)| plot(run).map(|svg| ((*name).to_string(), svg)))
-        .collect_vec();
-    let mut case = Case::of_run(run.record);
-    case.width = run.width();
-    for (i, (check, witness)) in run.witnesses().take(WITNESSES_MAX).enumerate() {
-        for (stem, plot) in WITNESS_PLOTS {
-            if let Some(svg) = plot(check, witness, &case) {
-                pictures.push((witness_file(stem, i), svg));
-            }
-        }
-    }
-    pictures
-}
 
 /// Writes the pictures of a run for slides into a folder, which is made if it is not there: `timeline.svg` for light slides,
 /// `timeline-dark.svg` for dark ones. Answers the paths.
@@ -85,10 +65,6 @@ pub fn is_picture(name: &str) -> bool {
     STUDY_PLOTS.contains(&stem)
         || RUN_PLOTS.iter().any(|(own, _)| *own == name)
         || WITNESS_PLOTS.iter().any(is_witness)
-}
-
-fn witness_file(stem: &str, place: usize) -> String {
-    if place == 0 { format!("{stem}.svg") } else { format!("{stem}-{}.svg", place + 1) }
 }
 
 /// Writes the pictures and `report.html` of a run into a folder, which is made if it is not there; answers the paths,

@@ -43,6 +43,8 @@ pub mod operations;
 pub mod page;
 pub mod paint;
 pub mod pen;
+#[cfg(feature = "pictures")]
+mod pictures;
 pub mod play;
 #[cfg(feature = "pictures")]
 pub mod plots;
@@ -54,6 +56,8 @@ pub mod study;
 pub mod style;
 #[cfg(feature = "pictures")]
 pub mod sweep;
+#[cfg(feature = "pictures")]
+mod table;
 pub mod text;
 pub mod write;
 

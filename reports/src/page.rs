@@ -10,18 +10,16 @@ use sim_core::record::Record;
 use sim_core::recording::NODES_MAX;
 
 use crate::case::Case;
-use crate::entry::run_pictures;
 use crate::evidence::{circumstances, exhibits};
 use crate::heading::run_name;
 use crate::input::{Distributions, Run};
 use crate::lanes::end_ns;
 use crate::number::{duration, instant, metric, unit_of, whole as grouped};
+pub use crate::pictures::Picture;
+use crate::pictures::run_pictures;
 use crate::play::{self, Played, Source};
 use crate::story::{Moment, story};
 use crate::text::{count, escape, words};
-
-/// A picture: its file name and its SVG.
-pub type Picture = (String, String);
 
 /// The look of a page: light or dark as the reader has it, white on paper.
 const STYLE: &str = include_str!("page.css");

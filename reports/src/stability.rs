@@ -1,7 +1,7 @@
 //! What the stability map and its page are made from.
 
 use crate::number::duration;
-use crate::study::Table;
+use crate::table::Table;
 
 /// A search for the smallest trigger, ready to be shown.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -7,21 +7,9 @@ use sim_core::lists::CollectVec as _;
 
 use crate::page::Picture;
 use crate::page::{figures, page, table};
+pub use crate::table::Table;
 use crate::text::escape;
 use crate::write::{PAGE, ReportError, make_folder, write_file};
-
-/// A table of a study.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Table {
-    /// Its heading.
-    pub title: String,
-    /// The columns' names.
-    pub head: Vec<String>,
-    /// The rows, a cell a column.
-    pub rows: Vec<Vec<String>>,
-    /// Which columns, from 0, hold numbers.
-    pub numbers: Vec<usize>,
-}
 
 /// A study, ready to be shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use sim_core::lists::CollectVec as _;
 
 use crate::number::{metric_within, short};
-use crate::study::Table;
+use crate::table::Table;
 
 /// A sweep, ready to be shown.
 #[derive(Clone, Debug, Default, PartialEq)]
