@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 use crate::campaign;
 use crate::output::{Trouble, cannot, print, print_json};
 use crate::own;
-use crate::pictures::HISTORY_EDN;
+use crate::own::HISTORY_EDN;
 
 /// Options of `check`.
 #[derive(Args, Clone, Debug)]

@@ -12,7 +12,7 @@ use scenarios::units::Ratio;
 use crate::advise::AdviseArgs;
 use crate::arguments::{LimitArgs, ScenarioArgs, Seeds, seeds};
 use crate::check::CheckArgs;
-use crate::cluster::ClusterArgs;
+use crate::cluster::arguments::ClusterArgs;
 use crate::diagnose::DiagnoseArgs;
 use crate::hunt::HuntArgs;
 use crate::metastable::MetastableArgs;

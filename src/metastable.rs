@@ -8,7 +8,7 @@ use scenarios::campaign::folder::Folder;
 use scenarios::campaign::log::WORLDS;
 use scenarios::checks::statistics::summary::wilson;
 use scenarios::metastable::setup::{Setup, Wanted};
-use scenarios::metastable::{Map, Region, Search, Threshold};
+use scenarios::metastable::{Map, Search, Threshold};
 use scenarios::options::goal::Requirement;
 use scenarios::options::parameter::Parameter;
 use scenarios::units::Ratio;
@@ -138,15 +138,6 @@ pub fn threshold_words(setup: &Setup, threshold: &Threshold) -> String {
     }
 }
 
-/// A region as a word.
-pub fn region_word(region: Region) -> &'static str {
-    match region {
-        Region::Stable => "stable",
-        Region::Vulnerable => "vulnerable",
-        Region::Overloaded => "overloaded",
-    }
-}
-
 /// The quantile of the normal distribution for a one-sided bound of 95%.
 const ONE_SIDED: f64 = 1.645;
 
@@ -172,7 +163,7 @@ fn summary(setup: &Setup, found: &Map) -> String {
     };
     let mut text = never_ends(setup, found);
     for (load, region) in &found.regions {
-        text.push_str(&format!("load {}: {}\n", name(load), region_word(*region)));
+        text.push_str(&format!("load {}: {}\n", name(load), studies::region_word(*region)));
         let own = found.columns.iter().filter(|column| column.load == *load);
         for column in own {
             let size = column.size.as_ref().map_or(String::new(), |(_, size)| format!("size {size}: "));

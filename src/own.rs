@@ -10,7 +10,12 @@ use std::path::{Path, PathBuf};
 use reports::{PAGE, is_picture};
 use scenarios::sim_core::lists::{CollectVec as _, Order as _};
 
-use crate::pictures::{HISTORY_EDN, HISTORY_JSON, RECORD};
+/// The history's files: in Jepsen's EDN and as JSON lines.
+pub const HISTORY_EDN: &str = "history.edn";
+pub const HISTORY_JSON: &str = "history.jsonl";
+
+/// The record's file.
+pub const RECORD: &str = "record.json";
 
 /// So many bytes at the start of a file tell whose it is; titles may be long.
 const HEAD: u64 = 1 << 16;

@@ -23,14 +23,8 @@ use scenarios::{Loaded, program, registry};
 use serde::{Deserialize, Serialize};
 
 use crate::output::{self, Trouble, cannot};
-use crate::{own, services};
-
-/// The history's files: in Jepsen's EDN and as JSON lines.
-pub const HISTORY_EDN: &str = "history.edn";
-pub const HISTORY_JSON: &str = "history.jsonl";
-
-/// The record's file.
-pub const RECORD: &str = "record.json";
+use crate::own::{self, HISTORY_EDN, HISTORY_JSON, RECORD};
+use crate::services;
 
 /// A run as it is kept: enough to show it again.
 #[derive(Serialize, Deserialize)]

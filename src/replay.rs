@@ -17,7 +17,8 @@ use scenarios::time::{Span, Time};
 
 use crate::cli::ReplayArgs;
 use crate::output::{self, Out, Trouble, cannot, trouble_of};
-use crate::pictures::{self, RECORD};
+use crate::own::RECORD;
+use crate::pictures;
 use crate::progress::Meter;
 use crate::stop::on_ctrl_c;
 

@@ -10,7 +10,6 @@ use scenarios::options::parameter::Values;
 use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sweep::{Plan, Sweep};
 
-use crate::metastable::region_word;
 use crate::output::Trouble;
 
 /// Writes a sweep's pictures and page into a directory.
@@ -109,4 +108,13 @@ pub fn write_metastable(setup: &Setup, found: &Map, dir: &Path) -> Result<(), Tr
     };
     reports::write_stability(&input, dir).context("cannot write the pictures")?;
     Ok(())
+}
+
+/// A region as a word.
+pub fn region_word(region: Region) -> &'static str {
+    match region {
+        Region::Stable => "stable",
+        Region::Vulnerable => "vulnerable",
+        Region::Overloaded => "overloaded",
+    }
 }

@@ -9,8 +9,10 @@ use std::process::Command;
 use clap::ValueEnum;
 use scenarios::sim_core::fingerprint::content;
 
-use super::job::SHARD;
 use crate::output::{Trouble, cannot};
+
+/// The script that runs a shard.
+pub const SHARD: &str = "shard.sh";
 
 /// What runs jobs on many machines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -5,7 +5,6 @@ use std::process::ExitCode;
 use std::time::UNIX_EPOCH;
 
 use anyhow::Context;
-use clap::{Args, ValueHint};
 use reports::{Fleet, FleetFailure, PAGE, fleet_page};
 use scenarios::campaign::recipe::RECIPE;
 use scenarios::found::{Cause, Found};
@@ -14,20 +13,10 @@ use scenarios::run::{RunOptions, run};
 use scenarios::sim_core::lists::{CollectVec as _, Order as _};
 use scenarios::sim_core::sorted::SortedMap;
 
+use super::arguments::ReportArgs;
 use super::job::{RESULT, State};
 use crate::output::{self, Trouble, cannot};
 use crate::{campaign, pictures};
-
-/// Options of `cluster report`.
-#[derive(Debug, Args)]
-pub struct ReportArgs {
-    /// Directories of jobs, as given to `squall cluster --dir`, or directories that contain some
-    #[arg(value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
-    pub dirs: Vec<PathBuf>,
-    /// Write the page to DIR
-    #[arg(long, value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
-    pub out: PathBuf,
-}
 
 /// A finished job with what it found.
 struct Finished {

@@ -12,8 +12,9 @@ use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{build, program};
 use serde::{Deserialize, Serialize};
 
-use super::engine::Engine;
-use super::{ClusterArgs, Planned};
+use super::Planned;
+use super::arguments::ClusterArgs;
+use super::engine::{Engine, SHARD};
 use crate::cli::MergeArgs;
 use crate::output::{self, Trouble, cannot};
 
@@ -21,8 +22,6 @@ use crate::output::{self, Trouble, cannot};
 pub const JOB: &str = "job.json";
 /// The folder of its result.
 pub const RESULT: &str = "result";
-/// The script that runs a shard.
-pub const SHARD: &str = "shard.sh";
 
 /// A job on a cluster.
 pub struct Job {

@@ -3,83 +3,27 @@
 //! Everything goes through one folder that all machines share: the job's files (`job`), the shards' own folders, the result. The
 //! engine starts shards, and starts them again where a machine dies; what has run is told by the folder alone (`watch`).
 
+pub mod arguments;
 mod engine;
 mod fleet;
 mod job;
 mod watch;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, Parser as _, Subcommand, ValueHint};
+use clap::Parser as _;
 use scenarios::campaign::part::Part;
 use scenarios::plain::quoted;
 use scenarios::shard::Manifest;
 use scenarios::sim_core::lists::CollectVec as _;
 
+use self::arguments::{ClusterArgs, What, Words};
 use self::engine::Engine;
-use self::fleet::ReportArgs;
 use self::job::{Job, State};
 use crate::cli::{Cli, Command};
 use crate::output::{Trouble, cannot};
 use crate::stop::on_ctrl_c_saying;
 use crate::{compare, merge, sweep};
-
-/// Options of `cluster`.
-#[derive(Debug, Args)]
-pub struct ClusterArgs {
-    /// Engine that runs the shards [default: the first one installed here]
-    #[arg(long, value_name = "ENGINE", value_enum)]
-    pub on: Option<Engine>,
-    /// Directory for the job's files, its shards and the result, on a file system that all workers share
-    #[arg(long, value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]
-    pub dir: PathBuf,
-    /// Number of shards
-    #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=100_000))]
-    pub shards: u64,
-    /// Processors for each shard
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1024))]
-    pub cpus: u32,
-    /// Write the job's files and submit nothing
-    #[arg(long)]
-    pub write: bool,
-    /// Cancel the rest of an exploration once N distinct failures are known
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    pub stop_after: Option<u64>,
-    /// Container image that contains squall, for Kubernetes
-    #[arg(long, value_name = "IMAGE", default_value = concat!("squall:", env!("CARGO_PKG_VERSION")))]
-    pub image: String,
-    /// Persistent volume claim that holds the current directory, for Kubernetes
-    #[arg(long, value_name = "CLAIM", default_value = "squall")]
-    pub volume: String,
-    /// What to run.
-    #[command(subcommand)]
-    pub what: What,
-}
-
-/// What a cluster does.
-#[derive(Debug, Subcommand)]
-pub enum What {
-    /// Explore a scenario in shards; takes the arguments of `squall explore`
-    Explore(Words),
-    /// Compare candidates in shards; takes the arguments of `squall compare`
-    Compare(Words),
-    /// Sweep a parameter space in shards; takes the arguments of `squall sweep`
-    Sweep(Words),
-    /// Hunt in shards; takes the arguments of `squall hunt`
-    Hunt(Words),
-    /// Write a page about finished jobs: runs a day, failures by cause, each with its fastest seed
-    Report(ReportArgs),
-}
-
-/// The arguments of another command, as they were typed.
-#[derive(Debug, Args)]
-#[command(disable_help_flag = true)]
-pub struct Words {
-    /// Its arguments
-    #[arg(value_name = "ARGUMENTS", trailing_var_arg = true, allow_hyphen_values = true, required = true)]
-    pub words: Vec<String>,
-}
 
 /// Runs a command on a cluster, or reports on earlier jobs.
 pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, Trouble> {
