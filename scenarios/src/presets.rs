@@ -173,7 +173,7 @@ pub const PRESETS: &[Preset] = &[
   (when: Every(gap: Exponential(mean: "3s")), fault: ClockDrift(ppm: 100000), lasts: Uniform(min: "500ms", max: "3s"), swarm: "20%"),
   (when: Every(gap: Exponential(mean: "3s")), fault: SyncFails("20%"), lasts: Uniform(min: "100ms", max: "1s"), swarm: "20%"),
   (when: Every(gap: Exponential(mean: "2s")), target: All, fault: Unusual("20%"), lasts: Uniform(min: "500ms", max: "3s"), swarm: "30%"),
-  (when: Every(gap: Exponential(mean: "3s")), target: Clients, fault: Skew("90%"), lasts: Uniform(min: "500ms", max: "3s"), swarm: "30%")"#,
+  (when: Every(gap: Exponential(mean: "3s")), target: Clients, fault: HotKey("90%"), lasts: Uniform(min: "500ms", max: "3s"), swarm: "30%")"#,
     ),
 ];
 

@@ -325,7 +325,7 @@ fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
 
 #[test]
 fn a_skewed_workload_asks_for_one_thing_while_the_fault_lasts() {
-    let skew = FaultLine::new(Trigger::At(Span::secs(1)), Target::Clients, Fault::Skew(Ratio::ONE));
+    let skew = FaultLine::new(Trigger::At(Span::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
     let faults = vec![skew.lasting(Span::secs(1))];
     let mix = Mix::new(vec![(Ask::Read, 1.0), (Ask::Write, 1.0)], 9);
     let group = ClientConfig { mix, ..clients(4, 100.0, Span::secs(1), 1) };

@@ -13,8 +13,8 @@ use sim_core::fault::Fault;
 
 use super::fields::{cell, table};
 
-/// Objects whose keys are names of metrics, marks or settings.
-const KEYED: [&str; 5] = ["metrics", "marks", "measures", "settings", "causes"];
+/// Objects whose keys are names of metrics, marks, candidates or checks.
+const KEYED: [&str; 6] = ["metrics", "marks", "candidates", "differences", "sensitivity", "shares"];
 
 /// The page.
 pub fn vocabulary() -> String {
@@ -79,7 +79,7 @@ fn types() -> String {
 pub fn json_keys(documents: &[(String, String)]) -> String {
     let mut text = String::from(
         "\n## JSON keys\n\nThe keys that `--json` prints for an example of each command. `[]` is an item of a list, and `NAME` is \
-         the name of a metric, a mark or a setting.\n\n| command | keys |\n|---|---|\n",
+         the name of a metric, a mark, a candidate or a check.\n\n| command | keys |\n|---|---|\n",
     );
     for (command, document) in documents {
         let mut keys = BTreeSet::new();

@@ -99,7 +99,7 @@ pub enum Fault {
     Stale(Ratio),
     /// This share of the clients' operations is of one kind and on one key: a hot key. Both are drawn from each group's
     /// workload when the fault strikes. Needs `target: Clients`.
-    Skew(Ratio),
+    HotKey(Ratio),
     /// The targets do the unusual with this probability at each place where their protocol allows it: a small batch, an
     /// early timeout, an extra retry. A sound system does not mind. Each place is counted as a mark.
     Unusual(Ratio),
@@ -208,7 +208,7 @@ impl Fault {
             Fault::Truncate(_) => "Truncate",
             Fault::Misdirect(_) => "Misdirect",
             Fault::Stale(_) => "Stale",
-            Fault::Skew(_) => "Skew",
+            Fault::HotKey(_) => "HotKey",
             Fault::Unusual(_) => "Unusual",
             Fault::Lie { .. } => "Lie",
         }
@@ -259,7 +259,7 @@ impl Fault {
     /// Whether the fault can fall on clients.
     #[must_use]
     pub fn is_of_clients(&self) -> bool {
-        self.is_of_links() || matches!(self, Fault::Skew(_))
+        self.is_of_links() || matches!(self, Fault::HotKey(_))
     }
 
     /// Reason why the fault has no effect on any target, if so.
@@ -276,7 +276,7 @@ impl Fault {
             | Fault::Reorder { share, .. }
             | Fault::Partition { share, .. }
             | Fault::Stale(share)
-            | Fault::Skew(share)
+            | Fault::HotKey(share)
             | Fault::Unusual(share)
             | Fault::Lie { share, .. }
                 if share.get() <= 0.0 =>
@@ -327,7 +327,7 @@ impl Fault {
         ("Truncate", "the end of the longest file is lost"),
         ("Misdirect", "sectors of the disk are overwritten with other sectors"),
         ("Stale", "sectors of the disk get back what they held when the fault began"),
-        ("Skew", "a share of the clients' operations is of one kind and on one key"),
+        ("HotKey", "a share of the clients' operations is of one kind and on one key"),
         (
             "Unusual",
             "the target does the unusual where its protocol allows it: small batches, early timeouts",
@@ -384,7 +384,7 @@ impl Fault {
         ("Truncate", "Jepsen", "the_end_of_a_file_is_lost"),
         ("Misdirect", "VOPR, moonpool", "misdirected_writes_replace_other_sectors"),
         ("Stale", "Jepsen", "sectors_return_to_what_they_held_when_the_fault_began"),
-        ("Skew", "", "a_skewed_workload_asks_for_one_thing_while_the_fault_lasts"),
+        ("HotKey", "", "a_skewed_workload_asks_for_one_thing_while_the_fault_lasts"),
         ("Unusual", "FoundationDB", "the_unusual_is_done_while_the_fault_lasts"),
         ("Lie", "", "a_liar_repeats_itself_and_uses_other_names"),
     ];

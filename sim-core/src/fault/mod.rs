@@ -94,8 +94,8 @@ impl FaultLine {
         if matches!(self.fault, Fault::Stale(_)) && self.lasts.is_none() {
             return Err(("lasts", "Stale brings data back when it ends; say how long it lasts".into()));
         }
-        if matches!(self.fault, Fault::Skew(_)) && self.target != Target::Clients {
-            return Err(("target", "Skew changes what clients ask for; its target is Clients".into()));
+        if matches!(self.fault, Fault::HotKey(_)) && self.target != Target::Clients {
+            return Err(("target", "HotKey changes what clients ask for; its target is Clients".into()));
         }
         if self.target == Target::Clients && !self.fault.is_of_clients() {
             return Err((

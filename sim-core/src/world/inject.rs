@@ -206,7 +206,7 @@ impl<N: Machine> World<N> {
         if spec.fault.destroys_data() {
             self.harm(&targets);
         }
-        if let Fault::Skew(share) = &spec.fault {
+        if let Fault::HotKey(share) = &spec.fault {
             let rng = self.streams.block(Purpose::Fault, luck, SKEWS);
             self.clients.skew(id, share.get(), rng);
         }
@@ -402,7 +402,7 @@ impl<N: Machine> World<N> {
         let fault = self.plan.lines[active.line].spec.fault.clone();
         self.record.faults[active.injection].until = Some(self.now);
         self.tell(observer, &Happening::Ended(&self.record.faults[active.injection]))?;
-        if matches!(fault, Fault::Skew(_)) {
+        if matches!(fault, Fault::HotKey(_)) {
             self.clients.end_skew(id);
         }
         self.network.cuts.remove(id);
