@@ -361,7 +361,7 @@ pub struct ExplainArgs {
     /// With `path`: the fields of SCENARIO, with their values and defaults
     #[arg(long, value_name = "SCENARIO", value_hint = ValueHint::FilePath, add = crate::complete::scenarios())]
     pub of: Option<String>,
-    /// Print one JSON document
+    /// With `path`: print one JSON document
     #[arg(long)]
     pub json: bool,
 }
@@ -375,7 +375,8 @@ pub struct NewArgs {
     /// Library scenario to copy
     #[arg(long, value_name = "SCENARIO", default_value = "raft/healthy")]
     pub from: String,
-    /// Create a Rust crate with a protocol of its own, a scenario and a test
+    /// Create a Rust crate with a protocol of its own, a scenario and a test. It depends on the sources of this squall, if
+    /// they are still there
     #[arg(long = "crate", conflicts_with = "from")]
     pub is_crate: bool,
 }

@@ -326,7 +326,11 @@ impl Told<'_> {
         }
         let new = beside.as_ref().map_or(0, |beside| beside.names.iter().flatten().count());
         if let Some(Beside { path, failing, .. }) = beside.filter(|beside| new + beside.failing > 0) {
-            let _ = writeln!(text, "{path}: {new} new failures kept, {failing} earlier ones still fail");
+            let _ = writeln!(
+                text,
+                "{path}: {} kept, {failing} earlier ones still fail",
+                counted(new as u64, "new failure")
+            );
         }
         let _ = match extent {
             Extent::Sample => writeln!(

@@ -16,7 +16,7 @@ use scenarios::verdict::Verdict;
 
 use crate::arguments::ScenarioArgs;
 use crate::meter::now;
-use crate::output::{self, Trouble, cannot, number};
+use crate::output::{self, Trouble, cannot, counted, number};
 use crate::stop::{on_ctrl_c, quietly};
 
 /// Options of `shrink`.
@@ -118,7 +118,11 @@ fn words(scenario: &Scenario) -> String {
         None => "a workload".into(),
     };
     let (nodes, faults) = (scenario.cluster.nodes, scenario.faults.len());
-    format!("{nodes} nodes, {operations}, {faults} fault lines, {}", scenario.run.duration)
+    format!(
+        "{nodes} nodes, {operations}, {}, {}",
+        counted(faults as u64, "fault line"),
+        scenario.run.duration
+    )
 }
 
 /// What a run has of everything, by name.

@@ -23,7 +23,6 @@ mod service_rollouts;
 mod service_scaling;
 mod service_tails;
 mod services;
-mod threads;
 mod transaction;
 mod words;
 mod zab;

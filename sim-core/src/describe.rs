@@ -91,8 +91,9 @@ impl Description {
     /// Whether both describe one type. The name alone does not tell: several models have a type `Reads`.
     #[must_use]
     pub fn is_same(&self, other: &Description) -> bool {
-        let names = |own: &Description| own.members.iter().map(|member| member.name).collect::<Vec<_>>();
-        (self.name, self.text) == (other.name, other.text) && names(self) == names(other)
+        let name = |member: &Member| member.name;
+        (self.name, self.text) == (other.name, other.text)
+            && self.members.iter().map(name).eq(other.members.iter().map(name))
     }
 }
 

@@ -3,7 +3,7 @@
 use checks::foreign::CATALOGUE;
 use checks::{anomalies, metrics};
 use indexmap::IndexSet;
-use sim_core::describe::{Describe as _, Description, Shape};
+use sim_core::describe::{Describe as _, Description};
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
 
@@ -11,7 +11,7 @@ use super::spoken::said_by_nodes;
 use super::types::{self, describe, describe_member, field_line};
 use super::{GLOSSARY, Item, Kind, item, list, models};
 use crate::opening::Opening;
-use crate::schema::{Scenario, registry};
+use crate::schema::Scenario;
 use crate::text::{nearest, successors};
 use crate::{library, presets};
 
@@ -37,19 +37,15 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
         said.push(format!("model {}: {}\n\n{}", model.name, model.summary, settings.unwrap_or_default()));
     }
     said.extend(listed(name));
-    said.extend(at_path(Scenario::SHAPE, "", name));
-    if let Some((model, path)) =
-        name.split_once('.').and_then(|(own, path)| Some((registry::models().find(own)?, path)))
-    {
-        said.extend(at_path(model.shape, &format!("model.{}.", model.name), path));
+    let mut typed = at_path(name);
+    if name.contains('.') {
+        typed.extend(at_path(&format!("model.{name}")));
     }
-    said.extend(variants_called(&types, name));
+    typed.extend(variants_called(&types, name));
     if models().iter().all(|model| model.name != name) {
-        said.extend(types.iter().filter(|own| own.name == name).map(describe));
+        typed.extend(types.iter().filter(|own| own.name == name).map(describe));
     }
-    if said.is_empty() {
-        said = fields_called(&types, name);
-    }
+    said.extend(if typed.is_empty() { fields_called(&types, name) } else { typed });
     // A type may be reached by its own name and by that of a variant.
     let said: Vec<String> = said.into_iter().collect::<IndexSet<String>>().into_iter().collect_vec();
     if !said.is_empty() {
@@ -109,13 +105,14 @@ fn letters(name: &str) -> String {
     name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
 }
 
-/// The field at a path below a type, then the type that it holds. `prefix` is the path of the first type.
-fn at_path(of: Shape, prefix: &str, path: &str) -> Vec<String> {
-    let bare = |path: &str| path.replace("[]", "");
-    let Some((path, field)) = types::fields(of).into_iter().find(|(own, _)| bare(own) == bare(path)) else {
-        return Vec::new();
-    };
-    let line = field_line(&format!("{prefix}{path}"), &field);
+/// The field at a path of a scenario, then the type that it holds. The path may lead through variants and items of lists.
+fn at_path(path: &str) -> Vec<String> {
+    let mut names = path.split('.').map(|name| name.split('[').next().unwrap_or(name));
+    let first = names.next().and_then(|name| Scenario::SHAPE.member(name));
+    let field = first.and_then(|first| names.try_fold(first, |outer, name| outer.shape.member(name)));
+    let Some(field) = field else { return Vec::new() };
+    let is_variant = field.name.starts_with(char::is_uppercase);
+    let line = if is_variant { describe_member(&field, true) } else { field_line(path, &field) };
     [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect_vec()
 }
 
@@ -125,7 +122,7 @@ fn variants_called(types: &[Description], name: &str) -> Vec<String> {
     for own in types.iter().filter(|own| own.is_enum && !types::is_models(own)) {
         for variant in own.members.iter().filter(|variant| variant.name == name) {
             let kind = own.name.trim_end_matches("Spec").to_lowercase();
-            said.push(format!("{kind} {}", describe_member(variant, true)));
+            said.push(format!("{kind}{} {}", types::owners(own), describe_member(variant, true)));
             said.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
         }
     }
@@ -140,6 +137,10 @@ fn fields_called(types: &[Description], name: &str) -> Vec<String> {
             said.push(field_line(&format!("{name} of {}", own.name), field));
             held.extend(field.shape.description().as_ref().map(describe));
         }
+    }
+    for variant in types.iter().flat_map(|own| own.members.iter()) {
+        let own = types::fields_of(variant).iter().filter(|field| field.name == name);
+        said.extend(own.map(|field| field_line(&format!("{name} of {}", variant.name), field)));
     }
     said.extend(held);
     said

@@ -44,6 +44,9 @@ fn settings_of_a_model_are_its_own() {
         ("Rumor.hunts", "turned away"),
         ("model.Detectors.detector", "NfdE"),
         ("Phi", "threshold"),
+        ("model.Raft.reads.Lease.drift_ppm", "field model.Raft.reads.Lease.drift_ppm"),
+        ("clients[0].workload.keys", "field clients[0].workload.keys"),
+        ("Reads", "Reads (of Raft"),
         ("NfdS", "shift"),
     ] {
         let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));

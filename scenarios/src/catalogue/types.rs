@@ -1,8 +1,9 @@
 //! The types of scenario files: which there are, the paths of their fields, and their descriptions as text.
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
+use sim_core::lists::CollectVec as _;
 
-use crate::schema::ModelSpec;
+use crate::schema::{ModelSpec, Scenario};
 
 /// All structs and enums that values of these shapes can hold, outer ones first.
 #[must_use]
@@ -27,6 +28,17 @@ fn reach(shape: Shape, found: &mut Vec<Description>) {
             }
         }
     }
+}
+
+/// The models whose settings hold a type, if another type has its name: ` (of Raft, Service)`. Else nothing.
+#[must_use]
+pub fn owners(own: &Description) -> String {
+    if types_in(&[Scenario::SHAPE]).iter().all(|other| other.name != own.name || other.is_same(own)) {
+        return String::new();
+    }
+    let holds = |model: &&Member| types_in(&[model.shape]).iter().any(|held| held.is_same(own));
+    let models = ModelSpec::SHAPE.members().iter().filter(holds).map(|model| model.name).collect_vec();
+    if models.is_empty() { String::new() } else { format!(" (of {})", models.join(", ")) }
 }
 
 /// Whether a type is the list of models.
@@ -76,7 +88,7 @@ pub(super) fn field_line(name: &str, field: &Member) -> String {
 
 /// A type: its comment and its members.
 pub(super) fn describe(own: &Description) -> String {
-    let mut text = format!("{}: {}", own.name, own.text);
+    let mut text = format!("{}{}: {}", own.name, owners(own), own.text);
     for member in own.members.iter() {
         text.push_str(&format!("\n  {}", describe_member(member, own.is_enum).replace('\n', "\n  ")));
     }

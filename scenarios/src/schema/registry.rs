@@ -32,6 +32,7 @@ use models::transaction::Transactions;
 use models::zab::Zab;
 use sim_core::describe::{Member, Shape};
 use sim_core::lists::CollectVec as _;
+use sim_core::world::World;
 
 use super::CheckSpec;
 use super::check::OwnCheck;
@@ -41,28 +42,28 @@ use crate::text::{Node, Problem, read_variant, variant_name};
 /// All models.
 static MODELS: Register<ModelSpec> = Register::new(|| {
     Registry::of(vec![
-        model::<Contention>(),
-        model::<Crdt>(),
-        model::<Service>(),
-        model::<Quorum>(),
-        model::<Raft>(),
-        model::<AntiEntropy>(),
-        model::<Detectors>(),
-        model::<Plumtree>(),
-        model::<PushSum>(),
-        model::<Rumor>(),
-        model::<Swim>(),
-        model::<Memberlist>(),
-        model::<Solo>(),
-        model::<Replication>(),
-        model::<LockService>(),
-        model::<Chain>(),
-        model::<Paxos>(),
-        model::<PartitionedLog>(),
-        model::<Pbft>(),
-        model::<Zab>(),
-        model::<TaskQueue>(),
-        model::<Transactions>(),
+        built_in::<Contention>(),
+        built_in::<Crdt>(),
+        built_in::<Service>(),
+        built_in::<Quorum>(),
+        built_in::<Raft>(),
+        built_in::<AntiEntropy>(),
+        built_in::<Detectors>(),
+        built_in::<Plumtree>(),
+        built_in::<PushSum>(),
+        built_in::<Rumor>(),
+        built_in::<Swim>(),
+        built_in::<Memberlist>(),
+        built_in::<Solo>(),
+        built_in::<Replication>(),
+        built_in::<LockService>(),
+        built_in::<Chain>(),
+        built_in::<Paxos>(),
+        built_in::<PartitionedLog>(),
+        built_in::<Pbft>(),
+        built_in::<Zab>(),
+        built_in::<TaskQueue>(),
+        built_in::<Transactions>(),
     ])
 });
 
@@ -159,6 +160,14 @@ impl<T> Register<T> {
         }
         *extended = Some(Box::leak(Box::new(known.with(entry, reader))));
     }
+}
+
+/// Worlds of every built-in model can move to another thread, while they run.
+fn built_in<M: Model>() -> (Entry, Reader<ModelSpec>)
+where
+    World<M::Node>: Send,
+{
+    model::<M>()
 }
 
 fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
