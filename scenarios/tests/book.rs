@@ -230,7 +230,9 @@ fn the_pages_of_the_library_have_no_broken_link() {
             pages.insert(name, fs::read_to_string(&path).expect("text"));
         }
     }
-    let made = |file: &str| file.starts_with("figures/") || book.join("src").join(file).is_file();
+    let made = |file: &str| {
+        file.starts_with("figures/") || file == "playground.html" || book.join("src").join(file).is_file()
+    };
     let broken = links::broken(&pages, &made);
     assert!(broken.is_empty(), "\n{}\n", broken.join("\n"));
 }

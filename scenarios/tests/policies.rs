@@ -65,12 +65,12 @@ const FIELDS: &[&str] = &[
     "Cache.refresh_after",
     "Cache.negative_ttl",
     "Cached.coalesce",
-    "Service.room",
+    "Service.queue_capacity",
     "Service.dedup",
     "Service.poison",
     "Service.cores",
     "Cores.quota",
-    "Service.strain",
+    "Service.slowdown",
     "Service.scaling",
     "Service.pauses",
     "Service.liveness",
@@ -227,12 +227,12 @@ impl Uses {
         self.variant("Threads", &spec.threads);
         self.variant("Abandoned", &spec.abandoned);
         self.variant("Probe", &spec.probe);
-        self.field("Service.room", spec.room.is_some());
+        self.field("Service.queue_capacity", spec.room.is_some());
         self.field("Service.dedup", spec.dedup.is_some());
         self.field("Service.poison", spec.poison.is_some());
         self.field("Service.cores", spec.cores.is_some());
         self.field("Cores.quota", spec.cores.is_some_and(|cores| cores.quota.is_some()));
-        self.field("Service.strain", spec.strain.is_some());
+        self.field("Service.slowdown", spec.strain.is_some());
         self.field("Service.scaling", spec.scaling.is_some());
         self.field("Service.pauses", spec.pauses.is_some());
         self.field("Service.liveness", spec.liveness.is_some());

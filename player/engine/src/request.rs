@@ -112,7 +112,8 @@ impl World {
             loaded = parse(&[self.set.clone(), faults, changes].concat())?;
         }
         for request in &self.requests {
-            let (at, node) = request.split_once(' ').ok_or("a request has a time and a node, as in `5.1s n3`")?;
+            let (at, node) =
+                request.split_once(' ').ok_or("a request has a time and a node, as in `5.1s n3`")?;
             let line = one_request(&loaded, at.parse::<Span>()?, node)?;
             loaded = parse(&[loaded.overrides.clone(), vec![line]].concat())?;
         }
@@ -157,7 +158,12 @@ fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String
     });
     let opening = loaded.opening().paragraphs("run", &loaded.name);
     let fault_lines = loaded.scenario.fault_ids();
-    let played = Played { recording: &recording, notes: &opening, fault_lines: &fault_lines, duration: loaded.scenario.run.duration };
+    let played = Played {
+        recording: &recording,
+        notes: &opening,
+        fault_lines: &fault_lines,
+        duration: loaded.scenario.run.duration,
+    };
     let document = reports::play::document(&run, &played);
     // The document is written once: it may have many megabytes.
     Ok(format!("{{\"about\":{},\"document\":{document}}}", Value::to_string(&about)))

@@ -22,7 +22,7 @@ pub(crate) mod write;
 pub(crate) use brief::brief;
 pub(crate) use de::{raise, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
-pub(crate) use former::{is_same, successors, with_former_names};
+pub(crate) use former::{successors, with_former_names};
 pub(crate) use problem::{Problem, nearest};
 pub(crate) use tree::{Kind, Name, Node, Place, Source};
 pub(crate) use variants::variants;

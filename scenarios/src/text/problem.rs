@@ -6,6 +6,7 @@ use std::fmt;
 use serde::de::{Error, Expected, Unexpected};
 use sim_core::lists::CollectVec as _;
 
+use crate::text::former::successors;
 use crate::text::tree::{Node, Place};
 
 /// What is wrong, where, and what would be right. Boxed, because most values are right.
@@ -180,7 +181,9 @@ impl Error for Problem {
         Problem::unknown("name", variant, expected)
     }
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Problem {
-        Problem::unknown("field", field, expected)
+        // serde lists the former names, too.
+        let is_current = |name: &&str| !successors(name).any(|own| expected.contains(&own));
+        Problem::unknown("field", field, &expected.iter().copied().filter(is_current).collect::<Vec<_>>())
     }
     fn missing_field(field: &'static str) -> Problem {
         Problem::new(format!("missing field `{field}`")).help(format!("add `{field}: …`"))

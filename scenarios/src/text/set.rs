@@ -1,7 +1,7 @@
 //! Overrides: `path=value` put into a tree before it is read, so that what is wrong with one is shown in its own text. `path+=value`
 //! adds to a list.
 
-use crate::text::is_same;
+use crate::text::former::is_same;
 use crate::text::parse;
 use crate::text::path::{self, Segment, Step};
 use crate::text::problem::{Problem, nearest};

@@ -103,9 +103,10 @@ impl Node {
     /// A field's value, or a map's entry, by name.
     pub(crate) fn field(&self, wanted: &str) -> Option<&Node> {
         match &self.kind {
-            Kind::Record(_, fields) => {
-                fields.iter().find(|(name, _)| super::is_same(&name.text, wanted)).map(|(_, value)| value)
-            }
+            Kind::Record(_, fields) => fields
+                .iter()
+                .find(|(name, _)| super::former::is_same(&name.text, wanted))
+                .map(|(_, value)| value),
             Kind::Map(entries) => {
                 let is =
                     |key: &Node| matches!(&key.kind, Kind::Text(text) | Kind::Word(text) if text == wanted);

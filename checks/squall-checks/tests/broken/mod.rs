@@ -124,19 +124,19 @@ const TABLE: &[Row] = &[
         stores::diverging,
     ),
     (
-        &["k-staleness", "t-staleness"],
+        &["staleness", "k-staleness", "t-staleness"],
         (SESSIONS, "staleness_is_what_counting_gives"),
         "a replica that lags answers",
         objects::register,
     ),
     (
-        &["lost-writes", "resurrected-writes"],
+        &["durability", "lost-writes", "resurrected-writes"],
         (WORKLOADS, "a_write_is_gone_if_the_last_read_saw_what_was_certainly_before_it"),
         "the last writes are rolled back",
         stores::rolled_back,
     ),
     (
-        &["lost-updates"],
+        &["updates", "lost-updates"],
         ("src/weak/updates.rs", "as_the_twin_says"),
         "a write is taken that does not know what it replaces",
         stores::unknowing,
@@ -146,7 +146,7 @@ const TABLE: &[Row] = &[
 /// The answer to the question by this name.
 fn asked(name: &str, history: History) -> &'static str {
     let bounds = match name {
-        "k-staleness" => Bounds { versions: Some(0), ..Bounds::default() },
+        "staleness" | "k-staleness" => Bounds { versions: Some(0), ..Bounds::default() },
         "t-staleness" => Bounds { age: Some(Span::ZERO), ..Bounds::default() },
         _ => Bounds::default(),
     };
