@@ -70,13 +70,8 @@ fn types() -> String {
          `Needs`. Each type is followed by those in it.\n",
     );
     for own in catalogue::types_in(&[Scenario::SHAPE, compare::file::SHAPE, Needs::SHAPE]) {
-        text += &format!(
-            "\n### {}{}\n\n{}\n\n{}",
-            own.name,
-            catalogue::owners(&own),
-            cell(own.text),
-            table(&own)
-        );
+        text +=
+            &format!("\n### {}{}\n\n{}\n\n{}", own.name, catalogue::owner(&own), cell(own.text), table(&own));
     }
     text
 }

@@ -122,7 +122,7 @@ fn variants_called(types: &[Description], name: &str) -> Vec<String> {
     for own in types.iter().filter(|own| own.is_enum && !types::is_models(own)) {
         for variant in own.members.iter().filter(|variant| variant.name == name) {
             let kind = own.name.trim_end_matches("Spec").to_lowercase();
-            said.push(format!("{kind}{} {}", types::owners(own), describe_member(variant, true)));
+            said.push(format!("{kind}{} {}", types::owner(own), describe_member(variant, true)));
             said.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
         }
     }

@@ -19,7 +19,7 @@ use sim_core::lists::CollectVec as _;
 
 pub use self::explain::explain;
 pub use self::glossary::GLOSSARY;
-pub use self::types::{owners, types_in};
+pub use self::types::{owner, types_in};
 use crate::library;
 use crate::presets::PRESETS;
 use crate::schema::registry::{self, Entry};

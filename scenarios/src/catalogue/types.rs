@@ -1,7 +1,6 @@
 //! The types of scenario files: which there are, the paths of their fields, and their descriptions as text.
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
-use sim_core::lists::CollectVec as _;
 
 use crate::schema::{ModelSpec, Scenario};
 
@@ -30,15 +29,19 @@ fn reach(shape: Shape, found: &mut Vec<Description>) {
     }
 }
 
-/// The models whose settings hold a type, if another type has its name: ` (of Raft, Service)`. Else nothing.
+/// The model whose settings hold a type, if another type has its name: ` (of Raft)`. Else nothing.
 #[must_use]
-pub fn owners(own: &Description) -> String {
+pub fn owner(own: &Description) -> String {
     if types_in(&[Scenario::SHAPE]).iter().all(|other| other.name != own.name || other.is_same(own)) {
         return String::new();
     }
-    let holds = |model: &&Member| types_in(&[model.shape]).iter().any(|held| held.is_same(own));
-    let models = ModelSpec::SHAPE.members().iter().filter(holds).map(|model| model.name).collect_vec();
-    if models.is_empty() { String::new() } else { format!(" (of {})", models.join(", ")) }
+    // Services hold the settings of their databases, too: the smallest model is the type's own.
+    let size = |model: &Member| {
+        let held = types_in(&[model.shape]);
+        held.iter().any(|held| held.is_same(own)).then_some((held.len(), model.name))
+    };
+    let smallest = ModelSpec::SHAPE.members().iter().filter_map(size).min();
+    smallest.map(|(_, model)| format!(" (of {model})")).unwrap_or_default()
 }
 
 /// Whether a type is the list of models.
@@ -88,7 +91,7 @@ pub(super) fn field_line(name: &str, field: &Member) -> String {
 
 /// A type: its comment and its members.
 pub(super) fn describe(own: &Description) -> String {
-    let mut text = format!("{}{}: {}", own.name, owners(own), own.text);
+    let mut text = format!("{}{}: {}", own.name, owner(own), own.text);
     for member in own.members.iter() {
         text.push_str(&format!("\n  {}", describe_member(member, own.is_enum).replace('\n', "\n  ")));
     }
