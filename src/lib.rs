@@ -8,7 +8,7 @@
 //! # use serde::{Deserialize, Serialize};
 //!
 //! /// Nodes that count the requests of their clients.
-//! #[derive(Clone, Debug, Serialize, Deserialize)]
+//! #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 //! #[serde(deny_unknown_fields)]
 //! pub struct Counter {
 //!     /// First number.
