@@ -3,7 +3,7 @@
 use checks::foreign::CATALOGUE;
 use checks::{anomalies, metrics};
 use indexmap::IndexSet;
-use sim_core::describe::{Describe as _, Description};
+use sim_core::describe::{Describe as _, Description, Shape};
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
 
@@ -51,9 +51,8 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     if !said.is_empty() {
         return Ok(said.join("\n\n"));
     }
-    // A field's former name, alone or at the end of a path.
-    let (path, last) = name.split_at(name.rfind('.').map_or(0, |dot| dot + 1));
-    let renamed = successors(last).filter_map(|own| explain(&format!("{path}{own}")).ok()).collect_vec();
+    // A field's former name.
+    let renamed = successors(name).filter_map(|own| explain(own).ok()).collect_vec();
     if !renamed.is_empty() {
         return Ok(renamed.join("\n\n"));
     }
@@ -105,11 +104,13 @@ fn letters(name: &str) -> String {
     name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
 }
 
-/// The field at a path of a scenario, then the type that it holds. The path may lead through variants and items of lists.
+/// The field at a path of a scenario, then the type that it holds. The path may lead through variants, items and former names.
 fn at_path(path: &str) -> Vec<String> {
     let mut names = path.split('.').map(|name| name.split('[').next().unwrap_or(name));
-    let first = names.next().and_then(|name| Scenario::SHAPE.member(name));
-    let field = first.and_then(|first| names.try_fold(first, |outer, name| outer.shape.member(name)));
+    let member =
+        |of: Shape, name: &str| of.member(name).or_else(|| successors(name).find_map(|own| of.member(own)));
+    let first = names.next().and_then(|name| member(Scenario::SHAPE, name));
+    let field = first.and_then(|first| names.try_fold(first, |outer, name| member(outer.shape, name)));
     let Some(field) = field else { return Vec::new() };
     let is_variant = field.name.starts_with(char::is_uppercase);
     let line = if is_variant { describe_member(&field, true) } else { field_line(path, &field) };

@@ -30,7 +30,9 @@ fn what_verdicts_name_is_explained() {
         ("TokenBucket", "burst: u32"),
         ("capsule", "repeat one run"),
         ("durability", "acknowledged write"),
-        ("run.calm", "field run.quiet_period"),
+        ("run.calm", "Length of the quiet period"),
+        ("clients[].mix.popularity", "Zipf"),
+        ("keep_up", "field min_running"),
     ] {
         let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));
         assert!(text.contains(says), "{name}: {text}");
