@@ -9,6 +9,7 @@ pub mod crdt;
 pub mod detector;
 pub mod gossip;
 mod hash;
+pub mod kit;
 pub mod lease;
 mod life;
 pub mod lock;

@@ -9,8 +9,8 @@ use sim_core::peer::Peer;
 
 use super::message::{Message, Update};
 use super::server::{Ctx, Server};
-use crate::raft::machine::Machine;
-use crate::replication::log::Position;
+use crate::kit::KvStore;
+use crate::kit::replicated_log::Position;
 
 /// Most updates of a message.
 const BATCH: u64 = 256;
@@ -109,7 +109,7 @@ impl Server {
         self.asked.split_off(&(to + 1));
         self.processed = self.processed.min(to);
         if self.applied > to {
-            (self.machine, self.applied) = (Machine::new(true), 0);
+            (self.machine, self.applied) = (KvStore::new(true), 0);
             self.apply(to);
         }
     }

@@ -9,7 +9,7 @@ use sim_core::node::RequestId;
 use sim_core::peer::Peer;
 use sim_core::time::Time;
 
-use crate::replication::log::{Entry, Position};
+use crate::kit::replicated_log::{Entry, Position};
 use crate::wal::bytes::{Reader, Writer};
 
 /// The chain as the master sets it.

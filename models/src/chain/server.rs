@@ -15,9 +15,8 @@ use sim_core::time::{Span, Time};
 use super::config::Chain;
 use super::link::Next;
 use super::message::{Message, Order, Timer, Update};
-use crate::raft::entry::Command;
-use crate::raft::machine::Machine;
-use crate::replication::log::{Entry, Log};
+use crate::kit::replicated_log::{Entry, Log};
+use crate::kit::{Command, KvStore};
 use crate::wal::Journal;
 
 /// What every node is booted with.
@@ -45,7 +44,7 @@ pub struct Server {
     pub(super) journal: Journal<u64>,
     /// The updates of the objects, the paper's Hist.
     pub(super) log: Log,
-    pub(super) machine: Machine,
+    pub(super) machine: KvStore,
     /// Number of updates that are on disk, and so in the machine.
     pub(super) applied: u64,
     pub(super) order: Arc<Order>,
@@ -93,7 +92,7 @@ impl Node for Server {
             me: ctx.me(),
             journal,
             log,
-            machine: Machine::new(true),
+            machine: KvStore::new(true),
             applied: 0,
             order: Arc::default(),
             until: Time::ZERO,
@@ -154,7 +153,7 @@ impl Node for Server {
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         let is_query = request.operation.call.is_read_only();
         let whom = if is_query { self.order.tail() } else { self.order.head() };
-        if !Machine::offers(&request.operation.call) {
+        if !KvStore::offers(&request.operation.call) {
             ctx.reply(request.id, Reply::Rejected);
         } else if whom != Some(self.me) {
             ctx.reply(request.id, Reply::Redirect(whom));

@@ -13,8 +13,8 @@ use sim_core::value::{Call, Operation};
 use super::Member;
 use super::message::Order;
 use super::server::Server;
+use crate::kit::replicated_log::Log;
 use crate::model::{Held, Stored};
-use crate::replication::log::Log;
 use crate::wal::peek;
 
 /// A chain in words: `n0 → n1 → n2, n3 copies`.

@@ -7,7 +7,6 @@
 //! addition that a client tries at two replicas counts twice. A record is a delta, and after it the name of the client's update,
 //! or the replica's new name, or nothing. Not modelled: compaction of the log.
 
-use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 use sim_core::carried::Carried;
@@ -28,9 +27,10 @@ use super::message::Message;
 use super::spread::{Due, Spread};
 use super::state::{Objects, State};
 use crate::gossip::plumtree::message::Timer as Reminder;
+use crate::kit::SyncQueue;
 use crate::life::{Heard, first_number};
 use crate::wal::bytes::{Reader, Writer};
-use crate::wal::{Recovery, Ticket, Wal};
+use crate::wal::{Recovery, Wal};
 
 /// What a node is given.
 #[derive(Clone, Debug, PartialEq)]
@@ -67,7 +67,7 @@ pub struct CrdtNode {
     /// How often it has turned to others.
     turns: u32,
     wal: Wal,
-    waiting: VecDeque<(Ticket, Out)>,
+    waiting: SyncQueue<Out>,
 }
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
@@ -161,7 +161,7 @@ impl Node for CrdtNode {
             number: first,
             turns: 0,
             wal,
-            waiting: VecDeque::new(),
+            waiting: SyncQueue::new(),
         };
         node.join_tree(&config.crdt, ctx);
         node
@@ -249,10 +249,8 @@ impl Node for CrdtNode {
         if !self.wal.synced(sync, result, ctx) {
             return ctx.halt("the disk failed");
         }
-        while self.waiting.front().is_some_and(|(ticket, _)| *ticket <= self.wal.durable()) {
-            if let Some((_, out)) = self.waiting.pop_front() {
-                out.go(ctx);
-            }
+        while let Some(out) = self.waiting.pop_durable(self.wal.durable()) {
+            out.go(ctx);
         }
     }
 
@@ -309,7 +307,7 @@ impl CrdtNode {
     /// Lets something out once all that was written is durable.
     pub(super) fn leave(&mut self, out: Out, ctx: &mut Ctx<'_>) {
         if self.wal.ticket() > self.wal.durable() {
-            self.waiting.push_back((self.wal.ticket(), out));
+            self.waiting.push(self.wal.ticket(), out);
         } else {
             out.go(ctx);
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sim_core::carried::Carried;
 use sim_core::lists::CollectVec as _;
 
-use crate::raft::entry::Command;
+use crate::kit::Command;
 use crate::wal::bytes::{Reader, Writer};
 
 /// Number of a proposal. Each server has numbers of its own; 0 is lower than all of them.
@@ -259,7 +259,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::{Record, Vote};
-    use crate::raft::entry::Command;
+    use crate::kit::Command;
     use sim_core::value::{Call, Key, Operation};
 
     #[test]

@@ -62,7 +62,7 @@ impl Model for Paxos {
     }
 
     fn offers(&self, call: &Call) -> bool {
-        crate::raft::machine::Machine::offers(call)
+        crate::kit::KvStore::offers(call)
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<Shared>>> {

@@ -15,8 +15,7 @@ use sim_core::sorted::SortedMap;
 use super::config::{Paxos, Proposers};
 use super::message::{Ballot, Instance, Message, Record, Timer, Vote};
 use super::proposer::Role;
-use crate::raft::entry::Command;
-use crate::raft::machine::Machine;
+use crate::kit::{Command, KvStore};
 use crate::wal::Journal;
 
 /// What every server is booted with.
@@ -40,7 +39,7 @@ pub struct Server {
     pub(super) votes: SortedMap<Instance, Vote>,
     /// As a learner: all instances up to this one are chosen, and applied to the machine.
     pub(super) chosen: Instance,
-    pub(super) machine: Machine,
+    pub(super) machine: KvStore,
     /// As a proposer: the highest number that it has heard of.
     pub(super) seen: Ballot,
     pub(super) role: Role,
@@ -78,7 +77,7 @@ impl Node for Server {
             }
             None => {}
         });
-        let mut machine = Machine::new(true);
+        let mut machine = KvStore::new(true);
         for (_, vote) in votes.range(..=known) {
             vote.value.as_ref().map(|command| machine.apply(command, false));
         }
@@ -137,7 +136,7 @@ impl Node for Server {
 
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         let Request { id, operation, .. } = request;
-        if !Machine::offers(&operation.call) {
+        if !KvStore::offers(&operation.call) {
             return ctx.reply(id, Reply::Rejected);
         }
         if let Some(answer) = self.machine.answered(id.process, id.serial) {

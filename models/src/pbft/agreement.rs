@@ -9,7 +9,7 @@ use sim_core::sorted::SortedMap;
 use super::message::{Message, Proposal, Request, Sequence, Timer, Value, View};
 use super::record::Record;
 use super::replica::{Ctx, Replica, Waiting};
-use crate::raft::entry::Command;
+use crate::kit::Command;
 
 /// Votes for proposals of one phase: for each replica, view and digest of the latest.
 pub(super) type Votes = SortedMap<Peer, (View, u64)>;

@@ -9,7 +9,7 @@ use sim_core::sorted::SortedMap;
 use super::message::{Message, Sequence};
 use super::record::Record;
 use super::replica::{Ctx, Replica};
-use crate::raft::machine::Machine;
+use crate::kit::KvStore;
 
 /// What a replica knows of checkpoints.
 #[derive(Debug, Default)]
@@ -23,7 +23,7 @@ pub(super) struct Checkpoints {
 }
 
 impl Checkpoints {
-    pub(super) fn take(&mut self, sequence: Sequence, machine: &Machine) {
+    pub(super) fn take(&mut self, sequence: Sequence, machine: &KvStore) {
         let mut state = Vec::new();
         machine.save(&mut state);
         self.states.insert(sequence, Arc::new(state));
@@ -102,7 +102,7 @@ impl Replica {
 
     /// Takes over the state at a stable checkpoint. Returns false if the bytes are no state.
     pub(super) fn load(&mut self, sequence: Sequence, state: Arc<Vec<u8>>) -> bool {
-        let Some(machine) = Machine::load(true, &state) else { return false };
+        let Some(machine) = KvStore::load(true, &state) else { return false };
         (self.machine, self.executed) = (machine, sequence);
         if sequence > self.checkpoints.stable {
             self.forget(sequence);

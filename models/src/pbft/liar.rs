@@ -6,8 +6,7 @@ use sim_core::peer::Peer;
 use super::config::Lie;
 use super::message::{Message, Sequence, View};
 use super::replica::{Ctx, Replica};
-use crate::raft::entry::Command;
-use crate::raft::machine::Machine;
+use crate::kit::{Command, KvStore};
 
 impl Replica {
     /// Sends a message, or the lie that stands for it.
@@ -47,6 +46,6 @@ impl Replica {
     /// The answer of a store that is empty, if this is the replica's lie.
     pub(super) fn wrong_answer(&self, command: &Command) -> Option<Answer> {
         let lies = self.shared.lie(self.me) == Some(Lie::WrongAnswers);
-        if lies { Machine::default().apply(command, true) } else { None }
+        if lies { KvStore::default().apply(command, true) } else { None }
     }
 }

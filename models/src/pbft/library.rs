@@ -13,8 +13,7 @@ use sim_core::sorted::SortedMap;
 
 use super::message::{Message, Request, Timer, View};
 use super::replica::Shared;
-use crate::raft::entry::Command;
-use crate::raft::machine::Machine;
+use crate::kit::{Command, KvStore};
 
 /// The library of a client.
 #[derive(Debug)]
@@ -50,7 +49,7 @@ impl Node for Library {
 
     fn on_request(&mut self, ask: Ask, ctx: &mut Ctx<'_>) {
         let Ask { id, operation, .. } = ask;
-        if !Machine::offers(&operation.call) {
+        if !KvStore::offers(&operation.call) {
             return ctx.reply(id, Reply::Rejected);
         }
         if let Some(call) = self.calls.get_mut(&id.process)

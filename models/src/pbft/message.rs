@@ -9,7 +9,7 @@ use sim_core::history::Answer;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
-use crate::raft::entry::Command;
+use crate::kit::Command;
 
 /// A period with one primary (§4).
 pub type View = u64;

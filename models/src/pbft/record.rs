@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sim_core::peer::Peer;
 
 use super::message::{Proposal, Request, Sequence, Value, View};
-use crate::raft::entry::Command;
+use crate::kit::Command;
 use crate::wal::bytes::{Reader, Writer};
 
 /// A record on disk.
@@ -99,8 +99,8 @@ mod tests {
     use std::sync::Arc;
 
     use super::Record;
+    use crate::kit::Command;
     use crate::pbft::message::{Proposal, Request};
-    use crate::raft::entry::Command;
     use sim_core::peer::Peer;
     use sim_core::value::{Call, Key, Operation};
 

@@ -18,7 +18,7 @@ use super::checkpoint::Checkpoints;
 use super::config::{Lie, Pbft};
 use super::message::{Message, NewView, Request, Sequence, Timer, Value, View, ViewChange};
 use super::record::Record;
-use crate::raft::machine::Machine;
+use crate::kit::KvStore;
 use crate::wal::Journal;
 
 /// What every node is booted with.
@@ -67,7 +67,7 @@ pub struct Replica {
     pub(super) slots: SortedMap<Sequence, Slot>,
     /// Number of the last request that it has executed.
     pub(super) executed: Sequence,
-    pub(super) machine: Machine,
+    pub(super) machine: KvStore,
     pub(super) checkpoints: Checkpoints,
     /// The latest vote of each replica for a view.
     pub(super) changes: SortedMap<Peer, Arc<ViewChange>>,
@@ -112,7 +112,7 @@ impl Node for Replica {
             is_changing: false,
             slots: SortedMap::new(),
             executed: 0,
-            machine: Machine::new(true),
+            machine: KvStore::new(true),
             checkpoints: Checkpoints::default(),
             changes: SortedMap::new(),
             begun: None,

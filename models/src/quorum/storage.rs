@@ -3,8 +3,6 @@
 //!
 //! Not modelled: compaction of the log; the last record of a key is the one that counts.
 
-use std::collections::VecDeque;
-
 use sim_core::disk::{FileId, SyncId, SyncResult};
 use sim_core::node::Token;
 use sim_core::peer::Peer;
@@ -17,8 +15,9 @@ use super::message::{Epoch, Message, Number};
 use super::node::Ctx;
 use super::replica::{Held, Hint};
 use super::versions::{Cell, Dot, Object, Past, Stamp, Version};
+use crate::kit::SyncQueue;
 use crate::wal::bytes::{Reader, Writer};
-use crate::wal::{Recovery, Ticket, Wal};
+use crate::wal::{Recovery, Wal};
 
 /// The files of the write-ahead log.
 const FILES: [FileId; 2] = [0, 1];
@@ -30,7 +29,7 @@ pub(super) struct Storage {
     wal: Option<Wal>,
     /// Nobody waits for syncs.
     hasty: bool,
-    deferred: VecDeque<(Ticket, Peer, Message)>,
+    deferred: SyncQueue<(Peer, Message)>,
 }
 
 /// What a disk holds.
@@ -55,7 +54,7 @@ impl Storage {
         let mut attempts = Attempts::default();
         let hasty = quorum.persistence != Persistence::Synced;
         if quorum.persistence == Persistence::Memory {
-            let storage = Storage { wal: None, hasty, deferred: VecDeque::new() };
+            let storage = Storage { wal: None, hasty, deferred: SyncQueue::new() };
             return Restored { storage, held, hints, attempts, epoch, refused: false };
         }
         let opened = Wal::open(FILES, true, ctx);
@@ -80,7 +79,7 @@ impl Storage {
                 Some(home) => drop(hints.insert((home, object), Hint { cell, number })),
             }
         }
-        let storage = Storage { wal: Some(wal), hasty, deferred: VecDeque::new() };
+        let storage = Storage { wal: Some(wal), hasty, deferred: SyncQueue::new() };
         Restored { storage, held, hints, attempts, epoch, refused }
     }
 
@@ -129,7 +128,7 @@ impl Storage {
     pub(super) fn send(&mut self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         match &self.wal {
             Some(wal) if !self.hasty && wal.ticket() > wal.durable() => {
-                self.deferred.push_back((wal.ticket(), to, message));
+                self.deferred.push(wal.ticket(), (to, message));
             }
             _ => ctx.send(to, message),
         }
@@ -142,11 +141,7 @@ impl Storage {
 
     /// The next message that waits no more.
     pub(super) fn released(&mut self) -> Option<(Peer, Message)> {
-        let durable = self.wal.as_ref()?.durable();
-        if self.deferred.front().is_none_or(|(ticket, ..)| *ticket > durable) {
-            return None;
-        }
-        self.deferred.pop_front().map(|(_, to, message)| (to, message))
+        self.deferred.pop_durable(self.wal.as_ref()?.durable())
     }
 }
 

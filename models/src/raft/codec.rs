@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use sim_core::peer::Peer;
 
-use super::entry::{Command, Entry, Index, Payload, Position, Term};
+use super::entry::{Entry, Index, Payload, Position, Term};
 use super::membership::Membership;
 use super::snapshot::Snapshot;
+use crate::kit::Command;
 use crate::wal;
 use crate::wal::bytes::{Count, Reader, Sink, Writer};
 
@@ -138,7 +139,8 @@ fn peer(raw: u64) -> Option<Peer> {
 #[cfg(test)]
 mod tests {
     use super::{Record, peer, read, wal, write_entry, write_promise, write_snapshot};
-    use crate::raft::entry::{Command, Entry, Payload, Position};
+    use crate::kit::Command;
+    use crate::raft::entry::{Entry, Payload, Position};
     use crate::raft::membership::Membership;
     use crate::raft::snapshot::Snapshot;
     use sim_core::peer::Peer;

@@ -12,13 +12,11 @@ use std::slice;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use sim_core::carried::Carried;
 use sim_core::fingerprint::content;
-use sim_core::value::Operation;
 
 use super::membership::Membership;
 pub use super::numbers::{Index, Term};
-use crate::wal::bytes::{Reader, Sink, Writer};
+pub use crate::kit::Command;
 
 /// One entry.
 #[derive(Debug)]
@@ -91,44 +89,6 @@ pub enum Payload {
     Command(Command),
     /// The membership from here on.
     Membership(Arc<Membership>),
-}
-
-/// A client's operation, and whose it is.
-#[derive(Clone, Debug, PartialEq, Hash)]
-pub struct Command {
-    /// The client's logical process: one session each.
-    pub process: u32,
-    /// The operation's number within it.
-    pub serial: u32,
-    /// What is asked.
-    pub operation: Operation,
-}
-
-impl Command {
-    /// Writes it as part of a record.
-    #[inline]
-    pub fn write<S: Sink>(&self, writer: &mut Writer<'_, S>) {
-        writer.number(u64::from(self.process));
-        writer.number(u64::from(self.serial));
-        writer.operation(&self.operation);
-    }
-
-    /// The value that it brings, if any.
-    pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
-        if let Some(value) = self.operation.call.value() {
-            tell(Carried::Value(value));
-        }
-    }
-
-    /// Reads it back; `None` if the bytes are something else.
-    #[must_use]
-    pub fn read(reader: &mut Reader<'_>) -> Option<Command> {
-        Some(Command {
-            process: u32::try_from(reader.number()?).ok()?,
-            serial: u32::try_from(reader.number()?).ok()?,
-            operation: reader.operation()?,
-        })
-    }
 }
 
 /// A place of a log with everything before it: index, term, and the digest of all entries up to it.

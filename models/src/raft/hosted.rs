@@ -11,9 +11,10 @@ use sim_core::peer::Peer;
 use sim_core::value::{Call, Operation, Value};
 
 use super::config::Raft;
-use super::entry::{Command, Index, Payload, Term};
+use super::entry::{Index, Payload, Term};
 use super::message::{Message, Timer};
 use super::node::{RaftConfig, RaftNode, Role};
+use crate::kit::Command;
 
 /// The server, and how far its host has taken the records.
 #[derive(Debug)]

@@ -12,7 +12,7 @@
 //! | §7, D 5: snapshots | [`snapshot`] |
 //! | §6, D 4: membership | [`membership`], `reconfigure`, `catch_up` |
 //! | D 3.10: leadership transfer | `transfer` |
-//! | §8, D 6.3, D 6.4: clients | [`machine`], `state`, `read` |
+//! | §8, D 6.3, D 6.4: clients | [`crate::kit::KvStore`], `state`, `read` |
 //! | servers inside nodes of other models | `hosted` |
 //!
 //! A number with D is of the dissertation.
@@ -144,7 +144,7 @@ impl Model for Raft {
     }
 
     fn offers(&self, call: &Call) -> bool {
-        machine::Machine::offers(call)
+        crate::kit::KvStore::offers(call)
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<RaftNode as Node>::Config>> {

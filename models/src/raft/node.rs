@@ -13,10 +13,9 @@ use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
 
 use super::config::{Raft, Reads};
-use super::entry::{Command, Entry, Index, Payload, Term};
+use super::entry::{Entry, Index, Payload, Term};
 use super::follower::Early;
 use super::log::Log;
-use super::machine::Machine;
 use super::membership::Membership;
 use super::message::{Message, Timer};
 use super::progress::Leading;
@@ -24,6 +23,7 @@ use super::read::Asked;
 use super::snapshot::{Incoming, Snapshot};
 use super::state::State;
 use super::storage::{Deferred, Restored, Storage};
+use crate::kit::{Command, KvStore};
 use crate::wal::Recovery;
 
 /// What every server of a cluster is booted with.
@@ -201,7 +201,7 @@ impl Node for RaftNode {
     }
 
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
-        if !Machine::offers(&request.operation.call) {
+        if !KvStore::offers(&request.operation.call) {
             return ctx.reply(request.id, Reply::Rejected);
         }
         if request.operation.call.is_read_only() && self.shared.raft.reads != Reads::Log {
@@ -257,7 +257,7 @@ impl RaftNode {
             incoming: None,
             commit: 0,
             applied: 0,
-            state: State::new(Machine::new(config.raft.sessions), 0),
+            state: State::new(KvStore::new(config.raft.sessions), 0),
             memberships: vec![(0, Arc::new(first))],
             deadline: Time::ZERO,
             armed: None,
@@ -287,7 +287,7 @@ impl RaftNode {
         (self.term, self.vote) = (restored.term, restored.vote);
         self.log = restored.log;
         if let Some(snapshot) = restored.snapshot {
-            let Some(machine) = Machine::load(self.shared.raft.sessions, &snapshot.state) else {
+            let Some(machine) = KvStore::load(self.shared.raft.sessions, &snapshot.state) else {
                 return false;
             };
             let index = snapshot.position.index;
@@ -375,7 +375,7 @@ impl RaftNode {
 
     /// The state machine, with everything applied.
     #[inline]
-    pub(super) fn machine(&self) -> RefMut<'_, Machine> {
+    pub(super) fn machine(&self) -> RefMut<'_, KvStore> {
         self.state.at(&self.log, self.applied)
     }
 

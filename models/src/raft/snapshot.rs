@@ -12,13 +12,13 @@ use sim_core::peer::Peer;
 use super::config::Bug;
 use super::entry::{Index, Position, Term};
 use super::log::Log;
-use super::machine::Machine;
 use super::membership::Membership;
 use super::message::{Chunk, Message, Timer};
 use super::node::RaftNode;
 use super::progress::Replication;
 use super::state::State;
 use super::storage::Deferred;
+use crate::kit::KvStore;
 
 /// The state at a place of the log.
 #[derive(Clone, Debug, PartialEq)]
@@ -133,7 +133,7 @@ impl RaftNode {
             return self.answer_chunk(from, index, received, false, ctx);
         }
         let Some(incoming) = self.incoming.take() else { return };
-        let Some(machine) = Machine::load(self.shared.raft.sessions, &incoming.bytes) else { return };
+        let Some(machine) = KvStore::load(self.shared.raft.sessions, &incoming.bytes) else { return };
         let (position, membership) = (chunk.position, chunk.membership.clone());
         self.install(Arc::new(Snapshot { position, membership, state: incoming.bytes.into() }), machine, ctx);
         self.answer_chunk(from, index, received, true, ctx);
@@ -150,7 +150,7 @@ impl RaftNode {
     }
 
     /// The state becomes the snapshot's. Entries behind it stay if the log holds its last entry (§7).
-    fn install(&mut self, snapshot: Arc<Snapshot>, machine: Machine, ctx: &mut Ctx<'_>) {
+    fn install(&mut self, snapshot: Arc<Snapshot>, machine: KvStore, ctx: &mut Ctx<'_>) {
         ctx.mark("snapshot installed");
         let position = snapshot.position;
         if self.log.term(position.index) == Some(position.term) {

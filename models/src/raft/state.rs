@@ -10,7 +10,7 @@ use sim_core::history::Answer;
 
 use super::entry::{Index, Payload};
 use super::log::Log;
-use super::machine::Machine;
+use crate::kit::KvStore;
 
 /// The state machine, and how far it has been brought.
 #[derive(Debug)]
@@ -18,19 +18,19 @@ pub(super) struct State(RefCell<Brought>);
 
 #[derive(Debug)]
 struct Brought {
-    machine: Machine,
+    machine: KvStore,
     to: Index,
 }
 
 impl State {
     /// This machine, which has everything up to this place.
-    pub(super) fn new(machine: Machine, to: Index) -> State {
+    pub(super) fn new(machine: KvStore, to: Index) -> State {
         State(RefCell::new(Brought { machine, to }))
     }
 
     /// The machine with everything applied up to a place.
     #[inline]
-    pub(super) fn at(&self, log: &Log, applied: Index) -> RefMut<'_, Machine> {
+    pub(super) fn at(&self, log: &Log, applied: Index) -> RefMut<'_, KvStore> {
         let mut brought = self.0.borrow_mut();
         if brought.to < applied {
             brought.bring(log, applied);
@@ -74,9 +74,10 @@ mod tests {
     use std::sync::Arc;
 
     use super::State;
-    use crate::raft::entry::{Command, Entry, Payload};
+    use crate::kit::Command;
+    use crate::kit::KvStore;
+    use crate::raft::entry::{Entry, Payload};
     use crate::raft::log::Log;
-    use crate::raft::machine::Machine;
     use proptest::prelude::{any, prop_oneof};
     use sim_core::value::{Call, Key, Operation};
 
@@ -98,8 +99,8 @@ mod tests {
                 (0u64..3, 0u32..30, 0i64..9, prop_oneof!["apply", "apply", "answer", "look", "compact", "cut"]), 1..80),
             sessions in any::<bool>(),
         ) {
-            let (mut log, mut twin) = (Log::default(), Machine::new(sessions));
-            let mut state = State::new(Machine::new(sessions), 0);
+            let (mut log, mut twin) = (Log::default(), KvStore::new(sessions));
+            let mut state = State::new(KvStore::new(sessions), 0);
             for (index, (key, serial, number, what)) in (1..).zip(steps) {
                 let command = command(key, serial, number);
                 log.append(Arc::new(Entry::new(index, 1, Payload::Command(command.clone()))));

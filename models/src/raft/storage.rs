@@ -3,7 +3,6 @@
 //!
 //! The bytes are the write-ahead log's ([`crate::wal`]).
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::disk::{Disk, FileId, SyncId, SyncResult};
@@ -16,6 +15,7 @@ use super::entry::{Entry, Index, Term};
 use super::log::Log;
 use super::message::{Message, Timer};
 use super::snapshot::Snapshot;
+use crate::kit::SyncQueue;
 use crate::wal::{Recovery, Ticket, Wal};
 
 /// The files of the write-ahead log.
@@ -40,9 +40,9 @@ pub(super) struct Storage {
     /// Nobody waits for syncs.
     hasty: bool,
     forgets_votes: bool,
-    deferred: VecDeque<(Ticket, Deferred)>,
+    deferred: SyncQueue<Deferred>,
     /// The log's end after each append that is not durable yet.
-    ends: VecDeque<(Ticket, Index)>,
+    ends: SyncQueue<Index>,
     durable_index: Index,
 }
 
@@ -65,8 +65,8 @@ impl Storage {
             wal: None,
             hasty: raft.persistence != Persistence::Synced,
             forgets_votes: raft.bug == Some(Bug::ForgetsVotes),
-            deferred: VecDeque::new(),
-            ends: VecDeque::new(),
+            deferred: SyncQueue::new(),
+            ends: SyncQueue::new(),
             durable_index: 0,
         };
         let mut restored = Restored::default();
@@ -117,7 +117,7 @@ impl Storage {
         for entry in entries {
             wal.append_record(ctx, entry);
         }
-        self.ends.push_back((wal.ticket(), end));
+        self.ends.push(wal.ticket(), end);
     }
 
     /// The log is durable so far, for what it is worth before the next sync: it is what a run begins with.
@@ -129,7 +129,7 @@ impl Storage {
     pub(super) fn cut(&mut self, from: Index) {
         let last = from.saturating_sub(1);
         self.durable_index = self.durable_index.min(last);
-        self.ends.iter_mut().for_each(|(_, end)| *end = last.min(*end));
+        self.ends.iter_mut().for_each(|end| *end = last.min(*end));
     }
 
     /// How far the log is durable, given where it ends.
@@ -163,14 +163,13 @@ impl Storage {
         let Some(wal) = &self.wal else { return };
         let (ticket, under_way) = (wal.ticket(), wal.under_way());
         // Of several appends accepted within one sync, the last says it all.
-        if let Deferred::Accept { to, term, .. } = &what
-            && let Some((earlier, Deferred::Accept { to: other, term: before, .. })) = self.deferred.back()
-            && (other, before) == (to, term)
-            && (*earlier > under_way) == (ticket > under_way)
-        {
-            self.deferred.pop_back();
+        if let Deferred::Accept { to, term, .. } = &what {
+            self.deferred.drop_last_if(|earlier, last| {
+                matches!(last, Deferred::Accept { to: other, term: before, .. } if (other, before) == (to, term))
+                    && (earlier > under_way) == (ticket > under_way)
+            });
         }
-        self.deferred.push_back((ticket, what));
+        self.deferred.push(ticket, what);
     }
 
     /// A sync ended. Answers whether the disk could do it.
@@ -180,12 +179,8 @@ impl Storage {
         if !wal.synced(sync, result, ctx) {
             return false;
         }
-        let durable = wal.durable();
-        while let Some(&(ticket, end)) = self.ends.front()
-            && ticket <= durable
-        {
+        while let Some(end) = self.ends.pop_durable(wal.durable()) {
             self.durable_index = end;
-            self.ends.pop_front();
         }
         true
     }
@@ -194,8 +189,7 @@ impl Storage {
     #[inline]
     pub(super) fn released(&mut self) -> Option<Deferred> {
         let durable = self.wal.as_ref().map_or(Ticket::MAX, Wal::durable);
-        let due = self.deferred.front().is_some_and(|(ticket, _)| *ticket <= durable);
-        if due { self.deferred.pop_front().map(|(_, what)| what) } else { None }
+        self.deferred.pop_durable(durable)
     }
 
     /// Writes down how much is durable, so that damage to it will be known for damage.
@@ -222,7 +216,7 @@ impl Storage {
             wal.append_record(ctx, entry);
         }
         wal.complete(ctx);
-        self.ends.push_back((wal.ticket(), log.last_index()));
+        self.ends.push(wal.ticket(), log.last_index());
         wal.sync(ctx);
     }
 

@@ -15,12 +15,11 @@ use sim_core::value::Operation;
 
 use super::config::{Fencing, Reads, Replication};
 use super::failover::Race;
-use super::log::{Entry, Log, Position};
 use super::message::{Message, Timer};
 use super::primary::Leading;
+use crate::kit::replicated_log::{Entry, Log, Position};
+use crate::kit::{Command, KvStore};
 use crate::lease::{self, Claim, News, Terms};
-use crate::raft::entry::Command;
-use crate::raft::machine::Machine;
 use crate::wal::Journal;
 
 /// What every database is booted with.
@@ -43,7 +42,7 @@ pub struct Database {
     pub(super) log: Log,
     /// Number of entries on disk.
     pub(super) durable: u64,
-    pub(super) machine: Machine,
+    pub(super) machine: KvStore,
     /// Number of entries that reads see.
     pub(super) applied: u64,
     /// The latest epoch that it knows, and the primary of it.
@@ -83,7 +82,7 @@ impl Node for Database {
             claim: Claim::new(Peer::node(shared.databases), terms),
             journal,
             durable: log.end(),
-            machine: Machine::new(true),
+            machine: KvStore::new(true),
             applied: 0,
             epoch: log.last().epoch,
             log,
@@ -147,7 +146,7 @@ impl Node for Database {
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         self.check_lease(ctx);
         let Request { id, operation, token, .. } = request;
-        if !Machine::offers(&operation.call) {
+        if !KvStore::offers(&operation.call) {
             return ctx.reply(id, Reply::Rejected);
         }
         let reads = operation.call.is_read_only();

@@ -9,8 +9,8 @@ use sim_core::sorted::SortedMap;
 
 use super::config::{Fencing, Replication};
 use super::database::{Ctx, Database, Shared, patience};
-use super::log::Position;
 use super::message::{Message, Timer};
+use crate::kit::replicated_log::Position;
 use crate::lease::{Lock, Token};
 
 /// What a candidate knows.
@@ -121,8 +121,8 @@ mod tests {
     use sim_core::sorted::SortedMap;
 
     use super::may_lead;
+    use crate::kit::replicated_log::Position;
     use crate::replication::config::{Commit, Replication};
-    use crate::replication::log::Position;
     use sim_core::peer::Peer;
 
     #[test]

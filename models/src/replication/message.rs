@@ -7,7 +7,7 @@ use sim_core::carried::Carried;
 use sim_core::lists::CollectVec as _;
 use sim_core::words::in_words;
 
-use super::log::{Entry, Position};
+use crate::kit::replicated_log::{Entry, Position};
 use crate::lease;
 
 /// Messages of a cluster with a primary.

@@ -94,7 +94,7 @@ impl Model for Replication {
     }
 
     fn offers(&self, call: &Call) -> bool {
-        crate::raft::machine::Machine::offers(call)
+        crate::kit::KvStore::offers(call)
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {

@@ -15,9 +15,9 @@ use sim_core::time::{Span, Time};
 
 use super::config::{Commit, Fencing, Reads, WaitPoint};
 use super::database::{Ctx, Database, told};
-use super::log::{Entry, Position};
 use super::message::{Message, Timer};
-use crate::raft::entry::Command;
+use crate::kit::Command;
+use crate::kit::replicated_log::{Entry, Position};
 
 /// Time after which the primary repeats what a replica has not confirmed.
 const RESEND: Span = Span::secs(1);

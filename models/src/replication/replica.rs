@@ -7,9 +7,9 @@ use sim_core::time::Span;
 
 use super::config::Confirm;
 use super::database::{Ctx, Database};
-use super::log::{Entry, Position};
 use super::message::{Message, Timer};
-use crate::raft::machine::Machine;
+use crate::kit::KvStore;
+use crate::kit::replicated_log::{Entry, Position};
 
 impl Database {
     /// Asks the holder of the lock for its log, unless that has begun to arrive.
@@ -92,7 +92,7 @@ impl Database {
         self.durable = self.durable.min(to);
         self.journal.waiting().for_each(|end| *end = to.min(*end));
         if self.applied > to {
-            (self.machine, self.applied) = (Machine::new(true), 0);
+            (self.machine, self.applied) = (KvStore::new(true), 0);
             self.apply(to);
         }
     }

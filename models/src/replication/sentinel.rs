@@ -13,8 +13,8 @@ use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::time::{Span, Time};
 
 use super::database::Shared;
-use super::log::Position;
 use super::message::{Message, Timer};
+use crate::kit::replicated_log::Position;
 use crate::lease::{self, Lock};
 
 /// A sentinel.

@@ -13,7 +13,7 @@ use sim_core::value::{Call, Operation};
 
 use super::Member;
 use super::database::Database;
-use super::log::Log;
+use crate::kit::replicated_log::Log;
 use crate::lease::{Lock, stored};
 use crate::model::{ReplicaState, Replicas, Stored};
 use crate::wal::peek;

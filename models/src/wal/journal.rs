@@ -1,11 +1,10 @@
 //! A write-ahead log with a queue of what waits until its records are durable.
 
-use std::collections::VecDeque;
-
 use sim_core::disk::{Disk, FileId, SyncId, SyncResult};
 use sim_core::node::Context;
 
-use super::{Opened, Recovery, Ticket, Wal};
+use super::{Opened, Recovery, Wal};
+use crate::kit::SyncQueue;
 
 /// The files of the log.
 const FILES: [FileId; 2] = [0, 1];
@@ -14,7 +13,7 @@ const FILES: [FileId; 2] = [0, 1];
 #[derive(Debug)]
 pub(crate) struct Journal<W> {
     wal: Wal,
-    waiting: VecDeque<(Ticket, W)>,
+    waiting: SyncQueue<W>,
 }
 
 /// Hands over the records on a disk, oldest first, without touching it. Returns whether a node can boot from it.
@@ -35,7 +34,7 @@ impl<W> Journal<W> {
         }
         let bytes = ctx.read(wal.file());
         records.into_iter().map(|range| &bytes[range]).for_each(record);
-        Journal { wal, waiting: VecDeque::new() }
+        Journal { wal, waiting: SyncQueue::new() }
     }
 
     /// Appends a record.
@@ -45,7 +44,7 @@ impl<W> Journal<W> {
 
     /// Queues something until all records so far are durable. [`Journal::released`] returns it then, perhaps at once.
     pub(crate) fn wait<M, T>(&mut self, what: W, ctx: &mut Context<'_, M, T>) {
-        self.waiting.push_back((self.wal.ticket(), what));
+        self.waiting.push(self.wal.ticket(), what);
         self.wal.sync(ctx);
     }
 
@@ -65,8 +64,7 @@ impl<W> Journal<W> {
 
     /// The next item whose records are durable.
     pub(crate) fn released(&mut self) -> Option<W> {
-        let due = self.waiting.front().is_some_and(|(ticket, _)| *ticket <= self.wal.durable());
-        if due { self.waiting.pop_front().map(|(_, what)| what) } else { None }
+        self.waiting.pop_durable(self.wal.durable())
     }
 
     /// Whether something waits.
@@ -76,6 +74,6 @@ impl<W> Journal<W> {
 
     /// All items that wait.
     pub(crate) fn waiting(&mut self) -> impl Iterator<Item = &mut W> {
-        self.waiting.iter_mut().map(|(_, what)| what)
+        self.waiting.iter_mut()
     }
 }

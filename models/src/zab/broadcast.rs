@@ -9,8 +9,8 @@ use sim_core::time::Time;
 
 use super::message::{Message, Timer};
 use super::server::{Ctx, Role, Server};
-use crate::raft::entry::Command;
-use crate::replication::log::{Entry, Position};
+use crate::kit::Command;
+use crate::kit::replicated_log::{Entry, Position};
 
 /// Most transactions that a leader repeats at a time.
 const BATCH: usize = 256;

@@ -7,8 +7,8 @@ use sim_core::carried::Carried;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 
-use crate::raft::entry::Command;
-use crate::replication::log::{Entry, Position};
+use crate::kit::Command;
+use crate::kit::replicated_log::{Entry, Position};
 use crate::wal::bytes::{Reader, Writer};
 
 /// A candidate for leadership. The greatest has the latest history: the last epoch that began with it there, its last

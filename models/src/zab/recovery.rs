@@ -10,7 +10,7 @@ use sim_core::peer::Peer;
 use super::broadcast::{Follower, Following, Leading};
 use super::message::{Message, Timer};
 use super::server::{Ctx, Role, Server};
-use crate::replication::log::{Entry, Position};
+use crate::kit::replicated_log::{Entry, Position};
 
 impl Server {
     /// Phase 1, step 1: tells the leader which epoch it has promised.

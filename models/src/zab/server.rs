@@ -16,9 +16,8 @@ use super::broadcast::{Following, Leading};
 use super::config::{Reads, Zab};
 use super::election::Election;
 use super::message::{Epochs, Message, Timer};
-use crate::raft::entry::Command;
-use crate::raft::machine::Machine;
-use crate::replication::log::{Entry, Log, Position};
+use crate::kit::replicated_log::{Entry, Log, Position};
+use crate::kit::{Command, KvStore};
 use crate::wal::Journal;
 
 /// What every server is booted with.
@@ -43,7 +42,7 @@ pub struct Server {
     pub(super) log: Log,
     /// Number of transactions that it has delivered to its machine.
     pub(super) delivered: u64,
-    pub(super) machine: Machine,
+    pub(super) machine: KvStore,
     /// Number of elections that it has begun or joined.
     pub(super) round: u64,
     pub(super) role: Role,
@@ -99,7 +98,7 @@ impl Node for Server {
             promised_to: None,
             log,
             delivered: 0,
-            machine: Machine::new(true),
+            machine: KvStore::new(true),
             round: 0,
             role: Role::Looking(Election::default()),
             asked: SortedMap::new(),
@@ -151,7 +150,7 @@ impl Node for Server {
 
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         let Request { id, operation, token, .. } = request;
-        if !Machine::offers(&operation.call) {
+        if !KvStore::offers(&operation.call) {
             return ctx.reply(id, Reply::Rejected);
         }
         if !self.serves() {

@@ -12,8 +12,8 @@ use sim_core::value::{Call, Operation};
 
 use super::message::{Epochs, told};
 use super::server::{Role, Server};
+use crate::kit::replicated_log::Log;
 use crate::model::{Held, Stored};
-use crate::replication::log::Log;
 use crate::wal::peek;
 
 /// Number of the last transactions that a view shows.

@@ -1,0 +1,230 @@
+//! A log that one primary writes and replicas copy. Primary-backup, chain replication and Zab use it.
+//!
+//! An epoch begins with each new primary, as PostgreSQL's timelines do. Only one primary writes entries of an epoch, so two
+//! logs that have an entry of one epoch at one index are equal up to there.
+
+use std::fmt;
+use std::sync::Arc;
+
+use sim_core::lists::CollectVec as _;
+use sim_core::node::Token;
+
+use crate::kit::Command;
+use crate::survivors::WriteId;
+use crate::wal::bytes::{Reader, Writer};
+
+/// A place in the log. The log whose last position is greater has everything that replicas confirmed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Position {
+    /// Epoch of the entry: the token of its primary's lease. 0 before the first entry.
+    pub epoch: u64,
+    /// Number of entries up to and with this one.
+    pub index: u64,
+}
+
+/// An entry of the log.
+#[derive(Clone, Debug, PartialEq, Hash)]
+pub struct Entry {
+    /// Epoch in which it was written.
+    pub epoch: u64,
+    /// The client's write; nothing in the entry that opens an epoch.
+    pub command: Option<Command>,
+}
+
+/// One node's copy of the log.
+#[derive(Clone, Debug, Default)]
+pub struct Log {
+    entries: Vec<Arc<Entry>>,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.epoch, self.index)
+    }
+}
+
+impl fmt::Display for Entry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.command {
+            Some(command) => write!(f, "{}", command.operation),
+            None => write!(f, "begin epoch {}", self.epoch),
+        }
+    }
+}
+
+impl Position {
+    /// The bytes that a client's session brings back with its next request.
+    #[must_use]
+    pub fn token(self) -> Token {
+        [self.epoch.to_le_bytes(), self.index.to_le_bytes()].concat().into()
+    }
+
+    /// The position in these bytes.
+    #[must_use]
+    pub fn from_token(token: &[u8]) -> Option<Position> {
+        let (epoch, index) = token.split_first_chunk()?;
+        let index = index.try_into().ok()?;
+        Some(Position { epoch: u64::from_le_bytes(*epoch), index: u64::from_le_bytes(index) })
+    }
+}
+
+impl Log {
+    /// Number of entries.
+    #[must_use]
+    pub fn end(&self) -> u64 {
+        self.entries.len() as u64
+    }
+
+    /// The last position.
+    #[must_use]
+    pub fn last(&self) -> Position {
+        self.position(self.end()).unwrap_or_default()
+    }
+
+    /// The entry at an index, from 1 up.
+    #[must_use]
+    pub fn get(&self, index: u64) -> Option<&Arc<Entry>> {
+        self.entries.get(usize::try_from(index.checked_sub(1)?).ok()?)
+    }
+
+    /// The position of an index; `None` beyond the end.
+    #[must_use]
+    pub fn position(&self, index: u64) -> Option<Position> {
+        match index {
+            0 => Some(Position::default()),
+            index => self.get(index).map(|entry| Position { epoch: entry.epoch, index }),
+        }
+    }
+
+    /// Entries behind an index, `most` at most.
+    #[must_use]
+    pub fn behind(&self, index: u64, most: usize) -> Vec<Arc<Entry>> {
+        self.entries.iter().skip(index as usize).take(most).cloned().collect_vec()
+    }
+
+    /// Adds an entry at the end.
+    pub fn push(&mut self, entry: Arc<Entry>) {
+        self.entries.push(entry);
+    }
+
+    /// The clients' writes in it.
+    pub fn writes(&self) -> impl Iterator<Item = WriteId> {
+        let commands = self.entries.iter().filter_map(|entry| entry.command.as_ref());
+        commands.map(|command| (command.process, command.serial))
+    }
+
+    /// Removes everything behind an index. Returns the number of clients' writes among it.
+    pub fn truncate(&mut self, index: u64) -> u64 {
+        let removed = self.entries.split_off((index as usize).min(self.entries.len()));
+        removed.iter().filter(|entry| entry.command.is_some()).count() as u64
+    }
+
+    /// The last position of each epoch, oldest first: what PostgreSQL keeps in its timeline history files.
+    #[must_use]
+    pub fn history(&self) -> Vec<Position> {
+        let mut history: Vec<Position> = Vec::new();
+        for (entry, index) in self.entries.iter().zip(1..) {
+            match history.last_mut() {
+                Some(last) if last.epoch == entry.epoch => last.index = index,
+                _ => history.push(Position { epoch: entry.epoch, index }),
+            }
+        }
+        history
+    }
+
+    /// The last position that another log has too, given its history.
+    #[must_use]
+    pub fn fork(&self, theirs: &[Position]) -> Position {
+        let ours = self.history();
+        let common = |their: &Position| {
+            let own = ours.iter().find(|own| own.epoch == their.epoch)?;
+            Some(Position { epoch: own.epoch, index: own.index.min(their.index) })
+        };
+        theirs.iter().rev().find_map(common).unwrap_or_default()
+    }
+
+    /// Takes in a record from disk. A record replaces the entry of its index and everything behind it.
+    pub(crate) fn restore(&mut self, record: &[u8]) {
+        if let Some((index, entry)) = read(record)
+            && (1..=self.end() + 1).contains(&index)
+        {
+            self.truncate(index - 1);
+            self.push(Arc::new(entry));
+        }
+    }
+}
+
+impl Entry {
+    /// Writes the record of this entry at an index.
+    pub(crate) fn write(&self, index: u64, out: &mut Vec<u8>) {
+        let mut writer = Writer(out);
+        writer.number(index);
+        writer.number(self.epoch);
+        writer.byte(u8::from(self.command.is_some()));
+        if let Some(command) = &self.command {
+            command.write(&mut writer);
+        }
+    }
+
+    /// Its size in a message.
+    pub(crate) fn bytes(&self) -> u32 {
+        let mut bytes = Vec::new();
+        self.write(0, &mut bytes);
+        bytes.len() as u32
+    }
+}
+
+fn read(record: &[u8]) -> Option<(u64, Entry)> {
+    let mut reader = Reader(record);
+    let (index, epoch) = (reader.number()?, reader.number()?);
+    let command = match reader.byte()? {
+        0 => None,
+        _ => Some(Command::read(&mut reader)?),
+    };
+    reader.is_empty().then_some((index, Entry { epoch, command }))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::{Entry, Log, Position};
+    use crate::kit::Command;
+    use sim_core::value::{Call, Key, Operation};
+
+    fn log(epochs: &[u64]) -> Log {
+        let mut log = Log::default();
+        epochs.iter().for_each(|epoch| log.push(Arc::new(Entry { epoch: *epoch, command: None })));
+        log
+    }
+
+    #[test]
+    fn logs_part_behind_the_last_epoch_that_both_have() {
+        let check = |ours: &[u64], theirs: &[u64], expected: (u64, u64)| {
+            let (ours, theirs) = (log(ours), log(theirs));
+            let expected = Position { epoch: expected.0, index: expected.1 };
+            assert_eq!((ours.fork(&theirs.history()), theirs.fork(&ours.history())), (expected, expected));
+        };
+        check(&[1, 1, 1], &[1, 1, 1], (1, 3));
+        check(&[1, 1, 1, 2], &[1, 1, 1, 1, 1], (1, 3));
+        check(&[1, 1, 3, 3], &[1, 1, 2, 2, 2], (1, 2));
+        check(&[1, 2, 2, 4], &[1, 2, 3], (2, 2));
+        check(&[1], &[], (0, 0));
+    }
+
+    #[test]
+    fn a_record_replaces_what_stood_there() {
+        let operation = Operation { key: Some(Key(3)), call: Call::Write(7.into()) };
+        let write = Entry { epoch: 2, command: Some(Command { process: 5, serial: 6, operation }) };
+        let mut log = log(&[1, 1, 1]);
+        let mut bytes = Vec::new();
+        write.write(2, &mut bytes);
+        log.restore(&bytes);
+        assert_eq!(
+            (log.last(), log.get(2).map(|own| &**own)),
+            (Position { epoch: 2, index: 2 }, Some(&write))
+        );
+        log.restore(&bytes[..bytes.len() - 1]);
+        assert_eq!((log.end(), log.truncate(0)), (2, 1));
+    }
+}

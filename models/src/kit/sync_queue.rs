@@ -1,0 +1,77 @@
+//! The send-after-sync queue. A node must not acknowledge a write that a crash can still undo, so it holds the
+//! acknowledgement here until the write is durable.
+
+use std::collections::VecDeque;
+
+use crate::wal::Ticket;
+
+/// Items that wait for the write-ahead log, oldest first. Each has the ticket that must be durable before its release.
+#[derive(Debug)]
+pub(crate) struct SyncQueue<T> {
+    /// Tickets never decrease, so no item waits behind one that needs a later sync.
+    items: VecDeque<(Ticket, T)>,
+}
+
+impl<T> SyncQueue<T> {
+    pub(crate) fn new() -> SyncQueue<T> {
+        SyncQueue { items: VecDeque::new() }
+    }
+
+    /// Holds `item` until the log is durable up to `ticket`.
+    #[inline]
+    pub(crate) fn push(&mut self, ticket: Ticket, item: T) {
+        assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
+        self.items.push_back((ticket, item));
+    }
+
+    /// Removes the oldest item if its ticket is at most `durable`.
+    #[inline]
+    pub(crate) fn pop_durable(&mut self, durable: Ticket) -> Option<T> {
+        self.items.pop_front_if(|(ticket, _)| *ticket <= durable).map(|(_, item)| item)
+    }
+
+    /// Drops the newest item if the caller is about to push one that supersedes it.
+    #[inline]
+    pub(crate) fn drop_last_if(&mut self, is_superseded: impl FnOnce(Ticket, &T) -> bool) {
+        self.items.pop_back_if(|(ticket, item)| is_superseded(*ticket, item));
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.items.is_empty()
+    }
+
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut T> {
+        self.items.iter_mut().map(|(_, item)| item)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SyncQueue;
+
+    fn released(queue: &mut SyncQueue<char>, durable: u64) -> String {
+        std::iter::from_fn(|| queue.pop_durable(durable)).collect()
+    }
+
+    #[test]
+    fn items_leave_in_order_once_durable() {
+        let mut queue = SyncQueue::new();
+        for (ticket, item) in [(10, 'a'), (10, 'b'), (20, 'c'), (30, 'd')] {
+            queue.push(ticket, item);
+        }
+        assert_eq!(released(&mut queue, 9), "");
+        assert_eq!(released(&mut queue, 10), "ab");
+        queue.drop_last_if(|_, item| *item == 'c');
+        queue.drop_last_if(|ticket, _| ticket == 30);
+        assert_eq!(released(&mut queue, 30), "c");
+        assert!(queue.is_empty());
+    }
+
+    #[test]
+    #[should_panic(expected = "tickets never decrease")]
+    fn an_older_ticket_is_a_bug_of_the_caller() {
+        let mut queue = SyncQueue::new();
+        queue.push(2, ());
+        queue.push(1, ());
+    }
+}
