@@ -66,6 +66,7 @@ impl Server {
 
     /// Sends the successor what is on disk here and has not been sent to it.
     pub(super) fn stream(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.applied <= self.log.end());
         let (Some(next), Some(to)) = (&mut self.next, self.order.successor(self.me)) else { return };
         while next.sent < self.applied {
             let after = next.sent;
@@ -103,6 +104,7 @@ impl Server {
 
     /// Removes everything behind an index.
     fn rewind(&mut self, to: u64, ctx: &mut Ctx<'_>) {
+        assert!(to < self.log.end());
         ctx.mark("log rewound");
         self.log.truncate(to);
         self.journal.waiting().for_each(|end| *end = to.min(*end));

@@ -196,6 +196,7 @@ impl Node for Server {
 impl Server {
     /// The master has given a new order.
     fn follow(&mut self, order: Arc<Order>, ctx: &mut Ctx<'_>) {
+        assert!(order.epoch > self.order.epoch);
         ctx.status(order.role(self.me), order.epoch);
         self.order = order;
         self.is_connected = false;
@@ -254,6 +255,7 @@ impl Server {
     }
 
     fn finish(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(!self.is_busy);
         match self.work.pop_front() {
             Some(Task::Query(request)) => self.query(request, ctx),
             Some(Task::Update(request)) => self.update(request, ctx),
@@ -301,6 +303,7 @@ impl Server {
 
     /// Applies the log up to an index.
     pub(super) fn apply(&mut self, to: u64) {
+        assert!(to <= self.log.end());
         while self.applied < to {
             self.applied += 1;
             let command = self.log.get(self.applied).and_then(|entry| entry.command.as_ref());

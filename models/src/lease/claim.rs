@@ -198,6 +198,7 @@ impl Claim {
     }
 
     fn learn<M, T: From<Timer>>(&mut self, lock: Lock, ctx: &mut Context<'_, M, T>) -> News {
+        assert!(lock.age() >= self.lock.age());
         let is_new = lock.age() > self.lock.age();
         self.lock = lock;
         if self.until.is_some() {

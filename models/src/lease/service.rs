@@ -141,6 +141,7 @@ impl<M: From<Message>, T: From<Timer>> Service<M, T> {
 
     /// Starts the time to live anew, and confirms it once the grant is on disk.
     fn grant(&mut self, holder: Peer, sent: Time, ctx: &mut Context<'_, M, T>) {
+        assert_eq!(self.lock.holder, Some(holder));
         ctx.arm(Timer::Expiry.into(), self.grants.ttl);
         self.until = ctx.wall() + self.grants.ttl;
         self.journal.wait((holder, Message::Granted { token: self.lock.token, sent }), ctx);

@@ -37,6 +37,7 @@ impl Record {
 
     /// Carries out a write. Returns its answer.
     pub(super) fn write(&mut self, id: RequestId, call: &Call) -> Value {
+        assert!(!matches!(call, Call::Read));
         let mut answer = Value::Nil;
         match call {
             Call::Write(value) => self.value = value.clone(),

@@ -236,6 +236,7 @@ impl Worker {
 
     /// A client wants the lock, or gives it back.
     fn on_lock_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
+        assert!(self.is_for_clients());
         let id = request.id;
         let is_owner = self.job.as_ref().is_some_and(|job| job.request.id.client == id.client);
         match request.operation.call {
@@ -297,6 +298,7 @@ impl Worker {
 
     /// Gives the lock back, unless it is for one worker.
     fn give_back(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.job.is_none(), "the worker keeps the lock until its operation ends");
         if !self.is_for_one() && self.claim.is_holder() {
             self.claim.release(ctx);
             self.show(ctx);

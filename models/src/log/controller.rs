@@ -156,6 +156,7 @@ impl Controller {
     fn fence(&mut self, brokers: &[usize], ctx: &mut Ctx<'_>) {
         let mut metadata = (*self.metadata).clone();
         for broker in brokers {
+            assert!(metadata.lives[*broker] > 0, "only a broker with a session is fenced");
             ctx.mark("broker fenced");
             metadata.lives[*broker] = 0;
             for partition in &mut metadata.partitions {
@@ -221,6 +222,7 @@ impl Controller {
 
     /// Writes a new state to disk, and tells all brokers.
     fn commit(&mut self, mut metadata: Metadata, ctx: &mut Ctx<'_>) {
+        assert_eq!(metadata.version, self.metadata.version, "a change starts from the latest metadata");
         metadata.version += 1;
         self.journal.append(ctx, |out| metadata.write(out));
         self.metadata = Arc::new(metadata);

@@ -86,6 +86,8 @@ impl Broker {
         else {
             return;
         };
+        assert_eq!(replica.leader, Some(self.me));
+        assert!(replica.leading.is_none());
         let follower = |peer: Peer| {
             let caught_up = state.isr.contains(&peer).then_some(ctx.now());
             (peer, Follower { caught_up, ..Follower::default() })

@@ -46,6 +46,8 @@ impl Server {
     }
 
     fn promise(&mut self, ballot: Ballot, ctx: &mut Ctx<'_>) {
+        assert!(ballot >= self.promised);
+        assert!(ballot <= self.seen);
         if ballot > self.promised {
             self.promised = ballot;
             self.journal.append(ctx, |out| Record::Promise(ballot).write(out));
@@ -54,6 +56,7 @@ impl Server {
 
     /// Accepts a value.
     pub(super) fn vote(&mut self, instance: Instance, vote: Vote, ctx: &mut Ctx<'_>) {
+        assert!(instance > self.chosen, "a chosen value never changes");
         self.votes.insert(instance, vote.clone());
         let record = Record::Vote { instance, vote, chosen: self.chosen };
         self.journal.append(ctx, |out| record.write(out));

@@ -127,6 +127,7 @@ impl Server {
     pub(super) fn stand(&mut self, ctx: &mut Ctx<'_>) {
         let count = u64::from(self.shared.count);
         let ballot = (self.seen / count + 1) * count + self.me.index() as u64;
+        assert!(ballot > self.promised);
         let first = self.chosen + 1;
         let votes = self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())).collect();
         self.role = Role::Candidate(Campaign { ballot, first, promised: SortedSet::new(), votes });
@@ -164,7 +165,10 @@ impl Server {
 
     /// Phase 1 is complete. The leader proposes again what acceptors have accepted, and nothing in the gaps between.
     fn lead(&mut self, ctx: &mut Ctx<'_>) {
-        let Role::Candidate(campaign) = std::mem::replace(&mut self.role, Role::Follower) else { return };
+        let Role::Candidate(campaign) = std::mem::replace(&mut self.role, Role::Follower) else {
+            unreachable!("only a candidate becomes leader")
+        };
+        assert!(self.is_majority(campaign.promised.len()));
         let Campaign { ballot, first, mut votes, .. } = campaign;
         if self.shared.settings.bug == Some(Bug::IgnoresAccepted) {
             votes.clear();
@@ -210,7 +214,7 @@ impl Server {
 
     /// Phase 2a, for the next instances.
     fn propose(&mut self, values: Vec<Value>, ctx: &mut Ctx<'_>) {
-        let Role::Leader(leading) = &mut self.role else { return };
+        let Role::Leader(leading) = &mut self.role else { unreachable!("only the leader proposes") };
         if values.is_empty() {
             return;
         }

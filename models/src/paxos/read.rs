@@ -21,7 +21,7 @@ pub(super) struct Reading {
 impl Server {
     /// The leader begins a read.
     pub(super) fn read(&mut self, ask: Ask, ctx: &mut Ctx<'_>) {
-        let Role::Leader(leading) = &mut self.role else { return };
+        let Role::Leader(leading) = &mut self.role else { unreachable!("only the leader reads") };
         leading.latest_read += 1;
         let (ballot, number) = (leading.ballot, leading.latest_read);
         let after = self.chosen.max(leading.adopted);

@@ -107,6 +107,7 @@ impl Replica {
 
     /// Accepts a proposal of its view.
     pub(super) fn accept(&mut self, sequence: Sequence, value: Value, ctx: &mut Ctx<'_>) -> u64 {
+        assert!(sequence > self.checkpoints.stable, "proposals lie above the low water mark");
         if let Some(request) = value.as_ref().filter(|_| sequence > self.executed) {
             self.await_execution(request, Some(self.view), ctx);
         }

@@ -22,6 +22,7 @@ impl Replica {
 
     /// Leaves its view, and votes for another one.
     pub(super) fn leave(&mut self, view: View, ctx: &mut Ctx<'_>) {
+        assert!(view > self.view);
         ctx.mark("view change started");
         (self.view, self.is_changing) = (view, true);
         self.failures += 1;
@@ -33,6 +34,7 @@ impl Replica {
 
     /// Sends its vote, with everything that it has prepared since the last stable checkpoint.
     pub(super) fn vote(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.is_changing);
         let (view, stable) = (self.view, self.checkpoints.stable);
         let prepared = self.slots.range(stable + 1..);
         let prepared = prepared.filter_map(|(sequence, slot)| Some((*sequence, slot.prepared.clone()?)));
@@ -88,6 +90,7 @@ impl Replica {
     /// Enters a view, and accepts the proposals that follow from the votes for it: for each number since the last stable
     /// checkpoint, the value that was prepared in the latest view, or nothing. Returns their numbers and digests.
     fn begin(&mut self, new: &Arc<NewView>, ctx: &mut Ctx<'_>) -> Vec<(Sequence, u64)> {
+        assert!(new.view >= self.view);
         // It proposes nothing before it has accepted what was prepared.
         (self.view, self.is_changing, self.begun) = (new.view, true, Some(new.clone()));
         let stable = new.changes.iter().map(|vote| vote.stable).max().unwrap_or(0);

@@ -198,6 +198,7 @@ impl Broker {
 
     /// Records a change. Its publisher, if there is one, receives a confirmation when the copies have it.
     fn record(&mut self, change: Change, publisher: Option<RequestId>, ctx: &mut Ctx<'_>) {
+        assert!(self.dispatch.is_some(), "only the leader changes the queue");
         match &mut self.copies {
             Copies::Quorum(hosted, waiting) => match (hosted.propose(change.encode(), ctx), publisher) {
                 (Some(place), Some(id)) => _ = waiting.insert(place, id),

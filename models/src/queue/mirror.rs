@@ -182,6 +182,7 @@ impl Mirrors {
 
     /// As the leader: a change that the tasks have. Its publisher receives a confirmation when all mirrors have it.
     pub(super) fn record(&mut self, change: Change, publisher: Option<RequestId>, ctx: &mut Ctx<'_>) {
+        assert!(self.leads());
         self.number += 1;
         self.write(&change.encode(), ctx);
         self.journal.wait(Wait::Own(self.number), ctx);
@@ -279,6 +280,7 @@ impl Mirrors {
 
     /// Repeats changes that mirrors should have by now.
     fn repeat(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.leads());
         let kept = self.number - self.log.len() as u64;
         for (mirror, (now, before)) in &mut self.copied {
             if now == before && *now < self.number {

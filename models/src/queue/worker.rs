@@ -190,7 +190,8 @@ impl Worker {
     /// A task has ended.
     fn finish(&mut self, delivery: Delivery, well: bool, ctx: &mut Ctx<'_>) {
         ctx.disarm(Timer::Silence(delivery));
-        self.jobs.remove(&delivery);
+        let job = self.jobs.remove(&delivery);
+        assert!(job.is_some(), "a task finishes once");
         // Its work so far; the time in which it has none does not count.
         ctx.measure("task_work_ns", i64::try_from(ctx.now().since(self.since).0).unwrap_or(i64::MAX));
         self.since = ctx.now();

@@ -210,6 +210,7 @@ impl QuorumNode {
 
     /// The second round, or the only one of a write: what is to be written goes to the homes.
     fn write(&mut self, number: Number, op: &mut Coordination, ctx: &mut Ctx<'_>) {
+        assert_eq!(op.round, Round::Ask, "an operation writes once");
         op.round = Round::Write;
         if let Some(value) = op.write.clone().filter(|_| !op.arrived) {
             let version = self.version(op, value, ctx);
@@ -307,6 +308,8 @@ impl QuorumNode {
 
     /// A read quorum has answered.
     fn settle(&mut self, number: Number, op: &mut Coordination, ctx: &mut Ctx<'_>) {
+        assert_eq!(op.round, Round::Ask);
+        assert!(!op.done);
         if op.write.is_none() {
             op.session.join(&op.merged.past());
         }
@@ -324,6 +327,7 @@ impl QuorumNode {
 
     /// Sends what was read to those that answered with less; to the latest only, unless it brought something new.
     fn repair(&self, number: Number, op: &Coordination, all: bool, ctx: &mut Ctx<'_>) {
+        assert!(op.done, "read repair follows the reply");
         if self.shared.quorum.reads != Reads::Repair {
             return;
         }
@@ -366,6 +370,8 @@ impl QuorumNode {
 
     /// A write quorum has acknowledged.
     fn acknowledged(&mut self, op: &mut Coordination, ctx: &mut Ctx<'_>) {
+        assert_eq!(op.round, Round::Write);
+        assert!(!op.done);
         op.done = true;
         if op.write.is_none() {
             return self.answer(op, op.merged.answer(), ctx);

@@ -97,6 +97,7 @@ impl QuorumNode {
     }
 
     fn keep_hint(&mut self, home: Peer, object: Object, cell: &Cell, ctx: &mut Ctx<'_>) {
+        assert_ne!(home, self.me);
         let (rule, number) = (self.shared.quorum.versions, self.number());
         let hint = self.hints.entry((home, object)).or_insert_with(|| Hint { cell: Cell::default(), number });
         if hint.cell.merge(cell, rule) {

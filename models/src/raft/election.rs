@@ -74,6 +74,7 @@ impl RaftNode {
 
     /// Asks whether an election could be won, without beginning a term.
     fn ask_around(&mut self, ctx: &mut Ctx<'_>) {
+        assert_ne!(self.role, Role::Leader);
         self.role = Role::PreCandidate;
         self.leader = None;
         self.votes.clear();
@@ -87,6 +88,7 @@ impl RaftNode {
 
     /// Begins a term and asks for votes.
     pub(super) fn stand(&mut self, transfer: bool, ctx: &mut Ctx<'_>) {
+        assert_ne!(self.role, Role::Leader);
         self.enter(self.term + 1, Some(self.me));
         self.role = Role::Candidate;
         self.votes.clear();
@@ -209,6 +211,9 @@ impl RaftNode {
 
     /// It has won.
     fn lead(&mut self, ctx: &mut Ctx<'_>) {
+        assert_eq!(self.role, Role::Candidate);
+        assert_eq!(self.vote, Some(self.me));
+        assert!(self.leading.is_none());
         let now = ctx.now();
         self.role = Role::Leader;
         self.leader = Some(self.me);
@@ -231,6 +236,7 @@ impl RaftNode {
 
     /// Begins a term: what came from the leader of the one before counts no more.
     fn enter(&mut self, term: Term, vote: Option<Peer>) {
+        assert!(term > self.term, "a server votes once in a term");
         (self.term, self.vote, self.leader) = (term, vote, None);
         self.incoming = None;
         self.agreed = false;
@@ -239,6 +245,7 @@ impl RaftNode {
 
     /// It follows from now on, in this term or a later one.
     pub(super) fn become_follower(&mut self, term: Term, ctx: &mut Ctx<'_>) {
+        assert!(term >= self.term);
         if term > self.term {
             self.enter(term, None);
             // Whatever is answered in this term waits for a sync that covers it, so a vote costs one and not two.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::config::Bug;
 use super::entry::{Batch, Entry, Index, Payload, Term};
 use super::message::{Message, Timer};
-use super::node::RaftNode;
+use super::node::{RaftNode, Role};
 use super::storage::Deferred;
 
 type Ctx<'a> = Context<'a, Message, Timer>;
@@ -37,6 +37,7 @@ impl RaftNode {
         round: u64,
         ctx: &mut Ctx<'_>,
     ) {
+        assert_eq!(self.role, Role::Follower);
         let (previous_index, previous_term) = previous;
         if let Some((conflict_index, conflict_term)) = self.conflict(previous_index, previous_term) {
             // Entries that overtook those before them wait a little; a heartbeat finds out if those are lost.

@@ -121,6 +121,7 @@ impl Rounds {
         self.lease
     }
     fn begin(&mut self, now: Time) {
+        assert_eq!(self.begun, self.answered, "one round is in flight at a time");
         self.begun += 1;
         self.starts.push_back((self.begun, now));
     }
@@ -156,6 +157,7 @@ impl RaftNode {
 
     /// A read waits for a round that begins now or later, and for what is committed now.
     fn await_round(&mut self, from: Reader, ctx: &mut Ctx<'_>) {
+        assert_eq!(self.role, Role::Leader);
         let now = ctx.now();
         let commit = self.commit;
         let Some(leading) = self.leading.as_mut() else { return };
@@ -277,6 +279,7 @@ impl RaftNode {
 
     /// A follower asks its leader how far it must have applied.
     fn ask_leader(&mut self, id: RequestId, operation: Operation, ctx: &mut Ctx<'_>) {
+        assert_ne!(self.role, Role::Leader);
         let Some(leader) = self.leader else { return ctx.reply(id, Reply::Redirect(None)) };
         self.asked.number += 1;
         let number = self.asked.number;

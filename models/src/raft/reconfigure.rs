@@ -144,6 +144,7 @@ impl RaftNode {
 
     /// Appends a new membership, which holds from then on (D 4.1).
     fn change(&mut self, next: Membership, ctx: &mut Ctx<'_>) {
+        assert!(self.may_change(), "one membership change at a time (D 4.1)");
         let now = self.membership();
         let same =
             (&next.voters, &next.learners, &next.outgoing) == (&now.voters, &now.learners, &now.outgoing);

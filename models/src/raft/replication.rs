@@ -44,6 +44,7 @@ impl RaftNode {
     /// Appends an entry of its own to its log and its disk.
     #[inline(always)]
     pub(super) fn append_own(&mut self, payload: Payload, ctx: &mut Ctx<'_>) -> Index {
+        assert_eq!(self.role, Role::Leader);
         let index = self.log.last_index() + 1;
         if let Payload::Membership(membership) = &payload {
             self.memberships.push((index, membership.clone()));
@@ -195,6 +196,7 @@ impl RaftNode {
     /// A follower's log agrees up to `matched`.
     #[inline(always)]
     pub(super) fn on_accepted(&mut self, from: Peer, matched: Index, round: u64, ctx: &mut Ctx<'_>) {
+        assert_eq!(self.role, Role::Leader);
         let now = ctx.now();
         let Some((place, progress)) = self.progress_of(from) else { return };
         progress.heard = now;
@@ -250,6 +252,7 @@ impl RaftNode {
         round: u64,
         ctx: &mut Ctx<'_>,
     ) {
+        assert_eq!(self.role, Role::Leader);
         let now = ctx.now();
         let Some((place, progress)) = self.progress_of(from) else { return };
         progress.heard = now;
@@ -319,10 +322,10 @@ impl RaftNode {
 
     /// It leads no more; what it was asked to read is for another to answer.
     pub(super) fn stop_leading(&mut self, ctx: &mut Ctx<'_>) {
+        assert_ne!(self.role, Role::Leader);
         ctx.mark("stepped down");
         ctx.disarm(Timer::Heartbeat);
         ctx.disarm(Timer::Gather);
-        debug_assert!(self.role != Role::Leader);
         if let Some(leading) = self.leading.take() {
             for id in leading.rounds.waiting() {
                 ctx.reply(id, Reply::Redirect(None));

@@ -112,6 +112,7 @@ impl RaftNode {
 
     /// A chunk arrives from the leader of this term.
     pub(super) fn on_chunk(&mut self, from: Peer, chunk: &Chunk, ctx: &mut Ctx<'_>) {
+        assert!(self.leading.is_none());
         let index = chunk.position.index;
         if index <= self.commit {
             // A snapshot of what is known already, over a newer log.
@@ -151,6 +152,7 @@ impl RaftNode {
 
     /// The state becomes the snapshot's. Entries behind it stay if the log holds its last entry (§7).
     fn install(&mut self, snapshot: Arc<Snapshot>, machine: KvStore, ctx: &mut Ctx<'_>) {
+        assert!(snapshot.position.index > self.commit, "a snapshot never undoes a commit");
         ctx.mark("snapshot installed");
         let position = snapshot.position;
         if self.log.term(position.index) == Some(position.term) {

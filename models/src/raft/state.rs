@@ -49,6 +49,7 @@ impl State {
     #[inline]
     pub(super) fn answer(&mut self, log: &Log, index: Index) -> Option<Answer> {
         let brought = self.0.get_mut();
+        assert!(brought.to < index, "each entry is applied once");
         brought.bring(log, index - 1);
         brought.to = index;
         match &log.get(index)?.payload {

@@ -30,6 +30,7 @@ impl RaftNode {
 
     /// Begins to hand over: to this voter, or to the one whose log is longest.
     pub(super) fn transfer(&mut self, target: Option<Peer>, ctx: &mut Ctx<'_>) {
+        assert_eq!(self.role, Role::Leader);
         let until = ctx.now() + self.usual_timeout();
         let membership = self.membership().clone();
         let shared = self.shared.clone();

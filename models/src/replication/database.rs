@@ -227,6 +227,7 @@ impl Database {
 
     /// Applies the log up to an index, as a replica or at boot.
     pub(super) fn apply(&mut self, to: u64) {
+        assert!(to <= self.log.end());
         while self.applied < to {
             self.applied += 1;
             let command = self.log.get(self.applied).and_then(|entry| entry.command.as_ref());

@@ -76,6 +76,7 @@ impl Leading {
 impl Database {
     /// The lease is this node's: it is the primary.
     pub(super) fn promote(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.leading.is_none());
         self.epoch = self.claim.token();
         ctx.mark("promoted");
         ctx.status("primary", self.epoch);
@@ -147,7 +148,7 @@ impl Database {
         self.append(Arc::new(Entry { epoch: self.epoch, command }), ctx);
         let index = self.log.end();
         self.journal.wait(index, ctx);
-        let Some(leading) = &mut self.leading else { return };
+        let Some(leading) = &mut self.leading else { unreachable!("only the primary writes") };
         if leading.waiting.is_empty()
             && let Commit::SemiSynchronous { timeout, .. } = self.shared.settings.commit
         {
@@ -158,6 +159,7 @@ impl Database {
 
     /// Sends replicas what is durable here and has not been sent to them.
     pub(super) fn stream(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.durable <= self.log.end());
         let Some(leading) = &mut self.leading else { return };
         for (peer, follower) in leading.followers.iter_mut().filter(|(_, follower)| !follower.is_silent) {
             while follower.sent < self.durable {

@@ -58,6 +58,7 @@ impl Database {
 
     /// Another database is the primary.
     fn follow(&mut self, primary: Peer, epoch: u64, ctx: &mut Ctx<'_>) {
+        assert!(epoch >= self.epoch);
         self.demote(ctx);
         (self.primary, self.epoch) = (Some(primary), epoch);
         (self.matched, self.confirmed) = (None, 0);
@@ -86,6 +87,7 @@ impl Database {
 
     /// Removes everything behind an index, as `pg_rewind` does on a primary that returns. It takes no time here.
     fn rewind(&mut self, to: u64, ctx: &mut Ctx<'_>) {
+        assert!(to < self.log.end());
         let writes = self.log.truncate(to);
         ctx.mark("log rewound");
         ctx.measure("writes rewound", i64::try_from(writes).unwrap_or(i64::MAX));

@@ -155,6 +155,7 @@ impl Sentinel {
     }
 
     fn appoint(&mut self, lock: Lock, now: Time) {
+        assert!(lock.token > self.lock.token);
         self.lock = lock;
         self.voted = self.voted.max(lock.token);
         if let Some(told) = lock.holder.and_then(|primary| self.heard.get_mut(&primary)) {

@@ -338,7 +338,9 @@ impl SwimNode {
     }
 
     fn begin_probe(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.probe.is_none(), "one probe per period");
         let Some(target) = self.choose(ctx) else { return };
+        assert_ne!(target, self.me);
         let number = self.take_number();
         self.probe = Some(Probe { number, target, begun: ctx.now(), answered: false, asked: 0, nacks: 0 });
         self.send(Peer::node(target), Body::Ping(number), ctx);
@@ -437,6 +439,7 @@ impl SwimNode {
 
     /// Another member suspects the same: with Lifeguard, the suspect has less time.
     fn confirm(&mut self, update: Update, ctx: &mut Ctx<'_>) {
+        assert_eq!(update.status, Status::Suspect);
         let (min, max, expected) = self.shared.suspicion;
         let Some(suspected) = self.suspects.get_mut(&update.member) else { return };
         if suspected.by.len() > expected as usize || suspected.by.contains(&update.from) {
@@ -451,6 +454,7 @@ impl SwimNode {
 
     /// What others say of this node: anything but that it is alive must be answered.
     fn hear_of_self(&mut self, update: Update, ctx: &mut Ctx<'_>) {
+        assert_eq!(update.member, self.me);
         let harmless = update.status == Status::Alive && update.incarnation <= self.incarnation;
         if harmless || update.incarnation < self.incarnation {
             return;

@@ -188,6 +188,7 @@ impl Coordinator {
 
     /// Goes on with the open transactions of the ledger.
     fn resume(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(self.runs.is_empty(), "a coordinator drops its transactions when it steps down");
         for (tx, (order, fate)) in self.open.clone() {
             ctx.mark("transaction resumed");
             // The client may have heard of its success, so it is not cancelled for being late.
@@ -212,6 +213,7 @@ impl Coordinator {
 
     /// A client places an order.
     fn place(&mut self, id: RequestId, order: Order, ctx: &mut Ctx<'_>) {
+        assert!(self.leads);
         let keys = self.shared.settings.keys;
         let operation = keys.map(|_| (id.process, id.serial));
         if let Some(IdempotencyKeys { ttl, stored }) = keys {
@@ -310,6 +312,7 @@ impl Coordinator {
 
     /// Asks a service to do its part of a saga. By events, the first service tells the others.
     fn step(&mut self, tx: Tx, service: u32, ctx: &mut Ctx<'_>) {
+        assert!(service < SERVICES);
         let act = if self.shared.settings.protocol == Protocol::Saga { Act::Do } else { Act::Forward };
         self.ask(tx, act, service..service + 1, ctx);
     }
@@ -383,6 +386,7 @@ impl Coordinator {
 
     /// Gives up a two-phase commit that is not decided. There is no record of it.
     fn abort(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
+        assert_eq!(self.shared.settings.protocol, Protocol::TwoPhase);
         ctx.mark("transaction aborted");
         self.reply(tx, Reply::Rejected, ctx);
         self.ask_all(tx, Act::Abort, ctx);
@@ -390,6 +394,7 @@ impl Coordinator {
 
     /// Gives up a saga. The services undo their parts once the ledger has it.
     fn cancel(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
+        assert_eq!(self.shared.settings.protocol, Protocol::Saga);
         ctx.mark("saga cancelled");
         if let Some(run) = self.runs.get_mut(&tx) {
             run.act = None;

@@ -230,6 +230,7 @@ impl Service {
 
     /// Hears the decision on a two-phase commit.
     fn decide(&mut self, from: Peer, tx: Tx, act: Act, order: Order, ctx: &mut Ctx<'_>) {
+        assert!(matches!(act, Act::Commit | Act::Abort));
         match self.database.states.get(&tx).cloned() {
             Some((State::Prepared, own)) => {
                 let state = if act == Act::Commit { State::Done } else { State::Undone };
@@ -246,6 +247,7 @@ impl Service {
 
     /// Does or undoes its part of an orchestrated saga.
     fn carry_out(&mut self, from: Peer, tx: Tx, act: Act, order: Order, ctx: &mut Ctx<'_>) {
+        assert!(matches!(act, Act::Do | Act::Undo));
         let state = self.database.states.get(&tx).map(|(state, _)| *state);
         let ok = match (act, state) {
             (Act::Do, None) => {
@@ -280,6 +282,7 @@ impl Service {
 
     /// Handles an event, and publishes the next one.
     fn on_event(&mut self, from: Peer, tx: Tx, act: Act, order: Order, ctx: &mut Ctx<'_>) {
+        assert!(matches!(act, Act::Forward | Act::Back));
         let state = self.database.states.get(&tx).map(|(state, _)| *state);
         let is_known = match act {
             Act::Forward => state.is_some(),

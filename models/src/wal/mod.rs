@@ -294,6 +294,8 @@ impl<R: Record + 'static> Wal<R> {
             if result == SyncResult::Failed {
                 return false;
             }
+            assert!(ticket > self.durable);
+            assert!(ticket <= self.written);
             self.durable = ticket;
             if generation == self.generation {
                 self.durable_len = len;

@@ -230,7 +230,7 @@ impl Server {
 
     /// As the leader, pings all followers and repeats transactions that they have not acknowledged since the last heartbeat.
     fn repeat(&mut self, ctx: &mut Ctx<'_>) {
-        let Role::Leading(leading) = &mut self.role else { return };
+        let Role::Leading(leading) = &mut self.role else { unreachable!("only the leader retransmits") };
         let (epoch, index, end) = (leading.epoch, leading.committed.unwrap_or(0), self.log.end());
         for (peer, follower) in leading.followers.iter_mut().filter(|(peer, _)| **peer != self.me) {
             ctx.send(*peer, Message::Ping { epoch, index });

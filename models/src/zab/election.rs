@@ -37,10 +37,9 @@ impl Server {
     /// Votes for a candidate that is better than the one before.
     fn vote(&mut self, candidate: Candidate, ctx: &mut Ctx<'_>) {
         ctx.disarm(Timer::Elected);
-        if let Role::Looking(election) = &mut self.role {
-            election.votes.insert(self.me, candidate);
-            election.ends = false;
-        }
+        let Role::Looking(election) = &mut self.role else { unreachable!("only a looking server votes") };
+        election.votes.insert(self.me, candidate);
+        election.ends = false;
         self.tell_vote(ctx);
         self.count_votes(ctx);
     }

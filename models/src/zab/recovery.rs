@@ -15,6 +15,7 @@ use crate::kit::replicated_log::{Entry, Position};
 impl Server {
     /// Phase 1, step 1: tells the leader which epoch it has promised.
     pub(super) fn follow(&mut self, leader: Peer, ctx: &mut Ctx<'_>) {
+        assert!(matches!(self.role, Role::Looking(_)));
         ctx.disarm(Timer::Elected);
         ctx.status("follower", self.epochs.current);
         ctx.arm(Timer::Lost, self.shared.settings.timeout);
@@ -24,6 +25,7 @@ impl Server {
 
     /// Awaits followers.
     pub(super) fn lead(&mut self, ctx: &mut Ctx<'_>) {
+        assert!(matches!(self.role, Role::Looking(_)));
         self.role = Role::Leading(Leading::new(ctx.now()));
         self.on_cepoch(self.me, self.epochs.promised, ctx);
     }
@@ -107,6 +109,7 @@ impl Server {
     /// Phase 2, step 1: sends a follower what its history lacks.
     fn synchronise(&mut self, to: Peer, history: &[Position], ctx: &mut Ctx<'_>) {
         let Role::Leading(leading) = &mut self.role else { return };
+        assert!(leading.has_begun, "phase 2 requires promises from a majority");
         let epoch = leading.epoch;
         leading.followers.entry(to).or_insert(Follower { acked: None, looked: None });
         let after = self.log.fork(history);

@@ -280,6 +280,7 @@ impl Server {
 
     /// Takes in a read. With `Reads::Sync`, it must see everything up to now.
     fn read(&mut self, mut reader: Reader, ctx: &mut Ctx<'_>) {
+        assert!(self.serves());
         if self.shared.settings.reads == Reads::Sync {
             if let Role::Following(following) = &self.role {
                 self.syncs += 1;
