@@ -91,7 +91,9 @@ fn value_candidates(
     line: impl Iterator<Item = String>,
 ) -> Vec<CompletionCandidate> {
     let fields = on_line(line).and_then(|loaded| paths::of_scenario(&loaded, path, false).ok());
-    let Some(field) = fields.and_then(|all| all.into_iter().find(|field| field.path == path)) else {
+    let Some(field) =
+        fields.and_then(|all| all.into_iter().find(|field| field.path == paths::standard(path)))
+    else {
         return Vec::new();
     };
     let names: Vec<&str> = match field.of.split_once(": ") {

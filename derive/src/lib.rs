@@ -11,11 +11,14 @@ use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit
 
 /// Describes settings by their comments, under the names that serde reads.
 ///
-/// It follows serde's `rename`, `default` and `skip`. With `remote = "Self"` it leaves the trait to you, as serde does, and
+/// It follows serde's `rename`, `alias`, `default` and `skip`. With `remote = "Self"` it leaves the trait to you, as serde does, and
 /// supplies the constant `DERIVED`. The name `sim_core` must be in scope; `squall::prelude` has it.
 ///
 /// `#[describe(size)]` marks a setting that states how much there is of a resource, such as nodes or cores. Comparisons then prefer
 /// the smallest sufficient value.
+///
+/// To rename a field or a variant in files, give it `#[serde(alias = "new_name")]` and `#[describe(prefer_alias)]`. Files accept
+/// both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON stay the same.
 #[proc_macro_derive(Describe, attributes(serde, describe))]
 pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input)
@@ -99,14 +102,16 @@ impl Notes {
     fn of(name: &Ident, attributes: &[Attribute]) -> Result<Notes> {
         let (mut name, mut lines) = (name.unraw().to_string(), Vec::new());
         let (mut has_default, mut is_skipped, mut is_remote, mut is_size) = (false, false, false, false);
+        let (mut aliases, mut prefer_alias) = (Vec::new(), None);
         for attribute in attributes {
             if attribute.path().is_ident("doc") {
                 lines.extend(text_of(&attribute.meta).map(|line| line.trim().to_string()));
             } else if attribute.path().is_ident("describe") {
-                if attribute.parse_args::<Ident>()? != "size" {
-                    return Err(Error::new_spanned(attribute, "expected `#[describe(size)]`"));
+                match attribute.parse_args::<Ident>()?.to_string().as_str() {
+                    "size" => is_size = true,
+                    "prefer_alias" => prefer_alias = Some(attribute),
+                    _ => return Err(Error::new_spanned(attribute, "expected `size` or `prefer_alias`")),
                 }
-                is_size = true;
             } else if attribute.path().is_ident("serde") {
                 for meta in attribute.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated)? {
                     match meta.path().get_ident().map(Ident::to_string).as_deref() {
@@ -114,6 +119,7 @@ impl Notes {
                         Some("skip" | "skip_deserializing") => is_skipped = true,
                         Some("remote") => is_remote = true,
                         Some("rename") => name = text_of(&meta).unwrap_or(name),
+                        Some("alias") => aliases.extend(text_of(&meta)),
                         Some("rename_all" | "rename_all_fields" | "flatten") => {
                             let why =
                                 "`Describe` does not follow this attribute; name each member with `rename`";
@@ -124,7 +130,14 @@ impl Notes {
                 }
             }
         }
+        if let Some(attribute) = prefer_alias {
+            let missing =
+                || Error::new_spanned(attribute, "`prefer_alias` requires `#[serde(alias = \"…\")]`");
+            std::mem::swap(&mut name, aliases.first_mut().ok_or_else(missing)?);
+        }
         lines.retain(|line| !line.is_empty());
+        // `Member::aliases` reads this sentence.
+        lines.extend((!aliases.is_empty()).then(|| format!("Also accepted: `{}`.", aliases.join("`, `"))));
         // `Member::is_size` looks for this sentence.
         lines.extend(is_size.then(|| "Counts as a size in comparisons.".to_string()));
         Ok(Notes { name, text: lines.join(" "), has_default, is_skipped, is_remote })

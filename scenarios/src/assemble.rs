@@ -185,7 +185,7 @@ fn levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Wrong> {
         let known = if model.facts().levels {
             group.levels.all().try_for_each(|level| model.validate_level(&machines, level))
         } else {
-            Err("this model does not support consistency levels; remove `levels`".to_string())
+            Err("this model does not support consistency levels; remove `consistency`".to_string())
         };
         known.map_err(|message| {
             let error = ConfigError { path: format!("clients[{i}].levels"), message };
@@ -355,7 +355,7 @@ fn figures(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
             plain("Count: the minimum is greater than the maximum")
         }
         CheckSpec::Share { from, until, least, most } if from >= until || least > most => {
-            plain("Share: `from` must be before `until`, and `least` must not exceed `most`")
+            plain("Share: `from` must be before `until`, and `min` must not exceed `max`")
         }
         CheckSpec::Own(own) => own.validate().map_err(|why| (why, Vec::new())),
         _ => Ok(()),
@@ -394,7 +394,7 @@ fn checks(scenario: &Scenario) -> Result<(), Wrong> {
         if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.settle + scenario.run.calm) {
             return plain(
                 path,
-                "the run ends sooner than this after the last fault; lengthen `settle` or `quiet_period`",
+                "the run ends sooner than this after the last fault; lengthen `recovery` or `quiet_period`",
             );
         }
         if *check == CheckSpec::Linearizable

@@ -2,11 +2,12 @@
 //! needed to repeat it elsewhere.
 
 use serde::Deserialize;
+use sim_core::describe::{Describe as _, Member, Shape};
 use sim_core::fingerprint::Fingerprint;
 
 use crate::error::ScenarioError;
 use crate::load::{Loaded, check, erased};
-use crate::schema::ModelSpec;
+use crate::schema::{ModelSpec, Scenario};
 use crate::text::Document;
 use crate::version::{build, program};
 
@@ -43,6 +44,10 @@ struct Envelope {
     _scenario: serde::de::IgnoredAny,
 }
 
+/// The part of a capsule in which names can have aliases.
+const SHAPE: Shape =
+    Shape::Fields(&[Member { name: "scenario", text: "", shape: Scenario::SHAPE, has_default: false }]);
+
 /// How a capsule's text begins.
 const OPENING: &str = "Capsule(";
 
@@ -77,7 +82,7 @@ impl Capsule {
     /// As for a scenario; and the text holds several.
     pub fn parse(text: &str, origin: &str) -> Result<Capsule, ScenarioError> {
         match parts(text).len() {
-            0 | 1 => Capsule::read(&Document::parse(text, origin, &[])?),
+            0 | 1 => Capsule::read(&Document::parse(text, origin, SHAPE, &[])?),
             count => Err(ScenarioError::Capsules(format!(
                 "{origin} holds {count} runs; choose one, as in {origin}:1"
             ))),
@@ -91,7 +96,7 @@ impl Capsule {
             let runs = if parts.len() == 1 { "1 run".to_string() } else { format!("{} runs", parts.len()) };
             return Err(ScenarioError::Capsules(format!("{origin} has no run {number}; it holds {runs}")));
         };
-        Capsule::read(&Document::parse(&below(part, *lines), origin, &[])?)
+        Capsule::read(&Document::parse(&below(part, *lines), origin, SHAPE, &[])?)
     }
 
     /// Reads all capsules of a text, each with its part of the text. The settings of their models are replaced by these.
@@ -102,12 +107,12 @@ impl Capsule {
     ) -> Result<Vec<(String, Capsule)>, ScenarioError> {
         let settings = format!("scenario.model={}", ron::ser::to_string(erased(model)).unwrap_or_default());
         let read = |(part, lines): (&str, usize)| {
-            let plain = Document::parse(&below(part, lines), origin, &[])?;
+            let plain = Document::parse(&below(part, lines), origin, SHAPE, &[])?;
             if plain.field("scenario").is_none() {
                 return Err(plain.wrong("", "this is no capsule: it has no field `scenario`", &[]).into());
             }
             let settings = [("the scenario's model", settings.as_str())];
-            let document = Document::amended(&below(part, lines), origin, settings.into_iter())?;
+            let document = Document::amended(&below(part, lines), origin, SHAPE, settings.into_iter())?;
             Ok((part.to_string(), Capsule::read(&document)?))
         };
         parts(text).into_iter().map(read).collect()

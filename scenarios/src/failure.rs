@@ -58,7 +58,9 @@ const TITLE_MAX: usize = 160;
 /// The reason why a scenario that a search has changed cannot run, if there is one.
 pub(crate) fn invalid(scenario: &Scenario) -> Option<String> {
     match catch(|| assemble::validate(scenario)) {
-        Ok(valid) => valid.err().map(|wrong| format!("{}: {}", wrong.error.path, wrong.error.message)),
+        Ok(valid) => valid
+            .err()
+            .map(|wrong| format!("{}: {}", crate::paths::standard(&wrong.error.path), wrong.error.message)),
         Err(panic) => Some(format!("validation panics at {}", panic.result(&Record::default()).detail)),
     }
 }

@@ -3,6 +3,8 @@
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
+use sim_core::describe::Shape;
+
 use crate::text::Document;
 
 /// Names and texts, sorted by name.
@@ -41,16 +43,16 @@ pub fn text(name: &str) -> Option<&'static str> {
     FILES.iter().find(|(own, _)| *own == name).map(|(_, text)| *text)
 }
 
-/// One sentence on a scenario or comparison of the library: its `about`.
+/// One sentence on a scenario or comparison of the library: its `description`.
 #[must_use]
 pub fn about(name: &str) -> Option<String> {
-    Document::parse(either(name)?, name, &[]).ok()?.field("about")?.read().ok()
+    Document::parse(either(name)?, name, Shape::NOTHING, &[]).ok()?.field("about")?.read().ok()
 }
 
 /// The tags of a scenario.
 #[must_use]
 pub fn tags(name: &str) -> Vec<String> {
-    let read = || Document::parse(text(name)?, name, &[]).ok()?.field("tags")?.read().ok();
+    let read = || Document::parse(text(name)?, name, Shape::NOTHING, &[]).ok()?.field("tags")?.read().ok();
     read().unwrap_or_default()
 }
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use sim_core::client::load::Load;
+use sim_core::describe::Describe as _;
 use sim_core::fingerprint::content;
 use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
@@ -14,7 +15,7 @@ use crate::library::comment_of;
 use crate::opening::Opening;
 use crate::presets;
 use crate::schema::{CheckSpec, Expect, LimitsSpec, Scenario, plain_link};
-use crate::text::{Diagnostic, Document, Source, brief, with_former_names};
+use crate::text::{Diagnostic, Document, Source, brief, standard_path, standard_text, with_former_names};
 
 /// A scenario that has been read and checked; running it cannot fail.
 #[derive(Clone, Debug)]
@@ -195,7 +196,8 @@ fn doubtful(scenario: &Scenario) -> Vec<String> {
         }
     }
     let (model, name) = (scenario.model.get(), scenario.model.name());
-    found.extend(model.doubtful().map(|(field, why)| format!("model.{name}.{field}: {why}")));
+    let path = |field| standard_path(&format!("model.{name}.{field}"), None, Scenario::SHAPE);
+    found.extend(model.doubtful().map(|(field, why)| format!("{}: {why}", path(field))));
     found.extend(crate::workload::unsupported(scenario));
     found
 }
@@ -228,7 +230,7 @@ fn arrivals(name: &str, text: &str) -> Result<Vec<Arrivals>, Box<Diagnostic>> {
     if !text.contains("ReplayCsv") {
         return Ok(Vec::new());
     }
-    let document = Document::parse(text, name, &[])?;
+    let document = Document::parse(text, name, Scenario::SHAPE, &[])?;
     let scenario = document.read::<Scenario>()?;
     let mut all = Vec::new();
     for (i, group) in scenario.clients.iter().enumerate() {
@@ -260,7 +262,8 @@ fn read(
     }
     let set = overrides.iter().map(|line| presets::expanded(line)).collect_vec();
     let set = set.iter().map(|line| ("--set", line.as_ref()));
-    let document = Document::amended(text, name, recorded.chain(set))?.expand("faults", presets::lines)?;
+    let document = Document::amended(text, name, Scenario::SHAPE, recorded.chain(set))?
+        .expand("faults", presets::lines)?;
     let mut scenario = sized(document.read::<Scenario>()?);
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
@@ -289,7 +292,8 @@ fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[Str
     if as_is || overrides.is_empty() || overrides.iter().any(says) {
         return;
     }
-    let plain = Document::parse(text, name, &[]).and_then(|document| document.read::<Scenario>());
+    let plain =
+        Document::parse(text, name, Scenario::SHAPE, &[]).and_then(|document| document.read::<Scenario>());
     if plain.map(sized).is_ok_and(|plain| nodes(&plain) == plain.cluster.nodes) {
         scenario.cluster.nodes = wanted;
     }
@@ -334,6 +338,11 @@ impl Scenario {
     /// The scenario as RON, every field written out.
     #[must_use]
     pub fn to_text(&self) -> String {
+        standard_text(&self.serialized(), Scenario::SHAPE)
+    }
+
+    /// The scenario as RON, with the names that serde writes.
+    fn serialized(&self) -> String {
         let style = ron::ser::PrettyConfig::new().indentor("    ");
         // Nothing in it can fail to be written: no maps with odd keys, no bytes.
         ron::ser::to_string_pretty(erased(self), style).unwrap_or_default()
@@ -342,7 +351,7 @@ impl Scenario {
     /// The same without the fields that have their default, as a person would write it.
     #[must_use]
     pub fn to_brief_text(&self) -> String {
-        brief(self, Scenario::to_text)
+        standard_text(&brief(self, Scenario::serialized), Scenario::SHAPE)
     }
 
     /// A hash of what it says. Tags do not count: they say where a scenario is listed, not what it does. Nor does it matter

@@ -3,6 +3,8 @@
 use std::path::Path;
 
 use crate::campaign::recipe::RECIPE;
+use sim_core::describe::Shape;
+
 use crate::capsule::{CAPSULE, Capsule};
 use crate::error::ScenarioError;
 use crate::library;
@@ -14,7 +16,7 @@ use crate::version::program;
 /// The scenarios that a comparison's text names; `None` if it is none. One that cannot be parsed is taken for a scenario,
 /// which will tell why.
 pub(crate) fn compared(text: &str, origin: &str) -> Option<Vec<String>> {
-    let document = Document::parse(text, origin, &[]).ok()?;
+    let document = Document::parse(text, origin, Shape::NOTHING, &[]).ok()?;
     let mut names: Vec<String> = Vec::new();
     if let Kind::List(policies) = &document.root().field("candidates")?.kind {
         for policy in policies {

@@ -11,7 +11,7 @@ use crate::catalogue::first_sentence;
 use crate::error::ScenarioError;
 use crate::load::Loaded;
 use crate::schema::Scenario;
-use crate::text::{Document, Kind, Name, Node, nearest};
+use crate::text::{Document, Kind, Name, Node, nearest, standard_path};
 
 /// A field of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -39,11 +39,12 @@ const VALUE_MAX: usize = 60;
 /// None for a scenario that has been loaded; the reading is the same.
 pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<FieldPath>, ScenarioError> {
     let text = loaded.scenario.to_text();
-    let document = Document::parse(&text, &loaded.name, &[])?;
+    let document = Document::parse(&text, &loaded.name, Scenario::SHAPE, &[])?;
     let mut walk = Walk { text: &text, found: Vec::new() };
     walk.field(document.root(), "", Scenario::SHAPE, "", None);
     let mut found: Vec<(FieldPath, Option<Cut>)> = walk.found;
-    found.retain(|(field, _)| field.path.starts_with(prefix));
+    let standard = standard(prefix);
+    found.retain(|(field, _)| field.path.starts_with(prefix) || field.path.starts_with(&standard));
     if defaults {
         for (field, cut) in &mut found {
             field.default = cut.and_then(|cut| default(&text, cut, &field.path));
@@ -58,8 +59,15 @@ pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<
 pub fn of_any(prefix: &str) -> Vec<FieldPath> {
     let mut found = Vec::new();
     generic(Scenario::SHAPE, "", &mut Vec::new(), &mut found);
-    found.retain(|field| field.path.starts_with(prefix));
+    let standard = standard(prefix);
+    found.retain(|field| field.path.starts_with(prefix) || field.path.starts_with(&standard));
     found
+}
+
+/// A path of a scenario with the standard name of each field and variant: `faults[0].duration` for `faults[0].lasts`.
+#[must_use]
+pub fn standard(path: &str) -> String {
+    standard_path(path, None, Scenario::SHAPE)
 }
 
 /// Deeper than this no path is listed without a scenario.
@@ -236,12 +244,12 @@ fn words(of: Shape) -> String {
 fn default(text: &str, (start, end): Cut, path: &str) -> Option<String> {
     let after = text[end..].trim_start().strip_prefix(',').unwrap_or(&text[end..]);
     let without = format!("{}{after}", &text[..start]);
-    let scenario = crate::load::sized(Document::parse(&without, "", &[]).ok()?.read().ok()?);
+    let scenario = crate::load::sized(Document::parse(&without, "", Scenario::SHAPE, &[]).ok()?.read().ok()?);
     if scenario.cluster.nodes == 0 {
         return None;
     }
     let full = scenario.to_text();
-    let document = Document::parse(&full, "", &[]).ok()?;
+    let document = Document::parse(&full, "", Scenario::SHAPE, &[]).ok()?;
     let mut walk = Walk { text: &full, found: Vec::new() };
     walk.field(document.root(), "", Scenario::SHAPE, "", None);
     let found = walk.found.into_iter().find(|(field, _)| field.path == path);

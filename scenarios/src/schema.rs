@@ -38,6 +38,8 @@ pub(crate) use self::model::{AnyModel, Facts, Holdings, Look, Wrong};
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
     /// Purpose of the scenario, in one sentence.
+    #[serde(alias = "description")]
+    #[describe(prefer_alias)]
     pub about: String,
     /// Subjects under which `squall list scenarios --tag` finds the scenario, such as `bug`. Tags change no run. Default:
     /// none.
@@ -57,7 +59,8 @@ pub struct Scenario {
     #[serde(default)]
     pub faults: Vec<PlannedFault>,
     /// Changes to single messages and to the random draws of single entities. Default: none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "interventions")]
+    #[describe(prefer_alias)]
     pub changes: Vec<Change>,
     /// Length of the run and its phases.
     pub run: RunSpec,
@@ -65,7 +68,8 @@ pub struct Scenario {
     pub checks: Vec<CheckSpec>,
     /// Checks of what the scenario demonstrates as written. A run with changed settings (`--set`) skips them. Default:
     /// none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "demonstrates")]
+    #[describe(prefer_alias)]
     pub shows: Vec<CheckSpec>,
     /// Expected outcome of the checks. Default: `Holds`.
     #[serde(default)]
@@ -146,7 +150,8 @@ pub struct NetworkSpec {
     #[serde(default)]
     pub topology: Option<Topology>,
     /// Random stream that decides the fate of each message. Default: `PerLink`.
-    #[serde(default)]
+    #[serde(default, alias = "rng_scope")]
+    #[describe(prefer_alias)]
     pub draws: Draws,
 }
 
@@ -157,7 +162,8 @@ pub struct RunSpec {
     /// Length of the fault phase. Clients issue operations and faults strike; at its end all faults heal.
     pub duration: Span,
     /// Recovery time after all faults have healed. Clients still issue operations. Default: 0.
-    #[serde(default)]
+    #[serde(default, alias = "recovery")]
+    #[describe(prefer_alias)]
     pub settle: Span,
     /// Length of the quiet period after recovery. Clients still issue operations, and `Live` judges these. Default: 0.
     #[serde(default, rename = "quiet_period", alias = "calm")]
@@ -213,16 +219,22 @@ pub enum CheckSpec {
     WritesFollowReads,
     /// No read misses a write that completed before the read began. This is the guarantee of regular registers, weaker
     /// than linearizability.
+    #[serde(alias = "NoStaleReads")]
+    #[describe(prefer_alias)]
     Fresh,
     /// Reads that begin this long after a key's last write all return the same value.
     Converges(Span),
     /// All replicas of an object hold the same state, this long after the last write and the last fault. The check
     /// compares the states themselves, every 10 ms.
+    #[serde(alias = "ReplicasConverge")]
+    #[describe(prefer_alias)]
     Agrees(Span),
     /// Acknowledged writes are present this long after a key's last write: nothing lost, nothing resurrected.
     Durable(Span),
     /// No lost updates: this long after a key's last write, each acknowledged write is present, or one that knew of it.
     /// A write knows everything that its session read and wrote before.
+    #[serde(alias = "NoLostUpdates")]
+    #[describe(prefer_alias)]
     Updates(Span),
     /// Delivery of the records that clients append to logs: each acknowledged record is there, no record is there twice,
     /// and their order agrees with real time. Reads may be stale.
@@ -263,7 +275,8 @@ pub enum CheckSpec {
         /// Time after the last operation and the last fault from which reads are judged.
         after: Span,
         /// Whether an operation may take effect several times. Default: false.
-        #[serde(default)]
+        #[serde(default, alias = "may_repeat")]
+        #[describe(prefer_alias)]
         repeats: bool,
     },
     /// Linearizability: every operation took effect at one instant between its invocation and its completion. Checked
@@ -292,7 +305,8 @@ pub enum CheckSpec {
         /// Time limit for an operation.
         within: Span,
         /// Whether a degraded reply, as from a fallback, counts as a failure. Default: false.
-        #[serde(default)]
+        #[serde(default, alias = "degraded_counts_as_failure")]
+        #[describe(prefer_alias)]
         full: bool,
         /// Period of the error budget, of which the run is a part: `30d`. Default: the run.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -305,9 +319,12 @@ pub enum CheckSpec {
         /// End of the part.
         until: Span,
         /// Minimum success rate.
+        #[serde(alias = "min")]
+        #[describe(prefer_alias)]
         least: Ratio,
         /// Maximum success rate. Default: 100%.
-        #[serde(default = "all")]
+        #[serde(default = "all", alias = "max")]
+        #[describe(prefer_alias)]
         most: Ratio,
     },
     /// A metric lies between two bounds: (name, minimum, maximum).
@@ -315,6 +332,8 @@ pub enum CheckSpec {
     /// The number of times that a mark is recorded lies between two bounds: (name, minimum, maximum).
     Count(String, u64, u64),
     /// Stable leadership: a run elects a leader or primary at most this many times.
+    #[serde(alias = "StableLeader")]
+    #[describe(prefer_alias)]
     Steady(u32),
     /// Every run records this mark at least once.
     Reaches(String),

@@ -66,7 +66,7 @@ pub struct Description {
 /// A field or a variant.
 #[derive(Clone, Copy, Debug)]
 pub struct Member {
-    /// Its name in files.
+    /// Its standard name in files. See also [`Member::aliases`].
     pub name: &'static str,
     /// Its comment.
     pub text: &'static str,
@@ -98,6 +98,25 @@ impl Description {
 }
 
 impl Member {
+    /// The member with this standard name or alias.
+    #[must_use]
+    pub fn find(members: &[Member], name: &str) -> Option<Member> {
+        let by_alias = || members.iter().find(|member| member.is_named(name));
+        members.iter().find(|member| member.name == name).or_else(by_alias).copied()
+    }
+
+    /// Further names that files accept for it. The last sentences of `text` list them, because `Member` cannot gain a field.
+    pub fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let list = self.text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
+        list.into_iter().flat_map(|(list, _)| list.split("`, `"))
+    }
+
+    /// Whether this is its standard name or one of its aliases.
+    #[must_use]
+    pub fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.aliases().any(|alias| alias == name)
+    }
+
     /// Whether a file may leave the field out.
     #[must_use]
     pub fn is_optional(&self) -> bool {
@@ -148,10 +167,10 @@ impl Shape {
         }
     }
 
-    /// The field or variant of this name.
+    /// The field or variant with this standard name or alias.
     #[must_use]
     pub fn member(self, name: &str) -> Option<Member> {
-        self.members().iter().find(|member| member.name == name).copied()
+        Member::find(&self.members(), name)
     }
 }
 
@@ -256,6 +275,29 @@ mod tests {
         let line = |field: &super::Member| format!("{}: {} {}", field.name, field.shape, field.is_optional());
         let lines: Vec<String> = plan.members.iter().map(line).collect();
         assert_eq!(lines, ["do: Step false", "more: Vec<(u32, Step)> true", "type: Option<bool> true"]);
+    }
+
+    #[derive(Deserialize, Describe)]
+    struct Pool {
+        /// Number of workers.
+        #[serde(alias = "workers", alias = "threads")]
+        #[describe(prefer_alias)]
+        #[describe(size)]
+        hands: u32,
+        #[serde(rename = "capacity", alias = "room")]
+        room: u32,
+        spare: u32,
+    }
+
+    #[test]
+    fn a_member_has_one_standard_name_and_is_found_by_its_aliases() {
+        let names = |member: &super::Member| (member.name, member.aliases().collect::<Vec<_>>());
+        assert_eq!(
+            Pool::SHAPE.members().iter().map(names).collect::<Vec<_>>(),
+            [("workers", vec!["hands", "threads"]), ("capacity", vec!["room"]), ("spare", vec![])]
+        );
+        assert!(Pool::SHAPE.member("hands").is_some_and(|field| field.name == "workers" && field.is_size()));
+        assert!(Pool::SHAPE.member("hand").is_none());
     }
 
     #[test]

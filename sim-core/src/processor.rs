@@ -31,6 +31,8 @@ pub struct ProcessorConfig {
     pub overflow: Overflow,
     /// Whether timers bypass the queue and run at once and free of cost, as on a thread of their own. A node that is
     /// slow with its messages then keeps its timeouts, and acts on old information. Default: false.
+    #[serde(alias = "dedicated_timer_thread")]
+    #[describe(prefer_alias)]
     pub timers_apart: bool,
     /// Service time of a message. Default: 0.
     pub message: Distribution,
@@ -39,6 +41,8 @@ pub struct ProcessorConfig {
     /// Service time of a client's request. Default: 0.
     pub request: Distribution,
     /// Service time of a disk completion. Default: 0.
+    #[serde(alias = "sync_completion")]
+    #[describe(prefer_alias)]
     pub synced: Distribution,
 }
 

@@ -20,12 +20,20 @@ pub struct Chain {
     pub timeout: Span,
     /// Time before the end of `timeout` from which the tail answers no more queries, for clocks that run at different
     /// rates. Default: 100 ms.
+    #[serde(alias = "clock_margin")]
+    #[describe(prefer_alias)]
     pub margin: Span,
     /// Time that the tail takes for a query. Default: 0.
+    #[serde(alias = "read_time")]
+    #[describe(prefer_alias)]
     pub query: Span,
     /// Time that the head takes for an update. Default: 0.
+    #[serde(alias = "write_time")]
+    #[describe(prefer_alias)]
     pub update: Span,
     /// Time that each other server takes for an update. Default: 0.
+    #[serde(alias = "forward_time")]
+    #[describe(prefer_alias)]
     pub copy: Span,
 }
 
@@ -64,7 +72,7 @@ impl Chain {
         }
         let least = self.heartbeat + self.heartbeat + self.margin;
         if self.timeout < least {
-            let why = format!("2 * heartbeat + margin = {least} at least, found {}", self.timeout);
+            let why = format!("2 * heartbeat + clock_margin = {least} at least, found {}", self.timeout);
             return fail("timeout", why);
         }
         Ok(())

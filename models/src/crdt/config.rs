@@ -17,18 +17,24 @@ pub struct Crdt {
     /// Type of every object.
     pub kind: Kind,
     /// Content of the messages between nodes.
+    #[serde(alias = "mode")]
+    #[describe(prefer_alias)]
     pub sends: Sends,
     /// Route by which updates spread. Default: `Push`.
-    #[serde(default)]
+    #[serde(default, alias = "dissemination")]
+    #[describe(prefer_alias)]
     pub via: Via,
     /// Interval at which each node sends to others.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Number of random nodes that receive each message, drawn anew each time. Default: 1.
     #[serde(default = "one")]
     pub fanout: u32,
     /// Number of deltas that a node keeps for nodes that lack them. A node that is further behind receives the whole
     /// state. Default: 1024.
-    #[serde(default = "kept")]
+    #[serde(default = "kept", alias = "delta_buffer")]
+    #[describe(prefer_alias)]
     pub keep: u32,
 }
 
@@ -75,6 +81,8 @@ pub enum Via {
     /// before all nodes know them, so nodes also compare their states from time to time.
     Rumor {
         /// Condition under which a node stops spreading a rumor.
+        #[serde(alias = "stop_rule")]
+        #[describe(prefer_alias)]
         interest: Interest,
         /// Number of intervals between comparisons with another node. 0: never.
         compare_every: u32,
@@ -121,7 +129,7 @@ impl Crdt {
         match (self.via, self.sends) {
             (Via::Push, _) => {}
             (Via::Rumor { .. } | Via::Plumtree { .. }, Sends::States) => {
-                return fail("via", "rumors and payloads are deltas: sends: Deltas".into());
+                return fail("via", "rumors and payloads are deltas: mode: Deltas".into());
             }
             (Via::Plumtree { tree, .. }, _) => {
                 if nodes < 2 {
@@ -137,7 +145,7 @@ impl Crdt {
             }
             (Via::Rumor { .. }, _) => {}
             (Via::AntiEntropy(_), Sends::Deltas) => {
-                return fail("via", "comparisons exchange states: sends: States".into());
+                return fail("via", "comparisons exchange states: mode: States".into());
             }
             (Via::AntiEntropy(compare), _) => compare.check().map_err(|why| ("via".to_string(), why))?,
         }

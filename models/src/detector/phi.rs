@@ -22,17 +22,25 @@ pub struct Phi {
     pub window: u32,
     /// The gap that is assumed before any was seen: as its mean, and a quarter of it as its deviation. It is forgotten once
     /// there are twenty real ones.
+    #[serde(alias = "first_heartbeat_estimate")]
+    #[describe(prefer_alias)]
     pub first: Span,
     /// The fitted deviation is at least this.
+    #[serde(alias = "min_std_deviation")]
+    #[describe(prefer_alias)]
     pub deviation_min: Span,
     /// A silence that is tolerated on top of the fitted mean: a pause for garbage collection.
-    #[serde(default)]
+    #[serde(default, alias = "acceptable_pause")]
+    #[describe(prefer_alias)]
     pub pause: Span,
     /// Which law is fitted.
+    #[serde(alias = "distribution")]
+    #[describe(prefer_alias)]
     pub law: Law,
     /// Whether the gap that ends a suspicion is learnt from. If it is, the next crash after an outage is seen late. Default:
     /// only with the law `Normal`, as in the paper; products leave it out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "learn_from_outages")]
+    #[describe(prefer_alias)]
     pub outages: Option<bool>,
 }
 

@@ -38,12 +38,15 @@ pub struct AntiEntropy {
     /// Method of comparison.
     pub compare: Compare,
     /// Interval at which each writer writes a key of its own. Default: never.
-    #[serde(default)]
+    #[serde(default, alias = "write_interval")]
+    #[describe(prefer_alias)]
     pub writes: Option<Span>,
     /// Number of writers, the first nodes by index. Default: 0.
     #[serde(default)]
     pub writers: u32,
     /// Size of a key with its version and value, from 1 B to 16 MiB.
+    #[serde(alias = "entry_size")]
+    #[describe(prefer_alias)]
     pub entry: Bytes,
 }
 

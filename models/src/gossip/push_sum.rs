@@ -30,7 +30,8 @@ pub struct PushSum {
     /// Relative error of the estimate below which a node counts as settled, above 0.
     pub tolerance: f64,
     /// Number of rounds between a node's reports of its error. 0: never. Default: 1.
-    #[serde(default = "every_round")]
+    #[serde(default = "every_round", alias = "report_every")]
+    #[describe(prefer_alias)]
     pub told: u32,
 }
 

@@ -18,15 +18,21 @@ pub struct LockService {
     pub servers: u32,
     /// Whether a worker takes the lock only if nobody has it: a compare-and-set. Without it, a worker that saw the lock free
     /// writes its name over any other, which is a deliberate bug. Default: true.
+    #[serde(alias = "compare_and_set")]
+    #[describe(prefer_alias)]
     pub compares: bool,
     /// Time to live of a lease that is not refreshed. Default: 30 s.
     pub ttl: Span,
     /// Interval at which the holder refreshes its lease. Default: 10 s. etcd's clients use a third of `ttl`.
     pub refresh: Span,
     /// End of the lease that its holder does not use, for clocks that run at different rates. Default: 1 s.
+    #[serde(alias = "clock_margin")]
+    #[describe(prefer_alias)]
     pub margin: Span,
     /// Whether a worker stops at the end of its lease, by its own clock. Without it, a worker goes on until the lock service
     /// says that the lock is lost, which is a deliberate bug. Default: true.
+    #[serde(alias = "self_fence")]
+    #[describe(prefer_alias)]
     pub steps_down: bool,
     /// Whether the storage refuses workers whose fencing token is older than the latest that it saw. Default: true.
     pub fencing: bool,
@@ -98,7 +104,7 @@ impl LockService {
         }
         if self.refresh + self.margin >= self.ttl {
             let least = self.refresh + self.margin;
-            return fail("ttl", format!("more than refresh + margin = {least}, found {}", self.ttl));
+            return fail("ttl", format!("more than refresh + clock_margin = {least}, found {}", self.ttl));
         }
         Ok(())
     }

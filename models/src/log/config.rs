@@ -74,6 +74,8 @@ pub struct PartitionedLog {
     pub initial_rebalance_delay: Span,
     /// Rate of records that the applications produce together, beside those of clients. They go to all partitions in
     /// turn and have no value. The history does not contain them. Default: none.
+    #[serde(alias = "background_rate")]
+    #[describe(prefer_alias)]
     pub background: Option<Rate>,
     /// Removal of old records from topic 0. Default: none, brokers keep all records.
     pub cleanup: Option<Cleanup>,
@@ -299,7 +301,7 @@ impl PartitionedLog {
             };
             if node < first {
                 let why = format!(
-                    "node {node} is no application; use OwnFrom({first}), or Node(i) from {first} up"
+                    "node {node} is no application; use LocalFrom({first}), or Node(i) from {first} up"
                 );
                 return fail(&format!("clients[{i}].routing"), why);
             }

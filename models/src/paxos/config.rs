@@ -22,6 +22,8 @@ pub struct Paxos {
     pub backoff: Distribution,
     /// The leader announces each chosen command to all servers at once (§2.3). Without it, they learn of it with the next
     /// proposal or heartbeat. Default: true.
+    #[serde(alias = "broadcast_commit")]
+    #[describe(prefer_alias)]
     pub announce: bool,
     /// Handling of reads. Default: `Log`.
     pub reads: Reads,

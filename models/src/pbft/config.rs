@@ -12,17 +12,25 @@ use sim_core::time::Span;
 pub struct Pbft {
     /// Number of liars that the replicas withstand, the paper's f. Default: 1, so nodes 0 to 3 are replicas.
     #[describe(size)]
+    #[serde(alias = "f")]
+    #[describe(prefer_alias)]
     pub faulty: u32,
     /// Replicas that lie: `[(replica: 0, lie: Silence)]`. There can be more than `faulty`. No replica can forge the messages of
     /// another, because all messages are signed. Default: none.
+    #[serde(alias = "byzantine")]
+    #[describe(prefer_alias)]
     pub liars: Vec<Liar>,
     /// Time without an answer after which a client sends its request to all replicas. Replicas that do not proceed ask each
     /// other for messages at this interval. Default: 100 ms.
+    #[serde(alias = "client_timeout")]
+    #[describe(prefer_alias)]
     pub resend: Span,
     /// Time for which a replica waits for the execution of a request before it suspects the primary. Each view change without
     /// progress doubles it, up to eight times this value. Default: 200 ms.
     pub timeout: Span,
     /// Number of requests between two checkpoints. The replicas agree on twice as many at a time. Default: 128, and 8 at least.
+    #[serde(alias = "checkpoint_period")]
+    #[describe(prefer_alias)]
     pub checkpoint: u64,
 }
 
@@ -33,6 +41,8 @@ pub struct Liar {
     /// Index of the replica.
     pub replica: u32,
     /// Its kind of lie.
+    #[serde(alias = "behavior")]
+    #[describe(prefer_alias)]
     pub lie: Lie,
 }
 
@@ -82,7 +92,7 @@ impl Pbft {
         let replicas = self.replicas();
         if nodes <= replicas {
             let why = format!(
-                "a cluster of {} nodes at least: 3 * faulty + 1 = {replicas} replicas, and the libraries of clients; \
+                "a cluster of {} nodes at least: 3 * f + 1 = {replicas} replicas, and the libraries of clients; \
                  found {nodes}",
                 replicas + 1
             );

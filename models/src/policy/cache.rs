@@ -38,7 +38,8 @@ pub struct CacheConfig {
     /// Early recomputation by XFetch: its parameter beta, above 0. An entry is recomputed early when −beta·delta·ln U
     /// reaches its remaining time to live. Delta is the time that its computation took, and U is uniform in 0..1. The
     /// paper uses 1. Default: none.
-    #[serde(default)]
+    #[serde(default, alias = "xfetch_beta")]
+    #[describe(prefer_alias)]
     pub early: Option<f64>,
     /// Eviction policy of a full cache. Default: `Lru`.
     #[serde(default)]
@@ -106,11 +107,11 @@ impl CacheConfig {
             return Err("capacity: at least 1".into());
         }
         if self.refresh_after.is_some() && self.early.is_some() {
-            return Err("refresh_after: excludes early, which computes entries again too".into());
+            return Err("refresh_after: excludes xfetch_beta, which computes entries again too".into());
         }
         match self.early {
             Some(beta) if !(beta.is_finite() && beta > 0.0) => {
-                Err(format!("early: a finite number above 0, found {beta}"))
+                Err(format!("xfetch_beta: a finite number above 0, found {beta}"))
             }
             _ => Ok(()),
         }

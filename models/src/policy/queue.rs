@@ -25,6 +25,8 @@ pub enum Discipline {
     /// longer than `target`, if the queue has not been empty for `interval`.
     AdaptiveLifo {
         /// Maximum queue length that is served first in, first out.
+        #[serde(alias = "lifo_threshold")]
+        #[describe(prefer_alias)]
         above: u32,
         /// Maximum wait while the queue is standing, above 0.
         target: Span,

@@ -37,6 +37,8 @@ pub struct TaskQueue {
     /// Time that a task takes. Default: 10 ms.
     pub work: Distribution,
     /// Share of deliveries that fail, at random. Default: 0%.
+    #[serde(alias = "failure_rate")]
+    #[describe(prefer_alias)]
     pub failures: Ratio,
     /// One task in this many always fails. Default: 0, none.
     pub poison: u32,
@@ -47,6 +49,8 @@ pub struct TaskQueue {
     pub visibility_timeout: Option<Span>,
     /// Whether workers extend the visibility timeout of the tasks that they have, SQS's `ChangeMessageVisibility`. Default:
     /// false.
+    #[serde(alias = "extend_visibility")]
+    #[describe(prefer_alias)]
     pub extend: bool,
     /// Time without a message after which workers and brokers consider a connection gone. The machine of a process that
     /// ends closes its connections at once. Default: 60 s.
@@ -59,9 +63,13 @@ pub struct TaskQueue {
     /// Whether the store ignores the result of a task if it has one already. Default: false.
     pub idempotent: bool,
     /// Time that the store takes to write a result. Default: 0.
+    #[serde(alias = "store_write_time")]
+    #[describe(prefer_alias)]
     pub store_write: Span,
     /// Number of results that the store writes at the same time. It rejects others, and their tasks fail. Default: 0, no
     /// limit.
+    #[serde(alias = "store_concurrency")]
+    #[describe(prefer_alias)]
     pub store_limit: u32,
 }
 
@@ -82,7 +90,8 @@ pub enum Queue {
         #[serde(default)]
         synchronise: bool,
         /// Time without a message after which brokers consider another one down, RabbitMQ's `net_ticktime`. Default: 60 s.
-        #[serde(default = "minute")]
+        #[serde(default = "minute", alias = "net_ticktime")]
+        #[describe(prefer_alias)]
         tick: Span,
     },
 }

@@ -30,7 +30,8 @@ pub struct Quorum {
     #[serde(default)]
     pub reads: Reads,
     /// Replicas that receive each request. Default: `All`.
-    #[serde(default)]
+    #[serde(default, alias = "fan_out")]
+    #[describe(prefer_alias)]
     pub contact: Contact,
     /// Source of a write's causal context, under `Vectors` and `Dotted`. Default: `Session`.
     #[serde(default)]
@@ -48,13 +49,15 @@ pub struct Quorum {
     /// Age at which a replica purges a tombstone, as Cassandra's `gc_grace_seconds`. The age counts from the deletion,
     /// by the replica's wall clock. Under `Numbered`, whose versions have no time, it counts from the tombstone's
     /// arrival. Default: never.
-    #[serde(default)]
+    #[serde(default, alias = "tombstone_ttl")]
+    #[describe(prefer_alias)]
     pub purge: Option<Span>,
     /// Durability of a version before a replica acknowledges it. Default: `Synced`.
     #[serde(default)]
     pub persistence: Persistence,
     /// Number of points (virtual nodes) of each node on the ring, from 1 to 4096. Default: 64.
-    #[serde(default = "points")]
+    #[serde(default = "points", alias = "virtual_nodes")]
+    #[describe(prefer_alias)]
     pub points: u32,
     /// Nodes that store a key's replicas. Default: `Ring`.
     #[serde(default)]
@@ -73,10 +76,12 @@ pub struct Quorum {
     pub admin: Vec<Admin>,
     /// Whether a change of membership moves the data before clients read from new nodes. Without it, they read from new
     /// nodes at once, which is a deliberate bug. Default: true.
-    #[serde(default = "yes")]
+    #[serde(default = "yes", alias = "stream_before_serving")]
+    #[describe(prefer_alias)]
     pub move_first: bool,
     /// Interval at which a node sends a moving key again until the new node acknowledges it. Default: 200 ms.
-    #[serde(default = "move_again")]
+    #[serde(default = "move_again", alias = "stream_retry_interval")]
+    #[describe(prefer_alias)]
     pub move_again: Span,
     /// Timeout of a coordinator. Default: 1 s.
     #[serde(default = "patience")]
@@ -162,10 +167,13 @@ pub struct Sloppy {
     /// Time without a reply after which another node stands in for a replica.
     pub after: Span,
     /// Interval at which a stand-in offers its hints to their replicas.
+    #[serde(alias = "handoff_interval")]
+    #[describe(prefer_alias)]
     pub handoff: Span,
     /// Whether the acknowledgement of a stand-in counts towards the consistency level, as in Dynamo. In Cassandra it
     /// does not: levels other than `ANY` count replicas only. Default: true.
-    #[serde(default = "yes")]
+    #[serde(default = "yes", alias = "hints_count_toward_quorum")]
+    #[describe(prefer_alias)]
     pub hints_count: bool,
 }
 
@@ -174,6 +182,8 @@ pub struct Sloppy {
 #[serde(deny_unknown_fields)]
 pub struct Liveness {
     /// Interval at which each node with data sends heartbeats to all others, at multiples of its clock.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Failure detector that evaluates the heartbeats.
     pub detector: Detector,
@@ -184,6 +194,8 @@ pub struct Liveness {
 #[serde(deny_unknown_fields)]
 pub struct AntiEntropy {
     /// Interval at which each node compares its data with another node.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Depth of the Merkle trees, from 1 to 32; a tree has 2^depth leaves. Default: 8.
     #[serde(default = "depth")]
@@ -333,7 +345,7 @@ impl Quorum {
         if let Some(compare) = self.anti_entropy
             && (compare.every < SHORTEST || !(1..=32).contains(&compare.depth))
         {
-            return fail("anti_entropy", format!("every is {SHORTEST} at least, and depth 1 to 32"));
+            return fail("anti_entropy", format!("interval is {SHORTEST} at least, and depth 1 to 32"));
         }
         if self.purge == Some(Span::ZERO) {
             return fail("purge", "a length above 0");
@@ -351,7 +363,7 @@ impl Quorum {
                 Err(format!("1 to {}, the number of replicas n, found {k}", self.n))
             }
             Level::LocalOne | Level::LocalQuorum | Level::EachQuorum if regions < 2 => {
-                Err("levels by region need cluster.zones in two regions at least".to_string())
+                Err("consistency levels by region need cluster.zones in two regions at least".to_string())
             }
             _ => Ok(()),
         }

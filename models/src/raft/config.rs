@@ -71,6 +71,8 @@ pub struct Raft {
     /// empty. Terms must be at least 1 and must not fall. Default: empty logs.
     pub initial_logs: Vec<Vec<u64>>,
     /// Method of membership changes. Default: `Single`, one server at a time.
+    #[serde(alias = "membership_change")]
+    #[describe(prefer_alias)]
     pub scheme: Scheme,
     /// Administrative commands for the current leader, such as membership changes. Default: none.
     pub admin: Vec<Admin>,

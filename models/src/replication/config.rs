@@ -13,11 +13,15 @@ pub struct Replication {
     /// Replicas that must confirm a write before the client gets its reply. Default: `Asynchronous`.
     pub commit: Commit,
     /// State of a write at a replica when the replica confirms it. Default: `Stored`.
+    #[serde(alias = "ack_at")]
+    #[describe(prefer_alias)]
     pub confirm: Confirm,
     /// Databases that answer reads. Default: `Primary`.
     pub reads: Reads,
     /// Time that a replica takes to replay a write, one after another. A replica that replays more slowly than the primary
     /// writes falls behind further and further. Default: 0.
+    #[serde(alias = "replay_time")]
+    #[describe(prefer_alias)]
     pub replay: Span,
     /// Time to live of the primary's lease, as Patroni's `ttl`. Default: 30 s.
     pub ttl: Span,
@@ -126,10 +130,12 @@ pub enum Fencing {
     /// `min-replicas-to-write` and `min-replicas-max-lag`. What it acknowledged before can still be lost.
     Replicas {
         /// Number of replicas. Default: 1.
-        #[serde(default = "one")]
+        #[serde(default = "one", alias = "min")]
+        #[describe(prefer_alias)]
         least: u32,
         /// Time since their latest answer, 2 s at least. Default: 10 s.
-        #[serde(default = "ten_seconds")]
+        #[serde(default = "ten_seconds", alias = "max_lag")]
+        #[describe(prefer_alias)]
         lag: Span,
     },
 }
@@ -222,11 +228,11 @@ impl Replication {
                 return fail("fencing", "Replicas only with sentinels; a lease has Watchdog and Loop".into());
             }
             Fencing::Replicas { least, .. } if !(1..=replicas).contains(&least) => {
-                return fail("fencing", format!("least: 1 to {replicas}, the replicas, found {least}"));
+                return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {least}"));
             }
             // Replicas answer every second.
             Fencing::Replicas { lag, .. } if lag < Span::secs(2) => {
-                return fail("fencing", format!("lag: 2s at least, found {lag}"));
+                return fail("fencing", format!("max_lag: 2s at least, found {lag}"));
             }
             _ => {}
         }

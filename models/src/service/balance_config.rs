@@ -12,6 +12,8 @@ use crate::policy::BreakerConfig;
 #[serde(deny_unknown_fields, default)]
 pub struct BalancerConfig {
     /// Choice among the available instances. Default: `RoundRobin`.
+    #[serde(alias = "algorithm")]
+    #[describe(prefer_alias)]
     pub choose: Choice,
     /// Whether the balancer prefers instances in the caller's own zone, as long as one is available there. Default:
     /// false.
@@ -60,6 +62,8 @@ pub enum Choice {
     /// Consistent hashing of the call's key on a ring.
     ConsistentHash {
         /// Number of points on the ring for each instance. The ring has at most 10 million points.
+        #[serde(alias = "virtual_nodes")]
+        #[describe(prefer_alias)]
         points: u32,
         /// Bounded load: maximum number of pending calls of an instance, as a multiple of the mean. Above 1. Default:
         /// none.
@@ -117,21 +121,29 @@ impl Default for BalancerConfig {
 #[serde(deny_unknown_fields)]
 pub struct Outliers {
     /// Number of consecutive failures that ejects an instance.
+    #[serde(alias = "consecutive_failures")]
+    #[describe(prefer_alias)]
     pub failures: u32,
     /// Length of the first ejection. The n-th ejection in short succession lasts n times as long.
+    #[serde(alias = "base_ejection_time")]
+    #[describe(prefer_alias)]
     pub eject_for: Span,
     /// Maximum share of the instances that are ejected at the same time.
+    #[serde(alias = "max_share")]
+    #[describe(prefer_alias)]
     pub at_most: Ratio,
     /// Ejection of instances by their success rate. Default: none, so only consecutive failures count.
     #[serde(default)]
     pub rate: Option<RateOutliers>,
     /// Maximum length of an ejection, or `eject_for` if that is longer. This is Envoy's `max_ejection_time`. Default:
     /// 300 s.
-    #[serde(default = "five_minutes")]
+    #[serde(default = "five_minutes", alias = "max_ejection_time")]
+    #[describe(prefer_alias)]
     pub eject_for_most: Span,
     /// Healthy interval: each one that an instance stays available shortens its next ejection by `eject_for`. This is
     /// Envoy's `interval`. Default: 10 s.
-    #[serde(default = "ten_seconds")]
+    #[serde(default = "ten_seconds", alias = "decay_interval")]
+    #[describe(prefer_alias)]
     pub forgives_every: Span,
 }
 
@@ -195,14 +207,21 @@ impl Default for OutlierDetection {
 #[serde(deny_unknown_fields)]
 pub struct RateOutliers {
     /// Interval between comparisons of the success rates. Envoy uses 10 s.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Minimum number of calls in an interval. With fewer, an instance's success rate does not count. Envoy uses 100.
+    #[serde(alias = "minimum_calls")]
+    #[describe(prefer_alias)]
     pub least: u32,
     /// Maximum distance of a success rate below the mean, in standard deviations. Envoy uses 1.9.
+    #[serde(alias = "stdev_factor")]
+    #[describe(prefer_alias)]
     pub deviations: f64,
     /// Minimum number of instances with enough calls. With fewer, success rates are not compared. Envoy uses 5.
     /// Default: 1.
-    #[serde(default = "one")]
+    #[serde(default = "one", alias = "minimum_hosts")]
+    #[describe(prefer_alias)]
     pub hosts: u32,
 }
 
@@ -211,12 +230,18 @@ pub struct RateOutliers {
 #[serde(deny_unknown_fields)]
 pub struct HealthCheck {
     /// Interval between the checks of an instance, at least 1 ms.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Timeout of a check, at most `every`.
     pub timeout: Span,
     /// Number of consecutive failed checks after which an instance is excluded.
+    #[serde(alias = "unhealthy_threshold")]
+    #[describe(prefer_alias)]
     pub down_after: u32,
     /// Number of consecutive successful checks after which an instance is available again.
+    #[serde(alias = "healthy_threshold")]
+    #[describe(prefer_alias)]
     pub up_after: u32,
 }
 
@@ -242,13 +267,13 @@ impl BalancerConfig {
             Choice::BestOf(0) => return Err(("choose", "BestOf: at least 1".into())),
             Choice::Range { keys: 0 } => return Err(("choose", "keys: at least 1".into())),
             Choice::ConsistentHash { points: 0, .. } => {
-                return Err(("choose", "points: at least 1 for each instance".into()));
+                return Err(("choose", "virtual_nodes: at least 1 for each instance".into()));
             }
             Choice::ConsistentHash { points, .. }
                 if u64::from(points) * u64::from(instances) > POINTS_MAX =>
             {
                 let why = format!(
-                    "points: at most {POINTS_MAX} on the whole ring; {instances} instances with {points} each"
+                    "virtual_nodes: at most {POINTS_MAX} on the whole ring; {instances} instances with {points} each"
                 );
                 return Err(("choose", why));
             }
@@ -281,24 +306,25 @@ impl BalancerConfig {
 impl Outliers {
     fn validate(&self) -> Result<(), String> {
         if self.failures == 0 {
-            return Err("failures: at least 1 in a row".into());
+            return Err("consecutive_failures: at least 1 in a row".into());
         }
         if self.eject_for == Span::ZERO {
-            return Err("eject_for: a length above 0".into());
+            return Err("base_ejection_time: a length above 0".into());
         }
         if self.at_most.get() <= 0.0 {
             return Err(
-                "at_most: a share above 0, or nothing is ever left out; leave `outliers` out instead".into(),
+                "max_share: a share above 0, or nothing is ever left out; leave `outliers` out instead"
+                    .into(),
             );
         }
         if self.forgives_every < OFTEN {
-            return Err(format!("forgives_every: at least {OFTEN}"));
+            return Err(format!("decay_interval: at least {OFTEN}"));
         }
         match self.rate {
-            Some(rate) if rate.every < OFTEN => Err(format!("rate: every: at least {OFTEN}")),
-            Some(rate) if rate.least == 0 => Err("rate: least: at least 1".into()),
+            Some(rate) if rate.every < OFTEN => Err(format!("rate: interval: at least {OFTEN}")),
+            Some(rate) if rate.least == 0 => Err("rate: minimum_calls: at least 1".into()),
             Some(rate) if !(rate.deviations.is_finite() && rate.deviations > 0.0) => {
-                Err(format!("rate: deviations: a finite number above 0, found {}", rate.deviations))
+                Err(format!("rate: stdev_factor: a finite number above 0, found {}", rate.deviations))
             }
             _ => Ok(()),
         }
@@ -326,16 +352,16 @@ impl OutlierDetection {
 impl HealthCheck {
     fn validate(&self) -> Result<(), String> {
         if self.every < OFTEN {
-            return Err(format!("every: at least {OFTEN}"));
+            return Err(format!("interval: at least {OFTEN}"));
         }
         if self.timeout == Span::ZERO || self.timeout > self.every {
             return Err(format!(
-                "timeout ({}): above 0, and at most every ({}): a probe is judged before the next is sent",
+                "timeout ({}): above 0, and at most interval ({}): a probe is judged before the next is sent",
                 self.timeout, self.every
             ));
         }
         if self.down_after == 0 || self.up_after == 0 {
-            return Err("down_after and up_after: at least 1 answer".into());
+            return Err("unhealthy_threshold and healthy_threshold: at least 1 answer".into());
         }
         Ok(())
     }

@@ -46,7 +46,7 @@ pub(super) fn validate(
                 };
                 let all = if i > 0 { " in the groups so far" } else { "" };
                 let message = format!(
-                    "Own: client {client} would call a service instance, because `users` has {nodes} nodes for {clients} \
+                    "Local: client {client} would call a service instance, because `users` has {nodes} nodes for {clients} \
                      clients{all}; set users.nodes to {clients}, or route with Node(i)"
                 );
                 return refuse(format!("clients[{i}].routing"), message);
@@ -57,7 +57,7 @@ pub(super) fn validate(
                 };
                 let Some(client) = senders.find(|client| node(*client) >= u64::from(nodes)) else { continue };
                 let message = format!(
-                    "OwnFrom({from}): client {client} would call a service instance; use Node(i) or Own for the {nodes} nodes of `users`"
+                    "LocalFrom({from}): client {client} would call a service instance; use Node(i) or Local for the {nodes} nodes of `users`"
                 );
                 return refuse(format!("clients[{i}].routing"), message);
             }
@@ -68,7 +68,7 @@ pub(super) fn validate(
             | Routing::RoundRobin
                 if cluster_nodes > nodes =>
             {
-                let message = "clients of services call the nodes of `users`; use Node(i), or Own for one node per client";
+                let message = "clients of services call the nodes of `users`; use Node(i), or Local for one node per client";
                 return refuse(format!("clients[{i}].routing"), message);
             }
             _ => {}

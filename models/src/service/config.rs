@@ -90,7 +90,8 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub threads: Threads,
     /// Treatment of work whose caller has left. Default: `GoesOn`.
-    #[serde(default)]
+    #[serde(default, alias = "on_cancel")]
+    #[describe(prefer_alias)]
     pub abandoned: Abandoned,
     /// Time after which an instance closes an idle connection. A call that is on its way then is refused. The callers need
     /// `connect`. Default: never.
@@ -147,7 +148,8 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub autoscale: Option<Autoscale>,
     /// Service discovery: the registered instances from each time on, as (time, instances). Default: all instances.
-    #[serde(default)]
+    #[serde(default, alias = "discovery")]
+    #[describe(prefer_alias)]
     pub registered: Vec<(Span, Vec<u32>)>,
     /// Zones of the instances, assigned in turn. Default: those of the cluster.
     #[serde(default, rename = "zones", alias = "places")]
@@ -211,10 +213,16 @@ pub enum Threads {
 pub enum Abandoned {
     /// The instance completes the work.
     #[default]
+    #[serde(alias = "Continue")]
+    #[describe(prefer_alias)]
     GoesOn,
     /// The instance drops the work if it still waits.
+    #[serde(alias = "DropQueued")]
+    #[describe(prefer_alias)]
     DropsWaiting,
     /// The instance cancels the work at any point, and also the calls that the work has made.
+    #[serde(alias = "Abort")]
+    #[describe(prefer_alias)]
     Stops,
 }
 
@@ -256,16 +264,20 @@ pub struct Subscription {
     pub deliver: Edge,
     /// Number of messages delivered in parallel. 1 preserves their order.
     #[describe(size)]
+    #[serde(alias = "concurrency")]
+    #[describe(prefer_alias)]
     pub at_once: u32,
     /// Maximum number of deliveries of a message; then it becomes a dead letter. Default: unlimited.
     #[serde(default)]
     pub attempts: Option<u32>,
     /// Hours in which messages are delivered, as (from, until) within a day; until then, they wait. Days begin with the run.
     /// Default: always.
-    #[serde(default)]
+    #[serde(default, alias = "delivery_window")]
+    #[describe(prefer_alias)]
     pub hours: Option<(Span, Span)>,
     /// Delay before a message is delivered again. At least 1 ms if `attempts` is unlimited. Default: 0.
-    #[serde(default)]
+    #[serde(default, alias = "redelivery_delay")]
+    #[describe(prefer_alias)]
     pub again_after: Span,
 }
 
@@ -278,7 +290,8 @@ pub struct Cores {
     pub count: u32,
     /// Cost of switching between workers: with n busy workers for each core, work takes 1 + switching·(n−1) times as much of a
     /// core. Default: 0.
-    #[serde(default)]
+    #[serde(default, alias = "context_switch_cost")]
+    #[describe(prefer_alias)]
     pub switching: Ratio,
     /// Processor quota in cores, such as 0.5: the `limits.cpu` of Kubernetes. Once an instance has used its part of a period of 100
     /// ms, it stands still until the next one (the mark `throttled`). Default: none.
@@ -293,6 +306,8 @@ pub struct Cores {
 #[serde(deny_unknown_fields)]
 pub struct Strain {
     /// Number of requests in an instance at which it is full, at least 1.
+    #[serde(alias = "saturation")]
+    #[describe(prefer_alias)]
     pub full: u32,
 }
 
@@ -313,8 +328,12 @@ pub struct Scaling {
 #[serde(deny_unknown_fields)]
 pub struct Pauses {
     /// Time between pauses.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Distribution,
     /// Length of a pause.
+    #[serde(alias = "duration")]
+    #[describe(prefer_alias)]
     pub lasts: Distribution,
 }
 
@@ -343,6 +362,8 @@ pub struct Deploy {
     /// Time that the instance then has to complete its work. With 0, it drops the work at once.
     pub grace: Span,
     /// Time for which the instance is down.
+    #[serde(alias = "downtime")]
+    #[describe(prefer_alias)]
     pub down: Span,
 }
 

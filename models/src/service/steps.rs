@@ -27,7 +27,8 @@ pub enum Step {
         /// Calls to make.
         calls: Vec<Edge>,
         /// Number of calls that must succeed. Default: all.
-        #[serde(default)]
+        #[serde(default, alias = "required")]
+        #[describe(prefer_alias)]
         need: Option<u32>,
     },
     /// The same call several times in parallel, as a search queries its shards.
@@ -38,7 +39,8 @@ pub enum Step {
         #[describe(size)]
         copies: u32,
         /// Number of copies that must succeed. Default: all.
-        #[serde(default)]
+        #[serde(default, alias = "required")]
+        #[describe(prefer_alias)]
         need: Option<u32>,
     },
     /// A message to a topic. The step waits until the topic has accepted it.
@@ -53,6 +55,8 @@ pub enum Step {
         #[serde(default)]
         coalesce: bool,
         /// Steps that compute the value on a miss.
+        #[serde(alias = "on_miss")]
+        #[describe(prefer_alias)]
         miss: Vec<Step>,
     },
     /// Invalidation: the instance removes the key from its caches.
@@ -100,20 +104,24 @@ pub struct Edge {
     #[serde(default)]
     pub balancer: BalancerConfig,
     /// Probability that the call is made. Default: 100%.
-    #[serde(default = "always")]
+    #[serde(default = "always", alias = "probability")]
+    #[describe(prefer_alias)]
     pub chance: Ratio,
     /// Whether the caller succeeds even if this call fails. Default: false.
     #[serde(default)]
     pub optional: bool,
     /// Whether the caller cancels the call at the callee when it gives up. Default: false.
-    #[serde(default)]
+    #[serde(default, alias = "propagate_cancel")]
+    #[describe(prefer_alias)]
     pub cancels: bool,
     /// Timeout for connecting, before the first call to an instance and after each loss of the connection. Default:
     /// connections take no time.
-    #[serde(default)]
+    #[serde(default, alias = "connect_timeout")]
+    #[describe(prefer_alias)]
     pub connect: Option<Span>,
     /// Time after which the caller no longer uses an idle connection, but opens another one. Needs `connect`. Default: never.
-    #[serde(default)]
+    #[serde(default, alias = "idle_timeout")]
+    #[describe(prefer_alias)]
     pub idle: Option<Span>,
     /// Time for which the caller caches the result of service discovery, at least 1 ms. Default: it is always current.
     #[serde(default)]

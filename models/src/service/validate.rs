@@ -99,7 +99,7 @@ impl Service {
         if let Some(endless) = endless {
             let why = format!(
                 "{} call each other without end: each of these calls leads to {:.2} more on average (a look into a cache \
-                 counts as a miss); give a call a `chance`, or put it into a `Maybe`, so that it is below 1",
+                 counts as a miss); give a call a `probability`, or put it into a `Maybe`, so that it is below 1",
                 endless.path.join(" → "),
                 endless.growth
             );
@@ -185,7 +185,7 @@ impl Service {
             return refuse(format!("{path}.cores"), format!("quota: at least 0.001 cores, found {quota}"));
         }
         if spec.strain.is_some_and(|strain| strain.full == 0) {
-            return refuse(format!("{path}.slowdown"), "full: at least 1");
+            return refuse(format!("{path}.slowdown"), "saturation: at least 1");
         }
         if let Some(scaling) = spec.scaling
             && ![scaling.contention, scaling.coherence].iter().all(|x| x.is_finite() && *x >= 0.0)
@@ -329,7 +329,7 @@ impl Service {
         if edge.connect.is_none() {
             let why = "needed, for connections that are closed must be opened again";
             if edge.idle.is_some() {
-                return refuse(format!("{path}.connect"), format!("{why}: see `idle`"));
+                return refuse(format!("{path}.connect"), format!("{why}: see `idle_timeout`"));
             }
             if spec.keep_alive.is_some() {
                 return refuse(format!("{path}.connect"), format!("{why}: \"{}\" has `keep_alive`", edge.to));
@@ -441,7 +441,7 @@ fn stands_still(path: &str, pauses: &Pauses) -> Result<(), Refusal> {
     let (Some(every), Some(lasts)) = (pauses.every.mean(), pauses.lasts.mean()) else { return Ok(()) };
     if every.saturating_add(lasts) < PAUSES {
         let why = format!(
-            "every and lasts: {PAUSES} at least together, on average, or there is nothing but pauses"
+            "interval and duration: {PAUSES} at least together, on average, or there is nothing but pauses"
         );
         return refuse(path, why);
     }

@@ -18,8 +18,12 @@ pub struct Swim {
     /// Number of members that probe on a node's behalf. If there are fewer members, all of them do.
     pub indirect: u32,
     /// Start of the nodes' protocol periods.
+    #[serde(alias = "period_offset")]
+    #[describe(prefer_alias)]
     pub phases: Phases,
     /// Choice of the next member to probe.
+    #[serde(alias = "probe_order")]
+    #[describe(prefer_alias)]
     pub choice: Choice,
     /// Time that a suspect has to refute the suspicion.
     pub suspicion: Suspicion,

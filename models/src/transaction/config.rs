@@ -20,8 +20,12 @@ pub struct Transactions {
     /// Time after which a coordinator cancels an order that a service has not answered. Default: 5 s.
     pub timeout: Span,
     /// Interval at which coordinators and services repeat messages without an answer. Default: 200 ms.
+    #[serde(alias = "retry_interval")]
+    #[describe(prefer_alias)]
     pub repeat: Span,
     /// Share of orders that each service refuses: a card without cover, goods out of stock. Default: 0%.
+    #[serde(alias = "refusal_rate")]
+    #[describe(prefer_alias)]
     pub refusals: Ratio,
     /// Share of compensations that fail. Default: 0%.
     pub failing_compensations: Ratio,

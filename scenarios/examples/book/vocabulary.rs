@@ -32,13 +32,13 @@ pub fn vocabulary() -> String {
     section("Models", ["model", "system"], catalogue::list(Kind::Models));
     section("Checks", ["check", "property"], catalogue::list(Kind::Checks));
     section("Metrics", ["metric", "content"], catalogue::list(Kind::Metrics));
-    let (engine, plans): (Vec<Item>, Vec<Item>) = catalogue::list(Kind::Faults)
-        .into_iter()
-        .partition(|item| Fault::ORIGINS.iter().any(|(name, ..)| *name == item.name));
+    let (engine, plans): (Vec<Item>, Vec<Item>) =
+        catalogue::list(Kind::Faults).into_iter().partition(|item| Fault::SHAPE.member(&item.name).is_some());
     page += "\n## Faults\n\n| fault | effect | also in | test |\n|---|---|---|---|\n";
     for Item { name, about } in engine {
+        let is_this = |own: &str| Fault::SHAPE.member(own).is_some_and(|fault| fault.name == name);
         let (_, others, test) =
-            Fault::ORIGINS.iter().find(|(own, ..)| *own == name).copied().unwrap_or_default();
+            Fault::ORIGINS.iter().find(|(own, ..)| is_this(own)).copied().unwrap_or_default();
         page += &format!("| `{name}` | {about} | {others} | `{test}` |\n");
     }
     page += "\n## Fault plans\n\n| name | what happens |\n|---|---|\n";

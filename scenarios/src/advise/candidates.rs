@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use serde::Deserialize;
+use sim_core::describe::{Describe as _, Shape};
 use sim_core::disk::DiskConfig;
 use sim_core::fault::Event;
 use sim_core::processor::ProcessorConfig;
@@ -83,7 +84,8 @@ const SCALED_WORK_MAX: Span = Span::ms(2);
 
 /// All architectures.
 pub(super) fn architectures() -> Result<Vec<Architecture>, ScenarioError> {
-    Ok(Document::parse(include_str!("architectures.ron"), "architectures.ron", &[])?.read()?)
+    Ok(Document::parse(include_str!("architectures.ron"), "architectures.ron", Shape::NOTHING, &[])?
+        .read()?)
 }
 
 impl Coordinator {
@@ -192,10 +194,11 @@ impl<'a> Design<'a> {
         let Design { architecture, nodes, requirements, sites } = self;
         let all = nodes + u32::from(architecture.coordinator.is_some());
         let text = format!(
-            "(about: \"\", model: {}, cluster: (nodes: {all}), network: (), run: (duration: \"1s\"), checks: [])",
+            "(description: \"\", model: {}, cluster: (nodes: {all}), network: (), run: (duration: \"1s\"), checks: [])",
             self.model()
         );
-        let mut scenario: Scenario = Document::parse(&text, &architecture.name, &[])?.read()?;
+        let mut scenario: Scenario =
+            Document::parse(&text, &architecture.name, Scenario::SHAPE, &[])?.read()?;
         let purpose =
             if requirements.about.is_empty() { String::new() } else { format!("{}: ", requirements.about) };
         scenario.about = format!("{purpose}{}", self.label());

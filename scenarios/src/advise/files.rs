@@ -72,7 +72,7 @@ impl Study {
         let about = if self.needs.about.is_empty() { "Architectures" } else { &self.needs.about };
         let seeds = self.plan.seeds.end - self.plan.seeds.start;
         let comparison = format!(
-            "// Architectures for the same requirements, as `squall advise` made them.\n(\n    about: {about:?},\n    \
+            "// Architectures for the same requirements, as `squall advise` made them.\n(\n    description: {about:?},\n    \
              candidates: [\n{list}    ],\n    metrics: {metrics:?},\n    seeds: {seeds},\n)\n"
         );
         files.insert(0, (format!("compare{suffix}.ron"), comparison));

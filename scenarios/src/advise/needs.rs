@@ -18,7 +18,8 @@ macro_rules! with_shared_fields {
         #[serde(deny_unknown_fields)]
         pub struct $name {
             /// Purpose of the store, in a few words. Default: none.
-            #[serde(default)]
+            #[serde(default, alias = "description")]
+            #[describe(prefer_alias)]
             pub about: String,
             /// What a read may return.
             pub consistency: Consistency,
@@ -56,7 +57,8 @@ macro_rules! with_shared_fields {
             #[serde(default = "a_thousand")]
             pub value_bytes: u32,
             /// Time that a node needs for a request, and for a message of another node. Default: 50 µs.
-            #[serde(default = "some_work")]
+            #[serde(default = "some_work", alias = "service_time")]
+            #[describe(prefer_alias)]
             pub work: Span,
             /// Prices, in any currency. Default: 1 for a node and an hour, so that the cost counts nodes.
             #[serde(default = "nodes_alone")]
@@ -85,7 +87,8 @@ with_shared_fields! {
         #[serde(default)]
         pub witness: Option<String>,
         /// Time that an operator needs to notice a failure and promote a standby, 20 s at least. Default: 10 min.
-        #[serde(default = "ten_minutes")]
+        #[serde(default = "ten_minutes", alias = "promotion_time")]
+        #[describe(prefer_alias)]
         pub promotion: Span,
         /// Number of requests and messages that a node handles in parallel. Default: 1.
         #[serde(default = "one")]
@@ -225,7 +228,7 @@ impl Requirements {
     /// # Errors
     /// The invalid field, with its position.
     pub fn parse(text: &str, origin: &str, overrides: &[String]) -> Result<Requirements, ScenarioError> {
-        let document = Document::parse(text, origin, overrides)?;
+        let document = Document::parse(text, origin, Requirements::SHAPE, overrides)?;
         let requirements: Requirements = document.read()?;
         requirements.validate_in(&document)?;
         Ok(requirements)
@@ -360,7 +363,7 @@ impl Needs {
     /// # Errors
     /// The invalid field, with its position.
     pub fn parse(text: &str, origin: &str, overrides: &[String]) -> Result<Needs, ScenarioError> {
-        let document = Document::parse(text, origin, overrides)?;
+        let document = Document::parse(text, origin, Needs::SHAPE, overrides)?;
         let needs: Needs = document.read()?;
         Requirements::from(needs.clone()).validate_in(&document)?;
         Ok(needs)

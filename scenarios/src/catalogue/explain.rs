@@ -3,7 +3,7 @@
 use checks::foreign::{CATALOGUE, MAELSTROM_WORKLOADS};
 use checks::{anomalies, metrics};
 use indexmap::IndexSet;
-use sim_core::describe::{Describe as _, Description, Shape};
+use sim_core::describe::{Describe as _, Description};
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
 
@@ -11,9 +11,9 @@ use super::spoken::said_by_nodes;
 use super::types::{self, describe, describe_member, field_line};
 use super::{GLOSSARY, Item, Kind, item, list, models};
 use crate::opening::Opening;
-use crate::schema::Scenario;
-use crate::text::{nearest, successors};
-use crate::{library, presets};
+use crate::schema::{CheckSpec, Scenario};
+use crate::text::nearest;
+use crate::{library, paths, presets};
 
 /// What there is to say about a thing, of whatever kind.
 ///
@@ -51,10 +51,12 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     if !said.is_empty() {
         return Ok(said.join("\n\n"));
     }
-    // A field's former name.
-    let renamed = successors(name).filter_map(|own| explain(own).ok()).collect_vec();
-    if !renamed.is_empty() {
-        return Ok(renamed.join("\n\n"));
+    // Results name a check by its alias, in small letters.
+    let checks = CheckSpec::SHAPE.members();
+    if let Some(check) =
+        checks.iter().find(|check| check.aliases().any(|alias| letters(alias) == letters(name)))
+    {
+        return explain(check.name);
     }
     let (near, mentioning) = (near(name), mentioning(&types, name));
     if let Some(meant) = near.iter().find(|own| *own != name && letters(own) == letters(name)) {
@@ -106,24 +108,30 @@ fn letters(name: &str) -> String {
     name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
 }
 
-/// The field at a path of a scenario, then the type that it holds. The path may lead through variants, items and former names.
+/// The field at a path of a scenario, then the type that it holds. The path may lead through variants, items and aliases.
 fn at_path(path: &str) -> Vec<String> {
     let mut names = path.split('.').map(|name| name.split('[').next().unwrap_or(name));
-    let member =
-        |of: Shape, name: &str| of.member(name).or_else(|| successors(name).find_map(|own| of.member(own)));
-    let first = names.next().and_then(|name| member(Scenario::SHAPE, name));
-    let field = first.and_then(|first| names.try_fold(first, |outer, name| member(outer.shape, name)));
+    let first = names.next().and_then(|name| Scenario::SHAPE.member(name));
+    let field = first.and_then(|first| names.try_fold(first, |outer, name| outer.shape.member(name)));
     let Some(field) = field else { return Vec::new() };
     let is_variant = field.name.starts_with(char::is_uppercase);
-    let line = if is_variant { describe_member(&field, true) } else { field_line(path, &field) };
+    let line = if is_variant { describe_member(&field, true) } else { field_line(&standard(path), &field) };
     [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect_vec()
+}
+
+/// The same path with standard names. Listings write `[]` for any item.
+fn standard(path: &str) -> String {
+    if path.contains("[]") {
+        return paths::standard(&path.replace("[]", "[0]")).replace("[0]", "[]");
+    }
+    paths::standard(path)
 }
 
 /// The variants of this name in all types but the list of models, each with its settings.
 fn variants_called(types: &[Description], name: &str) -> Vec<String> {
     let mut said = Vec::new();
     for own in types.iter().filter(|own| own.is_enum && !types::is_models(own)) {
-        for variant in own.members.iter().filter(|variant| variant.name == name) {
+        for variant in own.members.iter().filter(|variant| variant.is_named(name)) {
             let kind = own.name.trim_end_matches("Spec").to_lowercase();
             said.push(format!("{kind}{} {}", types::owner(own), describe_member(variant, true)));
             said.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
@@ -136,14 +144,14 @@ fn variants_called(types: &[Description], name: &str) -> Vec<String> {
 fn fields_called(types: &[Description], name: &str) -> Vec<String> {
     let (mut said, mut held) = (Vec::new(), Vec::new());
     for own in types.iter().filter(|own| !own.is_enum) {
-        for field in own.members.iter().filter(|field| field.name == name) {
-            said.push(field_line(&format!("{name} of {}", own.name), field));
+        for field in own.members.iter().filter(|field| field.is_named(name)) {
+            said.push(field_line(&format!("{} of {}", field.name, own.name), field));
             held.extend(field.shape.description().as_ref().map(describe));
         }
     }
     for variant in types.iter().flat_map(|own| own.members.iter()) {
-        let own = types::fields_of(variant).iter().filter(|field| field.name == name);
-        said.extend(own.map(|field| field_line(&format!("{name} of {}", variant.name), field)));
+        let own = types::fields_of(variant).iter().filter(|field| field.is_named(name));
+        said.extend(own.map(|field| field_line(&format!("{} of {}", field.name, variant.name), field)));
     }
     said.extend(held);
     said

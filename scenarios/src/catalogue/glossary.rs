@@ -10,7 +10,7 @@ pub const GLOSSARY: &[(&str, &str)] = &[
     ("outcome", "how an operation ended: ok, failed (it had no effect) or unknown (it may have had one)"),
     ("mark", "a named event that a node records, such as `leader elected`; runs count marks"),
     ("fault line", "an item of `faults`: a trigger, a target, a fault and a duration"),
-    ("change", "an item of `changes`: it alters one message, one timer or the draws of one entity"),
+    ("change", "an item of `interventions`: it alters one message, one timer or the draws of one entity"),
     (
         "capsule",
         "a scenario with the seed and the changes that repeat one run; every command accepts it as a scenario",

@@ -1,5 +1,8 @@
 //! Lists and explanations of names.
 
+use sim_core::describe::Describe as _;
+use sim_core::fault::Fault;
+
 use super::{Kind, explain, list};
 
 #[test]
@@ -16,7 +19,9 @@ fn every_thing_has_a_sentence_and_can_be_explained() {
 
 #[test]
 fn a_check_is_known_by_the_name_that_its_verdict_has() {
-    for (told, name) in [("recovers", "Recovers"), ("read your writes", "ReadYourWrites")] {
+    for (told, name) in
+        [("recovers", "Recovers"), ("steady", "StableLeader"), ("read your writes", "ReadYourWrites")]
+    {
         assert_eq!(explain(told), explain(name), "{told}");
         assert!(explain(name).is_ok());
     }
@@ -33,6 +38,9 @@ fn what_verdicts_name_is_explained() {
         ("run.calm", "Length of the quiet period"),
         ("clients[].mix.popularity", "Zipf"),
         ("keep_up", "field min_running"),
+        ("faults[].lasts", "field faults[].duration"),
+        ("least", "field minimum_calls of RateOutliers"),
+        ("Unusual", "fault Buggify"),
     ] {
         let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));
         assert!(text.contains(says), "{name}: {text}");
@@ -43,7 +51,7 @@ fn what_verdicts_name_is_explained() {
 fn settings_of_a_model_are_its_own() {
     for (name, says) in [
         ("AntiEntropy", "writers"),
-        ("Rumor.hunts", "turned away"),
+        ("Rumor.hunt_limit", "turned away"),
         ("model.Detectors.detector", "NfdE"),
         ("Phi", "threshold"),
         ("model.Raft.reads.Lease.drift_ppm", "field model.Raft.reads.Lease.drift_ppm"),
@@ -60,7 +68,8 @@ fn settings_of_a_model_are_its_own() {
 #[test]
 fn faults_are_those_of_the_engine() {
     let ours: Vec<String> = list(Kind::Faults).into_iter().map(|item| item.name).collect();
-    let theirs: Vec<&str> = sim_core::fault::Fault::CATALOGUE.iter().map(|(name, _)| *name).collect();
+    let standard = |(name, _): &(&str, &str)| Fault::SHAPE.member(name).expect("a variant").name;
+    let theirs: Vec<&str> = Fault::CATALOGUE.iter().map(standard).collect();
     assert!(ours.starts_with(&theirs.iter().map(ToString::to_string).collect::<Vec<_>>()), "{ours:?}");
 }
 

@@ -29,6 +29,8 @@ pub const SHAPE: Shape = ComparisonFile::SHAPE;
 struct ComparisonFile {
     /// The question, in a sentence.
     #[expect(dead_code, reason = "every file must say it; listings read it by itself")]
+    #[serde(alias = "description")]
+    #[describe(prefer_alias)]
     about: String,
     /// Two or more candidates, or one whose fields `vary` changes.
     candidates: Vec<CandidateLine>,
@@ -126,7 +128,7 @@ fn text(name: &str) -> Result<Option<String>, ScenarioError> {
 }
 
 fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError> {
-    let document = Document::parse(text, name, &[])?;
+    let document = Document::parse(text, name, SHAPE, &[])?;
     let file: ComparisonFile = document.read()?;
     let mut vary = Vec::new();
     for (i, field) in file.vary.iter().enumerate() {

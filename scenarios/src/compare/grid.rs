@@ -128,7 +128,7 @@ fn equal(label: &str, other: &str) -> String {
 
 /// Refuses to vary what changes nothing: every candidate runs on the same seeds, whatever its file says.
 pub(crate) fn refuse_idle(path: &str) -> Result<(), ScenarioError> {
-    if path == "seed" || path == "about" {
+    if path == "seed" || crate::paths::standard(path) == "description" {
         let message = format!("varying {path} has no effect: all candidates run on the seeds of --seeds");
         return Err(ScenarioError::Comparison(message));
     }

@@ -1,8 +1,10 @@
 //! The settings in which a run of a hunt differs from the scenario.
 
 use serde::Serialize;
+use sim_core::describe::Describe;
 
 use crate::schema::Scenario;
+use crate::text::standard_text;
 
 /// A setting that a hunt changed for one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -32,7 +34,7 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     all
 }
 
-fn text(value: &impl Serialize) -> String {
+fn text<T: Serialize + Describe>(value: &T) -> String {
     let one_line = ron::ser::PrettyConfig::new().depth_limit(0);
-    ron::ser::to_string_pretty(value, one_line).unwrap_or_default()
+    standard_text(&ron::ser::to_string_pretty(value, one_line).unwrap_or_default(), T::SHAPE)
 }

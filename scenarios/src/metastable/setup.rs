@@ -90,7 +90,7 @@ impl Setup {
         }
         let Some(fault) = fault_of(&duration.path).filter(|i| *i < own.faults.len()) else {
             return refuse(format!(
-                "{}: --duration requires the path of a fault, as in faults[0].lasts.Fixed; the scenario has {} faults",
+                "{}: --duration requires the path of a fault, as in faults[0].duration.Fixed; the scenario has {} faults",
                 duration.path,
                 own.faults.len()
             ));
@@ -108,7 +108,7 @@ impl Setup {
         }
         if own.run.settle + own.run.calm == Span::ZERO {
             return refuse(
-                "run.settle and run.quiet_period are 0, so there is no time to recover after the trigger; lengthen one of them",
+                "run.recovery and run.quiet_period are 0, so there is no time to recover after the trigger; lengthen one of them",
             );
         }
         let recovered = match wanted.recovered {
@@ -217,7 +217,7 @@ fn duration_of(own: &Scenario) -> Result<Parameter, ScenarioError> {
             return refuse("it has no fault that could trigger a lasting failure; add one to `faults`");
         }
         return refuse(format!(
-            "{} faults last a fixed time; select the trigger with --duration faults[0].lasts.Fixed=1s..30s",
+            "{} faults last a fixed time; select the trigger with --duration faults[0].duration.Fixed=1s..30s",
             lasting.len()
         ));
     };

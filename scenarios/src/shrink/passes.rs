@@ -272,7 +272,8 @@ fn fewer_settings(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
             return true;
         }
         // Without `stop`, a run goes on after its story has ended.
-        ["target", "stop"].contains(&name) || is_step && ["ask", "key", "value", "client"].contains(&name)
+        ["target", "stop"].contains(&name)
+            || is_step && ["operation", "key", "value", "client"].contains(&name)
     };
     for path in fields(&root) {
         if at(&root, &path).is_none() {

@@ -10,9 +10,8 @@ use serde::de::{
     DeserializeOwned, DeserializeSeed, EnumAccess, Expected, IgnoredAny, MapAccess, SeqAccess, VariantAccess,
     Visitor,
 };
-use sim_core::lists::CollectVec as _;
 
-use crate::text::problem::Problem;
+use crate::text::problem::{Mention, Problem};
 use crate::text::tree::{Kind, Name, Node, Place};
 
 /// Reads a value of this type from a tree.
@@ -211,10 +210,9 @@ impl<'a> De<'a> {
                 return Err(problem.help(format!("it stands without quotes: {text}")));
             }
             _ => {
-                let known: Vec<String> = variants.iter().map(|name| format!("`{name}`")).collect_vec();
                 let what = kind_of(enum_name);
                 let problem = Problem::new(format!("expected a {what}, found {}", node.describe()));
-                return Err(problem.at(node.head()).expecting(format!("one of {}", known.join(", "))));
+                return Err(problem.at(node.head()).expecting_one_of(variants));
             }
         };
         if !variants.contains(&name) {
@@ -494,11 +492,8 @@ impl<'a> MapAccess<'a> for Entries<'a> {
     fn next_value_seed<V: DeserializeSeed<'a>>(&mut self, seed: V) -> Read<V::Value> {
         let (key, value) = &self.entries[self.next];
         self.next += 1;
-        let segment = match &key.kind {
-            Kind::Text(text) | Kind::Word(text) | Kind::Number(text) => text.clone(),
-            _ => key.describe(),
-        };
-        seed.deserialize(De::of(value)).map_err(|problem: Problem| problem.at(value.head()).within(segment))
+        seed.deserialize(De::of(value))
+            .map_err(|problem: Problem| problem.at(value.head()).within(key.as_segment()))
     }
 }
 
@@ -565,7 +560,8 @@ impl<'a> VariantAccess<'a> for Variant<'a> {
 
     fn struct_variant<V: Visitor<'a>>(self, fields: &'static [&'static str], visitor: V) -> Read<V::Value> {
         let first = fields.first().unwrap_or(&"field");
-        let content = self.content(&|| ("fields".into(), format!("{first}: …")))?;
+        let content = self.content(&|| ("fields".into(), format!("{first}: …")));
+        let content = content.map_err(|problem| problem.mentioning(Mention::FieldsOf(self.name.into())))?;
         content.fields(visitor).map_err(|problem| problem.within(self.name))
     }
 }

@@ -1,6 +1,7 @@
-//! Former names of fields. Files and `--set` accept them for good: each field has its former name as a serde alias.
+//! The spelling of field names in the text that a scenario's hash covers. Files do not use it; see `aliases.rs`.
 
-/// Each field that had another name, and that name.
+/// Field names, and their spelling in a hash. It applies to the fields of all types, even those of other crates, so any change
+/// to this list changes hashes. `#[describe(prefer_alias)]` renames a field without a line here.
 const FORMER: [(&str, &str); 11] = [
     ("batch_window", "gather"),
     ("capacity", "room"),
@@ -14,16 +15,6 @@ const FORMER: [(&str, &str); 11] = [
     ("zone", "place"),
     ("zones", "places"),
 ];
-
-/// Whether two names mean one field.
-pub(crate) fn is_same(one: &str, other: &str) -> bool {
-    one == other || FORMER.contains(&(one, other)) || FORMER.contains(&(other, one))
-}
-
-/// The fields that had this name.
-pub(crate) fn successors(name: &str) -> impl Iterator<Item = &'static str> {
-    FORMER.into_iter().filter(move |(_, former)| *former == name).map(|(own, _)| own)
-}
 
 /// RON without spaces, with the former name of each field. Stored runs know a scenario by the hash of that text.
 pub(crate) fn with_former_names(text: &str) -> String {

@@ -1,13 +1,16 @@
 //! Where a field is, for what is found wrong only after the text has been read.
 
+use sim_core::describe::Shape;
+
+use crate::text::aliases::standard_path;
 use crate::text::path::{self, Segment, Step};
 use crate::text::problem::{Problem, nearest};
 use crate::text::tree::{Kind, Node, Place};
 
 /// What is wrong with the field of a path. Messages of the form `field: what` point to that field below the path, and
 /// a name in quotes in the message is pointed to where it stands.
-pub(crate) fn problem(root: &Node, path: &str, message: &str, names: &[String]) -> Problem {
-    let mut path = path.to_string();
+pub(crate) fn problem(root: &Node, shape: Shape, path: &str, message: &str, names: &[String]) -> Problem {
+    let mut path = standard_path(path, Some(root), shape);
     let mut message = message;
     // Engine messages lead with the field's name, perhaps several times over.
     while let Some((field, rest)) = message.split_once(": ") {
@@ -15,6 +18,7 @@ pub(crate) fn problem(root: &Node, path: &str, message: &str, names: &[String]) 
             break;
         }
         let longer = if path.is_empty() { field.to_string() } else { format!("{path}.{field}") };
+        let longer = standard_path(&longer, Some(root), shape);
         let known = find(root, &longer).1 || field.starts_with(|c: char| c.is_ascii_lowercase());
         if !known {
             break;

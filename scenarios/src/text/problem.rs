@@ -4,9 +4,9 @@ use std::cell::Cell;
 use std::fmt;
 
 use serde::de::{Error, Expected, Unexpected};
-use sim_core::lists::CollectVec as _;
+use sim_core::describe::Shape;
 
-use crate::text::former::successors;
+use crate::text::path::{Segment, Step};
 use crate::text::tree::{Node, Place};
 
 /// What is wrong, where, and what would be right. Boxed, because most values are right.
@@ -22,6 +22,18 @@ pub(crate) struct Details {
     pub(crate) path: Vec<String>,
     pub(crate) expected: Option<String>,
     pub(crate) help: Option<String>,
+    mention: Option<Mention>,
+}
+
+/// Fields or variants that a problem names. serde supplies the names, and does not know which of them are standard.
+#[derive(Clone, Debug)]
+pub(super) enum Mention {
+    /// The valid names, and the unknown one that the text has in their place.
+    Choices { valid: Vec<String>, unknown: Option<String> },
+    /// A required field that is absent.
+    Missing(&'static str),
+    /// A variant without its fields.
+    FieldsOf(String),
 }
 
 thread_local! {
@@ -37,7 +49,7 @@ impl Problem {
 
     pub(crate) fn new(message: impl Into<String>) -> Problem {
         let (message, path) = (message.into(), Vec::new());
-        Problem(Box::new(Details { message, place: None, path, expected: None, help: None }))
+        Problem(Box::new(Details { message, place: None, path, expected: None, help: None, mention: None }))
     }
 
     /// With a place, unless it has one: the innermost wins.
@@ -77,18 +89,73 @@ impl Problem {
     /// A name that is none of those possible.
     pub(crate) fn unknown(what: &str, name: &str, known: &[&str]) -> Problem {
         let problem = Problem::new(format!("unknown {what} `{name}`"));
-        let problem = match known {
-            [] => problem.expecting(format!("no {what} at all")),
-            [only] => problem.expecting(format!("`{only}`")),
-            _ => {
-                let list: Vec<String> = known.iter().map(|name| format!("`{name}`")).collect_vec();
-                problem.expecting(format!("one of {}", list.join(", ")))
-            }
-        };
-        match nearest(name, known.iter().copied()) {
-            Some(near) => problem.help(format!("did you mean `{near}`?")),
-            None => problem,
+        if known.is_empty() {
+            return problem.expecting(format!("no {what} at all"));
         }
+        problem.offering(known, Some(name), Shape::NOTHING)
+    }
+
+    /// With the names that are valid here.
+    pub(super) fn expecting_one_of(self, valid: &[&str]) -> Problem {
+        self.offering(valid, None, Shape::NOTHING)
+    }
+
+    /// Lists the valid names and suggests the one nearest to `unknown`. `shape` turns aliases into standard names.
+    fn offering(self, valid: &[&str], unknown: Option<&str>, shape: Shape) -> Problem {
+        let standard = |name: &str| format!("`{}`", shape.member(name).map_or(name, |member| member.name));
+        let mut listed: Vec<String> = valid.iter().map(|name| standard(name)).collect();
+        // serde lists the names of one member in a row.
+        listed.dedup();
+        let problem = match listed.as_slice() {
+            [only] => self.expecting(only),
+            _ => self.expecting(format!("one of {}", listed.join(", "))),
+        };
+        let problem = match unknown.and_then(|name| nearest(name, valid.iter().copied())) {
+            Some(near) => problem.help(format!("did you mean {}?", standard(near))),
+            None => problem,
+        };
+        let valid = valid.iter().map(ToString::to_string).collect();
+        problem.mentioning(Mention::Choices { valid, unknown: unknown.map(str::to_string) })
+    }
+
+    pub(super) fn mentioning(mut self, mention: Mention) -> Problem {
+        self.0.mention = Some(mention);
+        self
+    }
+
+    fn missing(self, field: &'static str) -> Problem {
+        let mut problem = self.help(format!("add `{field}: …`")).mentioning(Mention::Missing(field));
+        problem.0.message = format!("missing field `{field}`");
+        problem
+    }
+
+    /// The same problem in standard names. `shape` is that of the value at its path.
+    pub(super) fn with_standard_names(mut self, shape: Shape) -> Problem {
+        match self.0.mention.take() {
+            Some(Mention::Choices { valid, unknown }) => {
+                let valid: Vec<&str> = valid.iter().map(String::as_str).collect();
+                self.offering(&valid, unknown.as_deref(), shape)
+            }
+            Some(Mention::Missing(field)) => {
+                self.missing(shape.member(field).map_or(field, |field| field.name))
+            }
+            Some(Mention::FieldsOf(variant)) => {
+                match shape.member(&variant).and_then(|variant| variant.shape.members().first().copied()) {
+                    Some(first) => self.help(format!("write `{variant}({}: …)`", first.name)),
+                    None => self,
+                }
+            }
+            None => self,
+        }
+    }
+
+    /// The steps of the path, outermost first, without positions.
+    pub(super) fn segments(&self) -> Vec<Segment> {
+        let segment = |text: &String| {
+            let index = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')?.parse().ok());
+            Segment { step: index.map_or_else(|| Step::Name(text.clone()), Step::Index), start: 0, end: 0 }
+        };
+        self.0.path.iter().rev().map(segment).collect()
     }
 
     /// The path in one piece: `faults[0].when`.
@@ -186,12 +253,10 @@ impl Error for Problem {
         Problem::unknown("name", variant, expected)
     }
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Problem {
-        // serde lists the former names, too.
-        let is_current = |name: &&str| !successors(name).any(|own| expected.contains(&own));
-        Problem::unknown("field", field, &expected.iter().copied().filter(is_current).collect::<Vec<_>>())
+        Problem::unknown("field", field, expected)
     }
     fn missing_field(field: &'static str) -> Problem {
-        Problem::new(format!("missing field `{field}`")).help(format!("add `{field}: …`"))
+        Problem::new("").missing(field)
     }
     fn duplicate_field(field: &'static str) -> Problem {
         Problem::new(format!("field `{field}` is given twice"))

@@ -1,7 +1,9 @@
 //! Overrides: `path=value` put into a tree before it is read, so that what is wrong with one is shown in its own text. `path+=value`
 //! adds to a list.
 
-use crate::text::former::is_same;
+use sim_core::describe::Shape;
+
+use crate::text::aliases::{standardize_segments, standardize_tree};
 use crate::text::parse;
 use crate::text::path::{self, Segment, Step};
 use crate::text::problem::{Problem, nearest};
@@ -10,19 +12,26 @@ use crate::text::tree::{Kind, Name, Node, Place};
 /// The index of an item that is added to a list.
 const END: usize = usize::MAX;
 
-/// Applies one override. A field that is not there is added; an index may be one past the end of a list.
-pub(crate) fn apply(root: &mut Node, line: &str, source: u32) -> Result<(), Problem> {
+/// Applies one override. A field that is not there is added; an index may be one past the end of a list. The tree
+/// has standard names before and after.
+pub(crate) fn apply(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), Problem> {
+    insert(root, shape, line, source)?;
+    standardize_tree(root, shape)
+}
+
+fn insert(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), Problem> {
     let place = |start: usize, end: usize| Place { source, start, end };
     let Some(equals) = line.find('=') else {
         let problem = Problem::new("expected `path=value`").at(place(0, line.len()));
         return Err(problem.help(match line.contains(':') {
             true => "an override takes `=`, not `:`, as in `cluster.nodes=7`",
-            false => "as in `cluster.nodes=7` or `faults[0].lasts=5s`",
+            false => "as in `cluster.nodes=7` or `faults[0].duration=5s`",
         }));
     };
     let adds = line[..equals].ends_with('+');
     let end = equals - usize::from(adds);
     let mut segments = path::parse(&line[..end]).map_err(|(at, why)| Problem::new(why).at(place(at, end)))?;
+    standardize_segments(&mut segments, Some(root), shape);
     let value = value(line, source, equals + 1).map_err(|problem| problem.within(line[..end].trim()))?;
     if !adds {
         return put(root, &segments, 0, value, source, line);
@@ -124,7 +133,7 @@ fn put_field(
     let refuse = |message: String| Problem::new(message).at(place).within(line[..segment.end].to_string());
     match &mut node.kind {
         Kind::Record(own, fields) => {
-            if let Some((_, field)) = fields.iter_mut().find(|(field, _)| is_same(&field.text, name)) {
+            if let Some((_, field)) = fields.iter_mut().find(|(field, _)| field.text == name) {
                 return put(field, segments, depth + 1, value, source, line);
             }
             if own.as_ref().is_some_and(|own| own.text == name) {

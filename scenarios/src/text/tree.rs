@@ -75,6 +75,14 @@ impl Node {
         }
     }
 
+    /// A map's key as a segment of a path.
+    pub(super) fn as_segment(&self) -> String {
+        match &self.kind {
+            Kind::Text(text) | Kind::Word(text) | Kind::Number(text) => text.clone(),
+            _ => self.describe(),
+        }
+    }
+
     /// Where to point when something about the whole is wrong: its name, or its opening bracket.
     pub(crate) fn head(&self) -> Place {
         match &self.kind {
@@ -103,10 +111,9 @@ impl Node {
     /// A field's value, or a map's entry, by name.
     pub(crate) fn field(&self, wanted: &str) -> Option<&Node> {
         match &self.kind {
-            Kind::Record(_, fields) => fields
-                .iter()
-                .find(|(name, _)| super::former::is_same(&name.text, wanted))
-                .map(|(_, value)| value),
+            Kind::Record(_, fields) => {
+                fields.iter().find(|(name, _)| name.text == wanted).map(|(_, value)| value)
+            }
             Kind::Map(entries) => {
                 let is =
                     |key: &Node| matches!(&key.kind, Kind::Text(text) | Kind::Word(text) if text == wanted);

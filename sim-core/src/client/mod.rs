@@ -49,7 +49,8 @@ pub struct ClientConfig {
     #[serde(default)]
     pub routing: Routing,
     /// Consistency levels of operations, for models with replicas. Default: the levels in the model's settings.
-    #[serde(default, skip_serializing_if = "Levels::is_empty")]
+    #[serde(default, skip_serializing_if = "Levels::is_empty", alias = "consistency")]
+    #[describe(prefer_alias)]
     pub levels: Levels,
     /// Timeout, retries and backoff. Required unless `policies` is set.
     #[serde(default = "RetryConfig::absent", skip_serializing_if = "RetryConfig::is_absent")]
@@ -133,12 +134,18 @@ pub enum Routing {
     /// Always this node, by index. A redirect counts as a rejection.
     Node(u32),
     /// A local replica: client i uses node i modulo the number of nodes. A redirect counts as a rejection.
+    #[serde(alias = "Local")]
+    #[describe(prefer_alias)]
     Own,
     /// As `Own`, among the nodes from this index on. Such nodes model a client library that coordinates on the client's
     /// own machine.
+    #[serde(alias = "LocalFrom")]
+    #[describe(prefer_alias)]
     OwnFrom(u32),
     /// As `Sticky`, but a client starts at its local replica: client i at node i modulo the number of nodes. Reads and
     /// updates stay with a node each, so that reads remain local where updates need a leader.
+    #[serde(alias = "StickyLocal")]
+    #[describe(prefer_alias)]
     Near,
     /// As `Sticky`, but all clients start at this node, by index.
     StickyFrom(u32),

@@ -17,7 +17,8 @@ pub struct Scripted {
     #[serde(default)]
     pub client: u32,
     /// Kind of operation. Default: drawn from `workload`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "operation")]
+    #[describe(prefer_alias)]
     pub ask: Option<Ask>,
     /// Key. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -26,7 +27,8 @@ pub struct Scripted {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<i64>,
     /// Number of the operation whose random draws it takes, from 0. Default: its place among the client's operations.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "rng_index")]
+    #[describe(prefer_alias)]
     pub draws: Option<u64>,
 }
 

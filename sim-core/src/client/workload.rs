@@ -147,6 +147,8 @@ pub enum Values {
     /// it expects.
     Below(u32),
     /// Unique negative values. The `Unique` values of other clients are as without this group.
+    #[serde(alias = "UniqueNegative")]
+    #[describe(prefer_alias)]
     Apart,
 }
 

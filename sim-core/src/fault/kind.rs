@@ -41,7 +41,8 @@ pub enum Fault {
         #[serde(default = "whole")]
         share: Ratio,
         /// Kind of message blocked. Default: all kinds.
-        #[serde(default)]
+        #[serde(default, alias = "message_kind")]
+        #[describe(prefer_alias)]
         only: Option<String>,
     },
     /// Links to and from the targets lose this share of messages.
@@ -102,11 +103,15 @@ pub enum Fault {
     HotKey(Ratio),
     /// The targets do the unusual with this probability at each place where their protocol allows it: a small batch, an
     /// early timeout, an extra retry. A sound system does not mind. Each place is counted as a mark.
+    #[serde(alias = "Buggify")]
+    #[describe(prefer_alias)]
     Unusual(Ratio),
     /// The targets lie to other nodes: a Byzantine fault. Their state stays right; what they send does not. Clients get
     /// true replies.
     Lie {
         /// Kind of lie.
+        #[serde(alias = "kind")]
+        #[describe(prefer_alias)]
         how: Lie,
         /// Share of messages. Default: 100%.
         #[serde(default = "whole")]

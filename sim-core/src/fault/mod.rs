@@ -38,11 +38,11 @@ pub struct FaultLine {
     /// Fault to inject.
     pub fault: Fault,
     /// Duration of the fault. Default: until all faults heal, at the end of `run.duration`.
-    #[serde(default)]
+    #[serde(default, alias = "duration")]
     pub lasts: Option<Distribution>,
     /// Probability that a run includes this line. With several such lines, each seed tests a different subset (swarm
     /// testing). Default: 100%.
-    #[serde(default = "always")]
+    #[serde(default = "always", alias = "probability")]
     pub swarm: Ratio,
     /// Minimum number of nodes left running. Crashes, restarts and pauses spare targets to keep it. Faults that destroy data
     /// on disks leave as many nodes with a whole copy: one that was not struck, or that has caught up since. Default: 0.
@@ -92,7 +92,7 @@ impl FaultLine {
             lasts.validate().map_err(|why| ("lasts", why))?;
         }
         if matches!(self.fault, Fault::Stale(_)) && self.lasts.is_none() {
-            return Err(("lasts", "Stale brings data back when it ends; say how long it lasts".into()));
+            return Err(("lasts", "Stale brings data back when it ends; give it a `duration`".into()));
         }
         if matches!(self.fault, Fault::HotKey(_)) && self.target != Target::Clients {
             return Err(("target", "HotKey changes what clients ask for; its target is Clients".into()));

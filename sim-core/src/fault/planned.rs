@@ -20,14 +20,16 @@ pub struct PlannedFault {
     /// Fault to inject.
     pub fault: Fault,
     /// Duration of the fault. Default: until all faults heal, at the end of `run.duration`.
-    #[serde(default)]
+    #[serde(default, alias = "duration")]
+    #[describe(prefer_alias)]
     pub lasts: Option<Distribution>,
     /// Event that ends the fault, if it comes before the end of `lasts`. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Event>,
     /// Probability that a run includes this line. With several such lines, each seed tests a different subset (swarm
     /// testing). Default: 100%.
-    #[serde(default = "always")]
+    #[serde(default = "always", alias = "probability")]
+    #[describe(prefer_alias)]
     pub swarm: Ratio,
     /// Minimum number of nodes left running. Crashes, restarts and pauses spare targets to keep it. Faults that destroy data
     /// on disks leave as many nodes with a whole copy: one that was not struck, or that has caught up since. Default: 0.

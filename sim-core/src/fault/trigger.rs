@@ -94,12 +94,16 @@ pub enum Event {
     Crashes,
     /// This client sends a new operation: `Asks("c0")` for the first client. The node that receives it is the cause. With
     /// `skip: 4`, the fault waits for the client's fifth operation.
+    #[serde(alias = "Invokes")]
+    #[describe(prefer_alias)]
     Asks(String),
     /// A node sends a message of this kind to another one: `Sends("append")`.
     Sends(String),
     /// A node receives a message of this kind.
     Receives(String),
     /// A node tells a client that its operation is done. In a replicated system, its entry is committed then.
+    #[serde(alias = "Replies")]
+    #[describe(prefer_alias)]
     Answers,
 }
 

@@ -15,7 +15,8 @@ pub struct LinkConfig {
     pub latency: Distribution,
     /// Latency by kind of message, in place of `latency`, for published latencies that differ by message. The model
     /// names the kinds (`write`, `append`); `request` and `reply` are those of clients.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "latency_by_kind")]
+    #[describe(prefer_alias)]
     pub kinds: Vec<(String, Distribution)>,
     /// Share of messages lost, each independently. Default: 0.
     #[serde(default)]
@@ -117,9 +118,9 @@ impl LinkConfig {
     pub fn validate(&self) -> Result<(), String> {
         self.latency.validate().map_err(|why| format!("latency: {why}"))?;
         for (i, (kind, latency)) in self.kinds.iter().enumerate() {
-            latency.validate().map_err(|why| format!("kinds: {kind}: {why}"))?;
+            latency.validate().map_err(|why| format!("latency_by_kind: {kind}: {why}"))?;
             if self.kinds[..i].iter().any(|(other, _)| other == kind) {
-                return Err(format!("kinds: {kind} is given twice"));
+                return Err(format!("latency_by_kind: {kind} is given twice"));
             }
         }
         if self.reorder.get() > 0.0 && self.reorder_by == Span::ZERO {

@@ -195,7 +195,7 @@ fn conclude(
             };
             Verdict::Unknown(format!(
                 "late: {} operations were not carried out {settle} after the last operation; {fate}. \
-                 Raise `run.settle`, and let clients read until the end",
+                 Raise `run.recovery`, and let clients read until the end",
                 late.len()
             ))
         }

@@ -21,6 +21,8 @@ pub struct Plumtree {
     /// Number of nodes that broadcast, the first by index.
     pub origins: u32,
     /// Interval between the broadcasts of a node.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Time of the first broadcasts.
     pub from: Span,
@@ -78,8 +80,12 @@ pub struct Tree {
     /// `walk_active`.
     pub walk_passive: u8,
     /// Interval between shuffles of the passive views.
+    #[serde(alias = "shuffle_interval")]
+    #[describe(prefer_alias)]
     pub shuffle: Span,
     /// Number of peers in a shuffle: (active, passive).
+    #[serde(alias = "shuffle_size")]
+    #[describe(prefer_alias)]
     pub shuffled: (u32, u32),
     /// Time between the joins of two nodes, in the order of their indexes.
     pub join_gap: Span,
@@ -88,8 +94,12 @@ pub struct Tree {
     /// Failure detector that evaluates the keep-alives. A node drops a neighbour that it suspects.
     pub detector: Detector,
     /// Time to wait for an announced payload before a node fetches it.
+    #[serde(alias = "graft_timeout")]
+    #[describe(prefer_alias)]
     pub missing: Span,
     /// Time to wait for a fetched payload before a node asks the next announcer.
+    #[serde(alias = "graft_retry_timeout")]
+    #[describe(prefer_alias)]
     pub refetch: Span,
     /// Whether the tree is pruned. Without pruning, payloads flood the active views. Default: true.
     #[serde(default = "yes")]

@@ -15,10 +15,14 @@ pub struct Rumor {
     /// Direction in which a call passes the rumor.
     pub exchange: Exchange,
     /// Times of the calls.
+    #[serde(alias = "schedule")]
+    #[describe(prefer_alias)]
     pub pace: Pace,
     /// Events that reduce a node's interest in the rumor.
     pub feedback: Feedback,
     /// Condition under which a node stops spreading the rumor.
+    #[serde(alias = "stop_rule")]
+    #[describe(prefer_alias)]
     pub interest: Interest,
     /// Number of nodes that know the rumor at the start, the first by index. Default: 1.
     #[serde(default = "one")]
@@ -28,10 +32,12 @@ pub struct Rumor {
     pub fanout: u32,
     /// Maximum number of calls that a node accepts in one cycle, up to 60,000. Requires `pace: Cycles`. Default:
     /// unlimited.
-    #[serde(default)]
+    #[serde(default, alias = "connection_limit")]
+    #[describe(prefer_alias)]
     pub connections: Option<u32>,
     /// Number of other nodes that a caller tries in one cycle after it is turned away. Requires `connections`. Default: 0.
-    #[serde(default)]
+    #[serde(default, alias = "hunt_limit")]
+    #[describe(prefer_alias)]
     pub hunts: u8,
     /// Size of the rumor, from 1 B to 1 GiB. Calls without it have 16 B. Default: 1 KiB.
     #[serde(default = "payload")]
@@ -57,6 +63,8 @@ pub enum Pace {
     /// Synchronous cycles: each node calls at every multiple of this length on its own clock. At least 1 µs.
     Cycles(Span),
     /// Asynchronous calls: each node draws a new gap before every call.
+    #[serde(alias = "Asynchronous")]
+    #[describe(prefer_alias)]
     Freely(Distribution),
 }
 
@@ -78,6 +86,8 @@ pub enum Feedback {
 #[serde(deny_unknown_fields)]
 pub enum Interest {
     /// Never.
+    #[serde(alias = "Never")]
+    #[describe(prefer_alias)]
     Kept,
     /// Coin: each counted event stops it with probability 1/k.
     Coin {
@@ -138,10 +148,10 @@ impl Rumor {
             return fail("fanout", format!("from 1 to the {others} others there are, found {}", self.fanout));
         }
         if self.hunts > 0 && self.connections.is_none() {
-            return fail("hunts", "nobody is turned away without a limit of connections".into());
+            return fail("hunts", "nobody is turned away without connection_limit".into());
         }
         if self.connections.is_some() && matches!(self.pace, Pace::Freely(_)) {
-            return fail("connections", "a limit for each cycle needs pace: Cycles(…)".into());
+            return fail("connections", "a limit for each cycle needs schedule: Cycles(…)".into());
         }
         if self.connections == Some(0) || self.connections.is_some_and(|limit| limit > 60_000) {
             return fail("connections", "from 1 to 60000; leave it out for any number".into());

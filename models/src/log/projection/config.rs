@@ -23,6 +23,8 @@ pub struct Projection {
     /// A new version of the read model, for which nodes replay all events. Default: none.
     pub rebuild: Option<Rebuild>,
     /// Whether a node answers while it replays events after a restart or for a new version. Default: false.
+    #[serde(alias = "serve_while_rebuilding")]
+    #[describe(prefer_alias)]
     pub answers_early: bool,
 }
 
@@ -45,7 +47,8 @@ pub struct Rebuild {
     /// Time at which the first node begins.
     pub at: Span,
     /// Time after which each further node follows. Default: 0, all at once.
-    #[serde(default)]
+    #[serde(default, alias = "stagger")]
+    #[describe(prefer_alias)]
     pub apart: Span,
 }
 

@@ -21,7 +21,8 @@ pub struct Rollout {
     pub from: Span,
     /// Interval between rollouts. If the next one begins before the end of the last one, it takes its place. Default: there is only
     /// one.
-    #[serde(default)]
+    #[serde(default, alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Option<Span>,
     /// Order in which instances start and stop. Default: `Rolling()`.
     #[serde(default)]
@@ -82,7 +83,8 @@ impl Default for Strategy {
 #[serde(deny_unknown_fields)]
 pub struct Version {
     /// Probability that a rollout brings this version. Otherwise, its version behaves like the old one. Default: 100%.
-    #[serde(default = "always")]
+    #[serde(default = "always", alias = "probability")]
+    #[describe(prefer_alias)]
     pub chance: Ratio,
     /// Steps of the work for each call. Default: those of the old version.
     #[serde(default)]
@@ -91,7 +93,8 @@ pub struct Version {
     #[serde(default)]
     pub routes: IndexMap<String, Vec<Step>>,
     /// Memory leak: after this many requests, a process has no memory left and is killed. Default: none.
-    #[serde(default)]
+    #[serde(default, alias = "requests_until_oom")]
+    #[describe(prefer_alias)]
     pub leak: Option<u32>,
 }
 

@@ -23,10 +23,12 @@ pub struct Autoscale {
     /// Rule that determines the number of instances.
     pub rule: ScaleRule,
     /// Interval between decisions. Default: 15 s, as in Kubernetes.
-    #[serde(default = "fifteen_seconds")]
+    #[serde(default = "fifteen_seconds", alias = "interval")]
+    #[describe(prefer_alias)]
     pub every: Span,
     /// Interval at which instances report their load, as a mean since the last report. Default: 15 s, as in Kubernetes.
-    #[serde(default = "fifteen_seconds")]
+    #[serde(default = "fifteen_seconds", alias = "report_interval")]
+    #[describe(prefer_alias)]
     pub reports: Span,
     /// Delay of metrics: time until a report is available for decisions. Default: 0.
     #[serde(default)]

@@ -21,6 +21,8 @@ use crate::units::Ratio;
 #[serde(deny_unknown_fields)]
 pub struct BreakerConfig {
     /// Condition that opens the breaker.
+    #[serde(alias = "opens_when")]
+    #[describe(prefer_alias)]
     pub trips: Trip,
     /// Time that the breaker stays open before it lets probes through. Above 0.
     pub open_for: Span,
@@ -42,17 +44,23 @@ pub enum Trip {
         /// Number of latest calls that count.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
+        #[serde(alias = "minimum_calls")]
+        #[describe(prefer_alias)]
         least: u32,
     },
     /// Failure rate or slow-call rate over the latest calls. Either opens the breaker.
     Slow {
         /// Latency above which a call is slow.
+        #[serde(alias = "slow_call_threshold")]
+        #[describe(prefer_alias)]
         slower: Span,
         /// Rate at which the breaker opens, for failures and slow calls separately.
         share: Ratio,
         /// Number of latest calls that count.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
+        #[serde(alias = "minimum_calls")]
+        #[describe(prefer_alias)]
         least: u32,
     },
     /// Failure rate or slow-call rate over a time window. Either opens the breaker.
@@ -62,9 +70,12 @@ pub enum Trip {
         /// Rate at which the breaker opens, for failures and slow calls separately.
         share: Ratio,
         /// Minimum number of calls in the window. With fewer, the breaker stays closed.
+        #[serde(alias = "minimum_calls")]
+        #[describe(prefer_alias)]
         least: u32,
         /// Latency above which a call is slow. Default: none, so only failures count.
-        #[serde(default)]
+        #[serde(default, alias = "slow_call_threshold")]
+        #[describe(prefer_alias)]
         slower: Option<Span>,
     },
 }
@@ -234,13 +245,16 @@ impl BreakerConfig {
         }
         match self.trips {
             Trip::Within { window, least, .. } if window < Span(10) || least == 0 => {
-                Err("trips: Within needs a window of some length, and least of at least 1".into())
+                Err("opens_when: Within needs a window of some length, and minimum_calls of at least 1"
+                    .into())
             }
-            Trip::Consecutive(0) => Err("trips: Consecutive(n) needs n of at least 1".into()),
+            Trip::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
             Trip::Rate { window, least, .. } | Trip::Slow { window, least, .. }
                 if window == 0 || least == 0 || least > window =>
             {
-                Err(format!("trips: least ({least}) is at least 1 and at most window ({window})"))
+                Err(format!(
+                    "opens_when: minimum_calls ({least}) is at least 1 and at most window ({window})"
+                ))
             }
             _ => Ok(()),
         }

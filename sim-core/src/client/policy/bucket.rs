@@ -24,6 +24,8 @@ pub struct LeakyBucketConfig {
     /// Rate at which calls leave the bucket, evenly spaced.
     pub rate: Rate,
     /// Maximum number of waiting calls. The bucket rejects any beyond it.
+    #[serde(alias = "max_queued")]
+    #[describe(prefer_alias)]
     pub holds: u32,
 }
 

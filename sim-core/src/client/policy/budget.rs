@@ -51,6 +51,8 @@ pub enum BudgetConfig {
     /// Failure-rate limit: no retries while failures exceed this share of all calls so far.
     FailureRate {
         /// Maximum share of failures: 0.1 for 10%.
+        #[serde(alias = "max_share")]
+        #[describe(prefer_alias)]
         at_most: f64,
     },
     /// Sliding window, as in Finagle: each first attempt earns a share of a retry, and some retries per second are
@@ -61,6 +63,8 @@ pub enum BudgetConfig {
         /// Retries earned by each first attempt. Finagle uses 0.2.
         share: f64,
         /// Free retries per second. Finagle uses 10.
+        #[serde(alias = "min_retries_per_second")]
+        #[describe(prefer_alias)]
         floor: f64,
     },
 }
@@ -112,7 +116,7 @@ impl BudgetConfig {
                 [("max_tokens", *max_tokens), ("token_ratio", *token_ratio)]
             }
             BudgetConfig::AwsSdk { .. } => return Ok(()),
-            BudgetConfig::FailureRate { at_most } => [("at_most", *at_most), ("at_most", *at_most)],
+            BudgetConfig::FailureRate { at_most } => [("max_share", *at_most), ("max_share", *at_most)],
             BudgetConfig::Window { ttl, .. } if *ttl < Span(10) => {
                 return Err("ttl: a length above 0".into());
             }

@@ -17,7 +17,8 @@ pub struct BulkheadConfig {
     pub places: u32,
     /// Maximum number of calls that wait for a place; the bulkhead rejects any beyond it. A `Timeout` around the
     /// bulkhead limits the wait. Default: 0.
-    #[serde(default)]
+    #[serde(default, alias = "max_queued")]
+    #[describe(prefer_alias)]
     pub waiting: u32,
 }
 

@@ -18,9 +18,12 @@ pub struct LimitConfig {
     /// Initial limit.
     pub initial: u32,
     /// Minimum limit. Default: 1.
-    #[serde(default = "one")]
+    #[serde(default = "one", alias = "min")]
+    #[describe(prefer_alias)]
     pub least: u32,
     /// Maximum limit.
+    #[serde(alias = "max")]
+    #[describe(prefer_alias)]
     pub most: u32,
 }
 
@@ -32,8 +35,12 @@ pub enum Rule {
     /// after a failure or a slow call.
     Aimd {
         /// Factor of each decrease, from 0.1 to 0.999; typically 0.9.
+        #[serde(alias = "backoff_ratio")]
+        #[describe(prefer_alias)]
         back_off: f64,
         /// Latency above which a call counts as failed.
+        #[serde(alias = "slow_call_threshold")]
+        #[describe(prefer_alias)]
         slower: Span,
     },
     /// Comparison of each latency with a long-term average, as in concurrency-limits' `Gradient2Limit`.
@@ -88,12 +95,12 @@ impl LimitConfig {
     pub fn validate(&self) -> Result<(), String> {
         if self.least == 0 || self.initial < self.least || self.most < self.initial {
             return Err(format!(
-                "least ({}), initial ({}) and most ({}) must rise, from 1 up",
+                "min ({}), initial ({}) and max ({}) must rise, from 1 up",
                 self.least, self.initial, self.most
             ));
         }
         let (name, value, range) = match self.rule {
-            Rule::Aimd { back_off, .. } => ("back_off", back_off, 0.1..=0.999),
+            Rule::Aimd { back_off, .. } => ("backoff_ratio", back_off, 0.1..=0.999),
             Rule::Gradient { tolerance, smoothing } if (0.001..=1.0).contains(&smoothing) => {
                 ("tolerance", tolerance, 1.0..=100.0)
             }

@@ -35,6 +35,8 @@ pub enum After {
         /// Percentile: `95%` hedges about 5% of the calls.
         share: Ratio,
         /// Delay until 100 latencies are known.
+        #[serde(alias = "initial_delay")]
+        #[describe(prefer_alias)]
         first: Span,
     },
 }
