@@ -1,6 +1,5 @@
 //! `squall advise`: an architecture from requirements, with the evidence.
 
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -10,14 +9,17 @@ use scenarios::advise::{Advice, Architecture, Reading, Requirements, STARTER, St
 use scenarios::campaign::folder::Folder;
 use scenarios::plain::file_argument;
 use scenarios::sim_core::fingerprint::content;
+use scenarios::sim_core::number::counted;
 use scenarios::{ScenarioError, program};
 use serde_json::json;
 
 use crate::arguments::{Seeds, seeds};
-use crate::output::{self, Trouble, cannot};
 use crate::progress::Meter;
 use crate::stop::{self, on_ctrl_c};
-use crate::{campaign, unwritten};
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
+use crate::trouble::{Trouble, cannot};
+use crate::{campaign, output, phrases, unwritten};
 
 /// Options of `advise`.
 #[derive(Debug, Args)]
@@ -172,31 +174,27 @@ fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> St
 
 /// An item of a list, with a hanging indent.
 fn item(line: &str) -> String {
-    output::wrapped(line, "    ").replacen("  ", "", 1)
+    phrases::wrapped(line, "    ").replacen("  ", "", 1)
 }
 
 fn second_reading(found: &Verification) -> String {
-    let mut text = format!(
+    let heading = format!(
         "\n{} by a second reading of its histories, without the metrics: {} ({}, {})\n",
         if found.holds { "Verified" } else { "Rejected" },
         found.candidate,
-        output::counted(found.runs, "run"),
-        output::counted(found.operations, "operation"),
+        counted(found.runs, "run"),
+        counted(found.operations, "operation"),
     );
+    let mut table = Table::new(2, &[Left(4), Left(11), Left(15), Left(0)]);
     for Reading { requirement, found, required, holds, .. } in &found.readings {
-        let verdict = if *holds { "ok" } else { "FAIL" };
-        // Writing to a string does not fail.
-        let _ = writeln!(text, "  {verdict:<4}  {requirement:<11}  {found:<15}  required: {required}");
+        table.row([if *holds { "ok" } else { "FAIL" }, requirement, found, &format!("required: {required}")]);
     }
-    text
+    heading + &table.render()
 }
 
 fn table(advice: &Advice) -> String {
-    let width = advice.labels.iter().map(|label| label.chars().count()).max().unwrap_or(0);
-    let mut text = format!(
-        "\n  {:<width$}  {:>9} {:>9}  {:>10}  {:>11}  {:<12}  {:>9}\n",
-        "", "reads p99", "writes", "no service", "lost writes", "consistency", "cost/hour"
-    );
+    let mut table = Table::new(0, &[Left(0), Right(9), Right(8), Right(10), Right(11), Left(12), Right(9)]);
+    table.row(["", "reads p99", "writes", "no service", "lost writes", "consistency", "cost/hour"]);
     for (place, (label, own)) in advice.labels.iter().zip(&advice.evidence).enumerate() {
         let mark = match () {
             () if advice.choice == Some(place) => "*",
@@ -205,15 +203,19 @@ fn table(advice: &Advice) -> String {
         };
         let [reads, writes] = own.latency_ms.map(time);
         let lost = own.lost.map_or("–".into(), |lost| format!("{lost:.0}"));
-        let _ = writeln!(
-            text,
-            "{mark} {label:<width$}  {reads:>9} {writes:>9}  {:>10}  {lost:>11}  {:<12}  {:>9}",
+        let consistency = consistency(own.consistency).to_string();
+        table.row([
+            format!("{mark} {label}"),
+            reads,
+            writes,
             time(own.outage_ms),
-            consistency(own.consistency),
-            amount(own.cost)
-        );
+            lost,
+            consistency,
+            amount(own.cost),
+        ]);
     }
-    text + "  * recommended, - does not meet the requirements. Latencies are means over runs without a\n  failure; all else is the worst run.\n"
+    format!("\n{}", table.render())
+        + "  * recommended, - does not meet the requirements. Latencies are means over runs without a\n  failure; all else is the worst run.\n"
 }
 
 #[cfg(test)]

@@ -2,15 +2,18 @@
 
 use std::fmt::Write as _;
 
-use reports::number::moment;
 use scenarios::checks::bounds::{Stretch, in_days};
 use scenarios::checks::budget::Cause;
 use scenarios::objectives::{Objective, objectives};
 use scenarios::run::Outcome;
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{moment, percent_fixed};
 use scenarios::time::Time;
 use scenarios::units::Ratio;
 use scenarios::{Loaded, checks};
+
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
 
 /// The most causes that are listed; the others are added up.
 const SHOWN: usize = 6;
@@ -38,15 +41,18 @@ fn words(own: &Objective, outcome: &Outcome) -> String {
             own.periods.len()
         ),
     };
-    // Writing to a string does not fail.
+    let table = || Table::new(2, &[Right(6), Left(0)]);
+    let mut by_cause = table();
     for cause in causes.iter().take(SHOWN) {
-        let _ = writeln!(text, "  {:>6}  {}", percent(cause.spent), told(cause, &at));
+        by_cause.row([percent(cause.spent), told(cause, &at)]);
     }
     let rest = causes.iter().skip(SHOWN);
     if rest.len() > 0 {
         let (count, spent) = (rest.len(), rest.map(|cause| cause.spent).sum());
-        let _ = writeln!(text, "  {:>6}  {count} other causes", percent(spent));
+        by_cause.row([percent(spent), format!("{count} other causes")]);
     }
+    text.push_str(&by_cause.render());
+    // Writing to a string does not fail.
     let _ = writeln!(
         text,
         "  burn rate {}  up to {:.1}, at {}",
@@ -54,20 +60,15 @@ fn words(own: &Objective, outcome: &Outcome) -> String {
         budget.burn_max,
         at(budget.burn_at)
     );
+    let mut by_period = table();
     for (from, spent) in &own.periods {
-        let _ = writeln!(
-            text,
-            "  {:>6}  of its budget spent by the period from {} on",
-            percent(*spent),
-            at(*from)
-        );
+        by_period.row([percent(*spent), format!("of its budget spent by the period from {} on", at(*from))]);
     }
-    text
+    text + &by_period.render()
 }
 
 fn percent(share: f64) -> String {
-    let percent = 100.0 * share;
-    if percent >= 9.95 || percent == 0.0 { format!("{percent:.0}%") } else { format!("{percent:.2}%") }
+    percent_fixed(share, if 100.0 * share >= 9.95 || share == 0.0 { 0 } else { 2 })
 }
 
 /// A cause with its time, and why its operations missed the objective.

@@ -14,9 +14,9 @@ use scenarios::replay::command;
 use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::{Loaded, ScenarioError, program};
 
-use crate::output::{self, Trouble, cannot};
 use crate::progress::Meter;
-use crate::{own, unwritten};
+use crate::trouble::{self, Trouble, cannot};
+use crate::{atomic_write, own, unwritten};
 
 /// A file that squall did not write, and would replace.
 pub fn foreign(path: &Path) -> Trouble {
@@ -55,7 +55,7 @@ fn enter(
     dir: &Path,
     open: fn(&Path) -> Result<Folder, ScenarioError>,
 ) -> Result<Result<Folder, Trouble>, Trouble> {
-    if let Err(trouble) = output::make_dir(dir) {
+    if let Err(trouble) = atomic_write::make_dir(dir) {
         return Ok(Err(trouble));
     }
     if let Some(path) = own::foreign(dir) {
@@ -158,7 +158,7 @@ pub fn panicked<'a>(panics: impl Iterator<Item = (&'a Loaded, u64, &'a str)>) ->
         count += 1;
         if count <= PANICS_SHOWN {
             let replay = command("run", &loaded.name, &loaded.overrides, seed);
-            say!("squall: a run panicked, which is {}: {message}\n  {replay}", output::fault());
+            say!("squall: a run panicked, which is {}: {message}\n  {replay}", trouble::fault());
         }
     }
     if count > PANICS_SHOWN {

@@ -26,11 +26,10 @@ use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sim_core::sorted::SortedSet;
 use serde_json::{Value, json};
 
-use crate::campaign;
-use crate::output::{Trouble, cannot, print, print_json};
-use crate::own;
+use crate::output::{print, print_json};
 use crate::own::HISTORY_EDN;
-use crate::{unwritten, usage};
+use crate::trouble::{Trouble, cannot};
+use crate::{campaign, own, unwritten, usage};
 use choice::Choice;
 use store::Store;
 

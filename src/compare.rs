@@ -1,23 +1,96 @@
 //! `squall compare`: which policy, by how much, how sure.
 
 use std::fmt::Write as _;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::{Args, ValueHint};
 use scenarios::campaign::folder::Folder;
 use scenarios::campaign::log::WORLDS;
 use scenarios::campaign::part::Part;
 use scenarios::compare::file::sources;
 use scenarios::compare::size::MARGIN;
-use scenarios::compare::{Candidate, Comparison, Metric, Plan, Worlds, candidates, refuse_equal};
+use scenarios::compare::{Candidate, Comparison, Gate, Metric, Plan, Worlds, candidates, refuse_equal};
+use scenarios::options::goal::Requirement;
 use scenarios::options::metric::word;
+use scenarios::options::vary::Vary;
 use scenarios::shard::{MANIFEST, Manifest};
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{mean_with_interval, number};
+use scenarios::units::Ratio;
 
-use crate::cli::CompareArgs;
-use crate::output::{self, Trouble, cannot};
+use crate::arguments::{LimitArgs, Seeds, seeds};
 use crate::progress::Meter;
 use crate::stop::{self, on_ctrl_c, quietly};
-use crate::{campaign, junit, pictures, repeatable, unwritten};
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
+use crate::trouble::{Trouble, cannot};
+use crate::{campaign, junit, output, phrases, pictures, repeatable, unwritten};
+
+/// Options of `compare`.
+#[derive(Debug, Args)]
+pub struct CompareArgs {
+    /// Scenarios to compare, or one comparison such as compare/jitter: library names or files. A single scenario is compared with
+    /// the changes that its file suggests
+    #[arg(value_name = "SCENARIO", required = true, value_hint = ValueHint::FilePath, add = crate::complete::comparisons())]
+    pub scenarios: Vec<String>,
+    /// Override a field in every candidate, as in cluster.nodes=7; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
+    pub set: Vec<String>,
+    /// The limits of each run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+    /// Create a candidate for each value; several fields form a grid
+    #[arg(long, value_name = "PATH=V1,V2,…", add = crate::complete::fields())]
+    pub vary: Vec<Vary>,
+    /// Metrics to compare; write least:NAME or most:NAME for a metric without a known direction [default: the comparison's,
+    /// else all]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::complete::metrics())]
+    pub metric: Vec<String>,
+    /// Bound that the recommended candidate must meet, as in availability>=99.9%; repeatable. The first --metric ranks the
+    /// candidates that meet every bound
+    #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::complete::metrics())]
+    pub require: Vec<Requirement>,
+    /// Largest regression allowed from the baseline, as in latency_ms_p99<=+5% or availability>=-0.001; repeatable. Exits 1 if
+    /// a candidate regresses by more, else 0
+    #[arg(long = "gate", value_name = "METRIC<=+BOUND", conflicts_with = "shard", add = crate::complete::metrics())]
+    pub gate: Vec<Gate>,
+    /// Write each --gate as a test case to FILE, in the JUnit format of CI systems
+    #[arg(long, value_name = "FILE", requires = "gate", value_hint = ValueHint::FilePath)]
+    pub junit: Option<PathBuf>,
+    /// Baseline candidate, by its label or its position from 1 [default: the comparison's, else the first]
+    #[arg(long, value_name = "LABEL|N")]
+    pub baseline: Option<String>,
+    /// Number of seeds, starting at 1, or a range A..B that excludes B. With --precision: the seeds of the first stage
+    /// [default: the comparison's, else 100]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds)]
+    pub seeds: Option<Seeds>,
+    /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none [default:
+    /// the comparison's, else 0%]
+    #[arg(long, value_name = "SHARE")]
+    pub precision: Option<Ratio>,
+    /// Recommend a smaller or cheaper candidate if it is worse than the best by at most SHARE [default: the comparison's, else 2%]
+    #[arg(long, value_name = "SHARE")]
+    pub margin: Option<Ratio>,
+    /// Maximum number of seeds with --precision
+    #[arg(long, value_name = "N", default_value_t = 100_000)]
+    pub seeds_max: u64,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+    /// Run shard I of N, counted from 0; `squall merge` combines the shards. Exits 0 even if a check fails
+    #[arg(long, value_name = "I/N", requires = "out")]
+    pub shard: Option<Part>,
+    /// Store finished runs, the result and the pictures in DIR; an interrupted comparison resumes from there
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Write the picture of a trade-off for slides too, to DIR/slides: large texts, light and dark
+    #[arg(long, requires = "out", conflicts_with = "shard")]
+    pub slides: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
 
 /// Compares candidates.
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, Trouble> {
@@ -200,7 +273,6 @@ fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, Trou
 /// Tables, then words.
 fn summary(found: &Comparison) -> String {
     let mut text = String::new();
-    let width = found.labels.iter().map(|label| label.chars().count()).max().unwrap_or(0).max(9);
     // Writing to a string does not fail.
     let _ =
         writeln!(text, "{} seeds, each run with all {} candidates", found.seeds.len(), found.labels.len());
@@ -209,7 +281,7 @@ fn summary(found: &Comparison) -> String {
             writeln!(text, "stopped early: the results cover only the seeds before the first unfinished one");
     }
     if let Some(table) = crate::phases::table(found) {
-        let sentence = output::wrapped(&crate::phases::trade_off(&table), "");
+        let sentence = phrases::wrapped(&crate::phases::trade_off(&table), "");
         let (words, count) = (crate::phases::words(&table), found.metrics.len());
         let _ = write!(
             text,
@@ -223,29 +295,24 @@ fn summary(found: &Comparison) -> String {
             way => format!(" ({way} is better)"),
         };
         let _ = writeln!(text, "\n{name}{better}");
-        let _ = writeln!(
-            text,
-            "  {:<width$}  {:>11} {:>11} {:>11}  {:>24}  {:>11}",
-            "candidate", "mean", "p50", "p99", "difference from baseline", "less / more"
-        );
+        let mut table = Table::new(2, &[Left(0), Right(11), Right(10), Right(10), Right(0)]);
+        table.row(["candidate", "mean", "p50", "p99", "difference from baseline", "less / more"]);
         for (c, label) in found.labels.iter().enumerate() {
             let own = &metric.candidates[c];
-            let [mean, p50, p99] = [own.mean, own.p50, own.p99].map(output::number);
+            let [mean, p50, p99] = [own.mean, own.p50, own.p99].map(number);
             let (difference, worlds) = if c == found.baseline {
                 ("baseline".to_string(), String::new())
             } else {
                 let d = &metric.differences[c];
                 let sign = if d.mean > 0.0 { "+" } else { "" };
                 (
-                    format!("{sign}{} ± {}", output::number(d.mean), output::half_width(d.ci95, d.worlds)),
+                    format!("{sign}{}", mean_with_interval(d.mean, d.ci95, d.worlds, number)),
                     format!("{} / {}", d.smaller, d.greater),
                 )
             };
-            let _ = writeln!(
-                text,
-                "  {label:<width$}  {mean:>11} {p50:>11} {p99:>11}  {difference:>24}  {worlds:>11}"
-            );
+            table.row([label, &mean, &p50, &p99, &difference, &worlds]);
         }
+        text.push_str(&table.render());
     }
     let _ = writeln!(text);
     for sentence in &found.conclusions {

@@ -9,7 +9,6 @@ use clap::Args;
 use scenarios::capsule::Capsule;
 use scenarios::change::{Change, Entity};
 use scenarios::diagnose::{Diagnosis, FUTURES, FUTURES_EACH, Part, diagnose};
-use scenarios::plain::visible;
 use scenarios::replay::{command, numbered};
 use scenarios::run::CheckResult;
 use scenarios::sim_core::lists::CollectVec as _;
@@ -17,10 +16,12 @@ use scenarios::story::Story;
 use scenarios::time::Time;
 
 use crate::arguments::ScenarioArgs;
-use crate::output::{self, Trouble};
-use crate::repeatable;
 use crate::sequence::diagram;
 use crate::stop::on_ctrl_c;
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
+use crate::trouble::Trouble;
+use crate::{output, repeatable};
 
 /// Options of `diagnose`.
 #[derive(Debug, Args)]
@@ -117,10 +118,11 @@ fn beginning(failed: &CheckResult, story: &Story, again: &str) -> String {
     }
     if !story.steps.is_empty() {
         text.push_str("\nhow it came about\n");
-        for (place, step) in story.steps.iter().enumerate() {
-            let said = visible(&step.text);
-            text.push_str(&format!("{:>4}. {:>10.6} s  {said}\n", place + 1, step.at.as_secs_f64()));
+        let mut table = Table::new(0, &[Right(5), Right(11), Left(0)]);
+        for (index, step) in story.steps.iter().enumerate() {
+            table.row([&format!("{}.", index + 1), &seconds(step.at), &step.text]);
         }
+        text.push_str(&table.render());
     }
     if let Some(diagram) = diagram(&story.lines) {
         text.push_str(&format!("\nmessages among these steps\n{diagram}"));

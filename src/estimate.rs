@@ -1,6 +1,7 @@
 //! What a run or many will take, estimated from a part of the work, and its words on standard error.
 
-use crate::meter::{amount, duration, size};
+use scenarios::sim_core::number::{rough_bytes, rough_count, rough_duration};
+
 use crate::room;
 
 /// Where there is no terminal, only work of at least so many seconds is announced.
@@ -23,6 +24,11 @@ impl Estimate {
     pub fn words(&self) -> String {
         // What nodes keep on the heap only the system counts.
         let bytes = self.bytes.max(room::taken().unwrap_or(0.0));
-        format!("about {} events, {}, {}", amount(self.events), size(bytes), duration(self.seconds))
+        format!(
+            "about {} events, {}, {}",
+            rough_count(self.events),
+            rough_bytes(bytes),
+            rough_duration(self.seconds)
+        )
     }
 }

@@ -6,8 +6,9 @@ use scenarios::catalogue;
 use scenarios::load;
 use scenarios::paths::{self, FieldPath};
 
-use crate::cli::ExplainArgs;
-use crate::output::{self, Trouble, cannot};
+use crate::explain::ExplainArgs;
+use crate::output;
+use crate::trouble::{Trouble, cannot};
 
 /// Lists fields: those of a scenario with `--of`, else those that every scenario may have.
 pub fn explain_path(args: &ExplainArgs) -> Result<ExitCode, Trouble> {

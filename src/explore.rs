@@ -1,9 +1,10 @@
 //! `squall explore`: many seeds, what failed, and how the metrics are distributed.
 
 use std::fmt::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use clap::{Args, ValueHint};
 use scenarios::Loaded;
 use scenarios::campaign::folder::Folder;
 use scenarios::campaign::log::RUNS;
@@ -13,13 +14,39 @@ use scenarios::explore::{Exploration, SeedRun};
 use scenarios::limits::CHECK;
 use scenarios::shard::{MANIFEST, Manifest};
 use scenarios::sim_core::lists::{CollectVec as _, Order as _};
+use scenarios::sim_core::number::number;
 use scenarios::sim_core::sorted::{SortedMap, SortedSet};
 
-use crate::cli::ExploreArgs;
-use crate::output::{self, Trouble};
+use crate::arguments::{self, ScenarioArgs};
 use crate::progress::Meter;
 use crate::stop::{self, on_ctrl_c};
-use crate::{campaign, pictures, repeatable};
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
+use crate::trouble::Trouble;
+use crate::{campaign, output, phrases, pictures, repeatable};
+
+/// Options of `explore`.
+#[derive(Debug, Args)]
+pub struct ExploreArgs {
+    /// The scenario.
+    #[command(flatten)]
+    pub scenario: ScenarioArgs,
+    /// Number of seeds, starting at 1, or a range A..B that excludes B
+    #[arg(long, value_name = "N|A..B", default_value = "100", value_parser = arguments::seeds)]
+    pub seeds: arguments::Seeds,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+    /// Run shard I of N, counted from 0; `squall merge` combines the shards. Exits 0 even if a check fails
+    #[arg(long, value_name = "I/N", requires = "out")]
+    pub shard: Option<Part>,
+    /// Write the summary of each run and the distributions to DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
 
 /// Runs a scenario with many seeds.
 pub fn explore(args: &ExploreArgs) -> Result<ExitCode, Trouble> {
@@ -167,7 +194,8 @@ fn summary(loaded: &Loaded, found: &Exploration, out: Option<&Path>) -> String {
     if !marks.is_empty() {
         let (behaviours, chance) = found.behaviours();
         let _ = writeln!(text, "\nmarks  {}", marks.join(", "));
-        let _ = writeln!(text, "{}", output::behaviours(behaviours, chance, found.runs.len() as u64, "seed"));
+        let _ =
+            writeln!(text, "{}", phrases::behaviours(behaviours, chance, found.runs.len() as u64, "seed"));
     }
     if let Some(dir) = out {
         let _ = writeln!(text, "\nWritten: {}", dir.display());
@@ -193,18 +221,11 @@ fn table(found: &Exploration) -> String {
     let (zero, other): (Vec<_>, Vec<_>) =
         found.metrics.iter().partition(|(_, s)| s.min == 0.0 && s.max == 0.0);
     let (clients, shown): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| of_one_client(name));
-    let width = shown.iter().map(|(name, _)| name.len()).max().unwrap_or(0).max(6);
-    let mut text = format!(
-        "\n{:<width$}  {:>12} {:>10} {:>12} {:>12} {:>12} {:>12} {:>12}\n",
-        "metric", "mean", "± 95%", "min", "p50", "p90", "p99", "max"
-    );
+    let mut table = Table::new(0, &[Left(0), Right(12), Right(9), Right(11)]);
+    table.row(["metric", "mean", "± 95%", "min", "p50", "p90", "p99", "max"]);
     for (name, s) in shown {
-        let cells = [s.mean, s.ci95, s.min, s.p50, s.p90, s.p99, s.max].map(output::number);
-        let _ = writeln!(
-            text,
-            "{name:<width$}  {:>12} {:>10} {:>12} {:>12} {:>12} {:>12} {:>12}",
-            cells[0], cells[1], cells[2], cells[3], cells[4], cells[5], cells[6]
-        );
+        let cells = [s.mean, s.ci95, s.min, s.p50, s.p90, s.p99, s.max].map(number);
+        table.row([name].into_iter().chain(&cells));
     }
-    text + &output::left_out(0, zero.len(), clients.len())
+    format!("\n{}{}", table.render(), phrases::left_out(0, zero.len(), clients.len()))
 }

@@ -1,16 +1,48 @@
 //! `squall export`: a run for the tools that people have open.
 
 use std::io::{self, BufWriter, IsTerminal, Write};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::{Args, ValueHint};
 use scenarios::export;
 use scenarios::plain::visible;
 use scenarios::time::Time;
 
-use crate::cli::ExportArgs;
-use crate::output::{self, Out, Trouble, cannot, trouble_of};
+use crate::arguments::LimitArgs;
+use crate::output::{Out, trouble_of};
 use crate::replay::{instant, one};
-use crate::unwritten;
+use crate::trouble::{Trouble, cannot};
+use crate::{atomic_write, unwritten};
+
+/// Options of `export`.
+#[derive(Debug, Args)]
+pub struct ExportArgs {
+    /// Scenario, capsule file, or directory written by `run --out`
+    #[arg(value_name = "SCENARIO|CAPSULE|DIR", value_hint = ValueHint::FilePath)]
+    pub scenario: String,
+    /// Format: perfetto, otlp, shiviz, mermaid, itf, prometheus, csv or jepsen
+    #[arg(long, value_name = "FORMAT")]
+    pub to: scenarios::export::Format,
+    /// Override a field, as in cluster.nodes=7; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
+    pub set: Vec<String>,
+    /// The limits of the run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+    /// Seed [default: the capsule's or the scenario's, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Leave out events, operations and traces that begin before this time, as in 2.5s
+    #[arg(long, value_name = "TIME")]
+    pub from: Option<String>,
+    /// Stop at this time
+    #[arg(long, value_name = "TIME")]
+    pub until: Option<String>,
+    /// Write to FILE instead of standard output
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub out: Option<PathBuf>,
+}
 
 /// Writes a run in the format of another tool.
 pub fn export(args: &ExportArgs) -> Result<ExitCode, Trouble> {
@@ -26,7 +58,8 @@ pub fn export(args: &ExportArgs) -> Result<ExitCode, Trouble> {
         notes = export::write(&capsule.loaded, seed, (from, until), args.to, out)?;
         Ok(())
     };
-    let written = args.out.as_ref().and_then(|path| unwritten::defer(output::write_by(path, &mut write)));
+    let written =
+        args.out.as_ref().and_then(|path| unwritten::defer(atomic_write::write_by(path, &mut write)));
     if written.is_none() {
         print(write).map_err(trouble_of)?;
     }

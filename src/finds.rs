@@ -8,7 +8,8 @@ use scenarios::hunt::Bug;
 use scenarios::panics;
 use scenarios::sim_core::lists::CollectVec as _;
 
-use crate::output::{self, Trouble, cannot};
+use crate::atomic_write;
+use crate::trouble::{Trouble, cannot};
 
 /// The folder of a hunt's `--out`, and its files there, one for each failure.
 pub struct Finds<'a> {
@@ -19,7 +20,7 @@ pub struct Finds<'a> {
 impl<'a> Finds<'a> {
     /// Opens the folder.
     pub fn open(dir: &'a Path) -> Result<Finds<'a>, Trouble> {
-        output::make_dir(dir)?;
+        atomic_write::make_dir(dir)?;
         Ok(Finds { dir, files: Vec::new() })
     }
 
@@ -66,7 +67,7 @@ impl<'a> Finds<'a> {
             Some(own) => own,
             None => claim((1..).map(file))?,
         };
-        output::write_whole(&path, text.as_bytes())?;
+        atomic_write::write_whole(&path, text.as_bytes())?;
         Ok(path)
     }
 }

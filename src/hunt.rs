@@ -21,12 +21,11 @@ use scenarios::sim_core::fingerprint::Fingerprint;
 use scenarios::time::Span;
 
 use crate::arguments::ScenarioArgs;
-use crate::campaign;
 use crate::finds::Finds;
 use crate::hunt_report::{Beside, Extent, Report};
-use crate::output::{self, Trouble, cannot};
 use crate::stop::on_ctrl_c;
-use crate::{repeatable, unwritten};
+use crate::trouble::{Trouble, cannot};
+use crate::{campaign, output, repeatable, unwritten};
 
 /// Reads a number of runs; a range of seeds, as other commands take it, gets its own message.
 fn runs(text: &str) -> Result<u64, String> {

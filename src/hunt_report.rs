@@ -5,10 +5,11 @@ use std::fmt::Write as _;
 use scenarios::hunt::{Bug, Cause, Changed, Hunt, Unjudged, judges};
 use scenarios::plain::file_argument;
 use scenarios::regressions::Failing;
+use scenarios::sim_core::number::{counted, number};
 use scenarios::{Loaded, program};
 use serde_json::{Value, json};
 
-use crate::output::{self, counted, number};
+use crate::phrases;
 
 /// A finished hunt.
 pub struct Report<'a> {
@@ -120,7 +121,7 @@ impl Report<'_> {
         let found = self.found;
         match self.extent {
             Extent::Sample => {
-                output::behaviours(found.behaviours, found.chance_of_new, found.runs, "run") + "\n"
+                phrases::behaviours(found.behaviours, found.chance_of_new, found.runs, "run") + "\n"
             }
             Extent::Near { changes, orders, is_complete } => {
                 let whole = if is_complete { "every run was tried" } else { "not every run was tried" };

@@ -6,7 +6,8 @@ use std::path::Path;
 use reports::text::escape;
 use scenarios::compare::Comparison;
 
-use crate::output::{self, Trouble};
+use crate::atomic_write;
+use crate::trouble::Trouble;
 
 /// Writes a test case for each candidate at each gate.
 pub fn write(path: &Path, found: &Comparison) -> Result<(), Trouble> {
@@ -27,5 +28,5 @@ pub fn write(path: &Path, found: &Comparison) -> Result<(), Trouble> {
         };
     }
     text.push_str("  </testsuite>\n</testsuites>\n");
-    output::write_whole(path, text.as_bytes())
+    atomic_write::write_whole(path, text.as_bytes())
 }

@@ -43,7 +43,7 @@
 //!
 //! A scenario file then says `model: Counter(start: 0)`, and `cargo run -- explore my.ron` runs it with many seeds.
 //!
-//! The command line has one file a subcommand; `cli` is the grammar, `output` what they share in printing and writing.
+//! The command line has one file for each command, with its arguments. `cli` lists the commands.
 //! Results go to standard output; progress and wall-clock figures to standard error. Exit codes: 0 expected result,
 //! 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.
 
@@ -57,15 +57,19 @@ macro_rules! say {
 
 mod advise;
 mod arguments;
+mod atomic_write;
 mod budgets;
 mod campaign;
 mod check;
 mod cli;
 mod cluster;
+mod colour;
 mod compare;
 mod complete;
+mod completions;
 mod diagnose;
 mod estimate;
+mod explain;
 mod explain_path;
 mod explore;
 mod export;
@@ -73,15 +77,18 @@ mod finds;
 mod hunt;
 mod hunt_report;
 mod junit;
+mod list;
+mod man;
 mod merge;
 mod metastable;
 mod meter;
-mod names;
+mod new;
 mod new_crate;
 mod output;
 mod own;
 mod pace;
 mod phases;
+mod phrases;
 mod pictures;
 mod play;
 pub mod prelude;
@@ -92,13 +99,19 @@ mod report;
 mod room;
 mod run;
 mod sequence;
+mod service_csv;
 mod services;
+mod show;
 mod shrink;
 mod stop;
 mod studies;
 mod summary;
+mod summary_faults;
+mod summary_metrics;
 mod sweep;
+mod table;
 pub mod testing;
+mod trouble;
 mod unwritten;
 mod usage;
 
@@ -109,7 +122,7 @@ use scenarios::parallel::with_jobs;
 use scenarios::program;
 
 use crate::cli::{Cli, Command};
-use crate::output::Trouble;
+use crate::trouble::Trouble;
 
 pub use scenarios::{checks, models, registry, schema, sim_core};
 
@@ -149,7 +162,7 @@ pub fn command_line() -> ExitCode {
         Ok(Err(trouble)) => trouble.report(),
         // The panic's message and place are on standard error already.
         Err(_) => {
-            match output::fault() {
+            match trouble::fault() {
                 ours if program() == "squall" => {
                     say!("squall: this is {ours}; please report it with the command you ran")
                 }
@@ -177,12 +190,12 @@ fn dispatch(command: Command) -> Result<ExitCode, Trouble> {
         Command::Cluster(args) => cluster::cluster(&args),
         Command::Shrink(args) => with_jobs(args.jobs, || shrink::run(&args)),
         Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
-        Command::List(args) => names::list(&args),
-        Command::Show(args) => names::show(&args),
-        Command::Explain(args) => names::explain(&args),
-        Command::New(args) => names::new(&args),
+        Command::List(args) => list::list(&args),
+        Command::Show(args) => show::show(&args),
+        Command::Explain(args) => explain::explain(&args),
+        Command::New(args) => new::new(&args),
         Command::Report(args) => report::report(&args),
-        Command::Completions(args) => names::completions(&args),
-        Command::Man => names::man(),
+        Command::Completions(args) => completions::completions(&args),
+        Command::Man => man::man(),
     }
 }

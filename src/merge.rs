@@ -1,15 +1,30 @@
 //! `squall merge`: the parts of a job done on several machines, to the bytes that one machine would have given.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::{Args, ValueHint};
 use scenarios::campaign::folder::Folder;
 use scenarios::campaign::log::Log;
 use scenarios::campaign::recipe::{RECIPE, Recipe};
 use scenarios::shard::{self, Found, Manifest, Merged};
 
-use crate::cli::MergeArgs;
-use crate::output::Trouble;
+use crate::trouble::Trouble;
 use crate::{campaign, compare, explore, hunt, sweep, unwritten};
+
+/// Options of `merge`.
+#[derive(Debug, Args)]
+pub struct MergeArgs {
+    /// Directories written by `explore`, `compare`, `sweep` or `hunt` with --shard and --out
+    #[arg(value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
+    pub dirs: Vec<PathBuf>,
+    /// Write the merged result to DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
 
 /// Merges directories of shards.
 pub fn merge(args: &MergeArgs) -> Result<ExitCode, Trouble> {

@@ -14,10 +14,10 @@ use scenarios::options::parameter::Parameter;
 use scenarios::units::Ratio;
 
 use crate::arguments::{ScenarioArgs, Seeds, seeds};
-use crate::output::{self, Trouble};
 use crate::progress::Meter;
 use crate::stop::{self, on_ctrl_c};
-use crate::{campaign, repeatable, studies};
+use crate::trouble::Trouble;
+use crate::{campaign, output, repeatable, studies};
 
 /// Options of `metastable`.
 #[derive(Debug, Args)]

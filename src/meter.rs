@@ -1,4 +1,4 @@
-//! What progress on standard error is made of: the clock, the line that is cleared, and rounded figures.
+//! The wall clock, and the progress line on standard error.
 
 use std::io::Write as _;
 use std::time::{Duration, Instant};
@@ -14,53 +14,14 @@ pub fn now() -> Instant {
     Instant::now()
 }
 
+/// Replaces the progress line. A terminal that rejects the write does not stop the command.
+pub fn show(line: &str) {
+    let _ = write!(std::io::stderr(), "\r\u{1b}[K{line}");
+}
+
 /// Clears the line of progress.
 pub fn clear(terminal: bool) {
     if terminal {
-        let _ = write!(std::io::stderr(), "\r\u{1b}[K");
-    }
-}
-
-/// A number of two digits and its size: `40 million`.
-pub fn amount(value: f64) -> String {
-    scaled(value, &[(1e12, " trillion"), (1e9, " billion"), (1e6, " million"), (1e3, " thousand"), (1.0, "")])
-}
-
-/// Bytes likewise: `2.1 GB`.
-pub fn size(bytes: f64) -> String {
-    scaled(bytes, &[(1e12, " TB"), (1e9, " GB"), (1e6, " MB"), (1e3, " kB"), (1.0, " B")])
-}
-
-fn scaled(value: f64, units: &[(f64, &str)]) -> String {
-    let (unit, name) = units.iter().find(|(unit, _)| value >= *unit).unwrap_or(&(1.0, ""));
-    let value = value / unit;
-    if value < 9.95 && *unit > 1.0 { format!("{value:.1}{name}") } else { format!("{value:.0}{name}") }
-}
-
-/// Seconds in the largest fitting unit: `45 s`, `3 minutes`.
-pub fn duration(seconds: f64) -> String {
-    match seconds.max(0.0) {
-        s if s < 100.0 => format!("{s:.0} s"),
-        s if s < 6000.0 => format!("{:.0} minutes", s / 60.0),
-        s if s < 172_800.0 => format!("{:.0} hours", s / 3600.0),
-        s => format!("{:.0} days", s / 86_400.0),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{amount, duration, size};
-
-    #[test]
-    fn estimates_have_two_digits() {
-        for (value, text) in
-            [(412.0, "412"), (9_800.0, "9.8 thousand"), (41e6, "41 million"), (2.04e9, "2.0 billion")]
-        {
-            assert_eq!(amount(value), text);
-        }
-        assert_eq!(size(2.14e9), "2.1 GB");
-        for (value, text) in [(45.2, "45 s"), (180.0, "3 minutes"), (9_000.0, "2 hours"), (9e5, "10 days")] {
-            assert_eq!(duration(value), text);
-        }
+        show("");
     }
 }

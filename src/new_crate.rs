@@ -7,7 +7,8 @@ use std::process::ExitCode;
 
 use scenarios::plain::quoted;
 
-use crate::output::{self, Trouble, cannot};
+use crate::trouble::{Trouble, cannot};
+use crate::{atomic_write, output};
 
 /// The files, with the paths that they get.
 const FILES: &[(&str, &str)] = &[
@@ -34,8 +35,8 @@ pub fn new_crate(folder: &Path) -> Result<ExitCode, Trouble> {
     let library = name.replace('-', "_");
     let write = |path: &str, text: &str| {
         let path = folder.join(path);
-        path.parent().map_or(Ok(()), output::make_dir)?;
-        output::write_whole(&path, text.as_bytes())
+        path.parent().map_or(Ok(()), atomic_write::make_dir)?;
+        atomic_write::write_whole(&path, text.as_bytes())
     };
     for (path, text) in FILES {
         write(path, &text.replace("store::Store", &format!("{library}::Store")))?;

@@ -1,7 +1,7 @@
 //! One run followed from outside, on standard error: what a long one will take, and on a terminal how far it is. A limit of
 //! wall-clock time ends it; its result is the same on every machine that is fast enough.
 
-use std::io::{IsTerminal, Write as _};
+use std::io::IsTerminal;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -9,10 +9,11 @@ use std::time::Duration;
 
 use scenarios::Loaded;
 use scenarios::limits::{self, Pulse};
+use scenarios::sim_core::number::{rough_count, rough_duration};
 use scenarios::time::Time;
 
 use crate::estimate::Estimate;
-use crate::meter::{PAUSE, PREFIX, amount, clear, duration, now};
+use crate::meter::{self, PAUSE, PREFIX, clear, now};
 use crate::room::{self, Gauge, Room};
 
 /// What ends a run from outside.
@@ -76,10 +77,9 @@ fn watch(loaded: &Loaded, ends: Ends, pulse: &Pulse, goes_on: &dyn Fn() -> bool)
             say!("squall: {}{}", whole.words(), beyond(loaded, whole.events));
         }
         if terminal {
-            let left = duration(whole.seconds - took.as_secs_f64());
-            let line = format!("{at} of {end} simulated, {} events, {left} left", amount(events as f64));
-            // A terminal that cannot be written to is no reason to stop.
-            let _ = write!(std::io::stderr(), "\r\u{1b}[K{line}");
+            let left = rough_duration(whole.seconds - took.as_secs_f64());
+            let line = format!("{at} of {end} simulated, {} events, {left} left", rough_count(events as f64));
+            meter::show(&line);
         }
     }
     clear(terminal);
@@ -91,5 +91,5 @@ fn beyond(loaded: &Loaded, events: f64) -> String {
     if events <= limit || loaded.scenario.run.stop.is_some() {
         return String::new();
     }
-    format!("; it will stop at the limit of {} events, raise it with --max-events", amount(limit))
+    format!("; it will stop at the limit of {} events, raise it with --max-events", rough_count(limit))
 }

@@ -1,11 +1,12 @@
 //! Replicated stores side by side, phase by phase: the table that `compare` prints and the page it draws when its worlds
 //! are histories of reads and writes. It is what CAP and PACELC look like in numbers.
 
-use std::fmt::Write as _;
-
 use reports::plots::phases::{Mean, Measure, PhaseTable, Unit};
 use scenarios::compare::Comparison;
 use scenarios::sim_core::lists::CollectVec as _;
+
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
 
 /// What is measured in each phase: the metric, its name on the page, its unit.
 const BY_PHASE: [(&str, &str, Unit); 6] = [
@@ -88,25 +89,15 @@ pub fn trade_off(table: &PhaseTable) -> String {
 
 /// The table in words, a line for each measure and system.
 pub fn words(table: &PhaseTable) -> String {
-    let mut text = String::new();
-    let wide = |all: &mut dyn Iterator<Item = &String>| all.map(|own| own.chars().count()).max().unwrap_or(0);
-    let name = wide(&mut table.measures.iter().map(|measure| &measure.name));
-    let system = wide(&mut table.systems.iter());
-    // Writing to a string does not fail.
-    let _ = write!(text, "  {:name$}  {:system$}", "", "");
-    for phase in &table.phases {
-        let _ = write!(text, "  {phase:>12}");
-    }
+    let mut lines = Table::new(2, &[Left(0), Left(0), Right(12)]);
+    lines.row(["", ""].into_iter().chain(table.phases.iter().map(String::as_str)));
     for measure in &table.measures {
-        for (s, values) in measure.values.iter().enumerate() {
-            let heading = if s == 0 { measure.name.as_str() } else { "" };
-            let _ = write!(text, "\n  {heading:name$}  {:system$}", table.systems[s]);
-            for value in values {
-                let shown = value.map_or_else(|| "–".to_string(), |own| measure.unit.show(own.mean));
-                let _ = write!(text, "  {shown:>12}");
-            }
+        for (index, (system, values)) in table.systems.iter().zip(&measure.values).enumerate() {
+            let heading = if index == 0 { measure.name.clone() } else { String::new() };
+            let cells =
+                values.iter().map(|value| value.map_or("–".into(), |own| measure.unit.show(own.mean)));
+            lines.row([heading, system.clone()].into_iter().chain(cells));
         }
     }
-    text.push('\n');
-    text
+    lines.render()
 }

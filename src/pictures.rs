@@ -22,9 +22,9 @@ use scenarios::time::Time;
 use scenarios::{Loaded, program, registry};
 use serde::{Deserialize, Serialize};
 
-use crate::output::{self, Trouble, cannot};
 use crate::own::{self, HISTORY_EDN, HISTORY_JSON, RECORD};
-use crate::services;
+use crate::trouble::{Trouble, cannot};
+use crate::{atomic_write, service_csv};
 
 /// A run as it is kept: enough to show it again.
 #[derive(Serialize, Deserialize)]
@@ -71,7 +71,7 @@ fn write_recorded(
     recording: Option<&Recording>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, Trouble> {
-    output::make_dir(dir)?;
+    atomic_write::make_dir(dir)?;
     let cut = outcome.checks.iter().find(|check| check.name == CHECK).map(|check| check.detail.clone());
     let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
     // One run cannot tell what the scenario expects of most.
@@ -90,9 +90,9 @@ fn write_recorded(
     };
     let (seed, fingerprint) = (kept.record.seed, Some(kept.record.fingerprint));
     let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check: None, build: None };
-    output::write_whole(&dir.join(CAPSULE), capsule.to_text().as_bytes())?;
-    output::write_by(&dir.join(RECORD), |out| Ok(serde_json::to_writer(out, &kept)?))?;
-    let tables = services::write(loaded, &kept.record, dir)?;
+    atomic_write::write_whole(&dir.join(CAPSULE), capsule.to_text().as_bytes())?;
+    atomic_write::write_by(&dir.join(RECORD), |out| Ok(serde_json::to_writer(out, &kept)?))?;
+    let tables = service_csv::write(loaded, &kept.record, dir)?;
     let histories = write_history(&kept.record.history, cut.as_deref(), dir)?;
     let mut written = show(kept, recording.map(|recording| (recording, loaded)), dir)?;
     written.extend(tables);
@@ -104,8 +104,8 @@ fn write_recorded(
 /// Writes what the clients saw, for checkers of one's own. `cut` says why the run ended before its end, if it did.
 fn write_history(history: &History, cut: Option<&str>, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     let (names, edn, json) = (KeyNames::default(), dir.join(HISTORY_EDN), dir.join(HISTORY_JSON));
-    output::write_by(&edn, |mut out| write_jepsen_edn_of(history, &names, cut, &mut out))?;
-    output::write_by(&json, |mut out| write_json_lines_of(history, &names, cut, &mut out))?;
+    atomic_write::write_by(&edn, |mut out| write_jepsen_edn_of(history, &names, cut, &mut out))?;
+    atomic_write::write_by(&json, |mut out| write_json_lines_of(history, &names, cut, &mut out))?;
     Ok(vec![edn, json])
 }
 

@@ -1,7 +1,7 @@
 //! `squall play`: a page on which one steps through a run, opened in the browser where there is one.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
+use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use reports::PAGE;
@@ -10,9 +10,9 @@ use scenarios::run::{RunOptions, run};
 use scenarios::time::{Span, Time};
 
 use crate::arguments::ScenarioArgs;
-use crate::output::{self, Trouble};
 use crate::summary::{Told, summary};
-use crate::{campaign, pictures, unwritten};
+use crate::trouble::Trouble;
+use crate::{campaign, output, pictures, unwritten};
 
 /// Options of `play`.
 #[derive(Debug, Args)]
@@ -54,7 +54,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, Trouble> {
     }
     let page = dir.join(PAGE);
     output::print(&format!("{}\n", page.display()))?;
-    if !args.no_open && !open(&page) {
+    if !args.no_open && !open_in_browser(&page) {
         say!("squall: no browser found; open the page in one");
     }
     Ok(ExitCode::SUCCESS)
@@ -68,18 +68,9 @@ fn temporary(scenario: &str, seed: u64) -> PathBuf {
 }
 
 /// Opens a page in the browser; whether there is one.
-fn open(page: &Path) -> bool {
+fn open_in_browser(page: &Path) -> bool {
     let has_display = || ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| std::env::var_os(name).is_some());
-    let program = if cfg!(target_os = "macos") {
-        "open"
-    } else if cfg!(windows) {
-        "explorer"
-    } else if has_display() {
-        "xdg-open"
-    } else {
-        return false;
-    };
-    let mut command = Command::new(program);
-    command.arg(page).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    command.spawn().is_ok()
+    // Without a display, a launcher may start a text browser in this terminal.
+    let has_desktop = cfg!(any(target_os = "macos", windows)) || has_display();
+    has_desktop && open::that_detached(page).is_ok()
 }

@@ -1,17 +1,17 @@
 //! The progress of many runs on standard error: what a long campaign will take, and on a terminal how many have ended, how
 //! fast, how long still. Where memory runs short, the run that takes most of it is ended.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use reports::number::short;
 use scenarios::Loaded;
 use scenarios::campaign::Progress;
 use scenarios::limits::Pulse;
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::short;
 use scenarios::time::Time;
 
 use crate::estimate::Estimate;
@@ -141,8 +141,7 @@ impl Meter {
         let total = self.total.load(Ordering::Relaxed).max(done);
         let left = (total - done) as f64 / rate;
         let line = format!("{done}/{total} {}, {bad} failed, {}/s, {left:.0} s left", self.what, short(rate));
-        // A terminal that cannot be written to is no reason to stop.
-        let _ = write!(std::io::stderr(), "\r\u{1b}[K{line}");
+        meter::show(&line);
     }
 
     /// Clears the line and tells the whole time.

@@ -12,7 +12,7 @@ use scenarios::verdict::Verdict;
 use scenarios::{Loaded, panics, registry};
 
 use crate::arguments::ScenarioArgs;
-use crate::output::{Trouble, cannot};
+use crate::trouble::{Trouble, cannot};
 
 /// The most scenarios of one campaign that are repeated.
 const SCENARIOS_MAX: usize = 8;

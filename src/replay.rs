@@ -4,6 +4,7 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
+use clap::{Args, ValueHint};
 use scenarios::campaign::Campaign;
 use scenarios::campaign::folder::Folder;
 use scenarios::campaign::recipe::RECIPE;
@@ -15,12 +16,46 @@ use scenarios::replay::{Form, TellOptions, chain, command, json, tell};
 use scenarios::run::{CheckResult, Outcome};
 use scenarios::time::{Span, Time};
 
-use crate::cli::ReplayArgs;
-use crate::output::{self, Out, Trouble, cannot, trouble_of};
+use crate::arguments::LimitArgs;
+use crate::output::{self, Out, trouble_of};
 use crate::own::RECORD;
 use crate::pictures;
 use crate::progress::Meter;
 use crate::stop::on_ctrl_c;
+use crate::trouble::{Trouble, cannot};
+
+/// Options of `replay`.
+#[derive(Debug, Args)]
+pub struct ReplayArgs {
+    /// Scenario, capsule file, or directory written by --out. For a directory, squall replays its runs and prints any differences
+    #[arg(value_name = "SCENARIO|CAPSULE|DIR", value_hint = ValueHint::FilePath)]
+    pub scenario: String,
+    /// Override a field, as in cluster.nodes=7; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
+    pub set: Vec<String>,
+    /// The limits of the run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+    /// Seed [default: the capsule's or the scenario's, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Print events from this time on, as in 2.5s
+    #[arg(long, value_name = "TIME")]
+    pub from: Option<String>,
+    /// Stop at this time
+    #[arg(long, value_name = "TIME")]
+    pub until: Option<String>,
+    /// Print only the state of each node at this time, in the terms of its protocol. For Raft: role, term, log and configuration
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["from", "until"])]
+    pub at: Option<String>,
+    /// Print only the chain of causes of one event, the first cause first. LINE is the event's number in the whole trace, the
+    /// `id` in --json. Without LINE: the operation that a failed check reports
+    #[arg(long, value_name = "LINE", num_args = 0..=1, conflicts_with_all = ["from", "until", "at"])]
+    pub why: Option<Option<u64>>,
+    /// Print one JSON object per event; with --at, one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
 
 /// Tells a run, or repeats those of a folder.
 pub fn replay(args: &ReplayArgs) -> Result<ExitCode, Trouble> {

@@ -1,12 +1,24 @@
 //! `squall report`: the pictures of a run anew, from the record it left.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::{Args, ValueHint};
 use scenarios::sim_core::lists::CollectVec as _;
 
-use crate::cli::ReportArgs;
-use crate::output::{self, Trouble};
-use crate::{campaign, pictures};
+use crate::trouble::Trouble;
+use crate::{campaign, output, pictures};
+
+/// Options of `report`.
+#[derive(Debug, Args)]
+pub struct ReportArgs {
+    /// Directory written by `run --out`
+    #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub dir: PathBuf,
+    /// Write the pictures for slides too, to DIR/slides: large texts, light and dark
+    #[arg(long)]
+    pub slides: bool,
+}
 
 /// Makes the pictures anew.
 pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {

@@ -6,8 +6,9 @@
 use std::fs::read_to_string;
 
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::rough_bytes;
 
-use crate::meter::{clear, size};
+use crate::meter::clear;
 
 /// How much is left.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -91,8 +92,8 @@ pub fn give_up(terminal: bool, taken: f64, most: f64) -> ! {
     clear(terminal);
     say!(
         "squall: out of memory: {} of {} in use; use fewer nodes or clients, a shorter run, or fewer parallel runs",
-        size(taken),
-        size(most)
+        rough_bytes(taken),
+        rough_bytes(most)
     );
     std::process::exit(2)
 }

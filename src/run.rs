@@ -4,20 +4,54 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use clap::{Args, ValueHint};
 use reports::PAGE;
 use scenarios::campaign::folder::Folder;
 use scenarios::objectives::{Objective, objectives};
 use scenarios::replay::{Form, TellOptions, tell};
 use scenarios::run::{Outcome, Part, RunOptions, run_in_part};
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::time::Span;
 use scenarios::{Loaded, determinism};
 
-use crate::cli::RunArgs;
-use crate::output::{self, Trouble};
+use crate::arguments::ScenarioArgs;
 use crate::pace::{self, Ends};
 use crate::stop::on_ctrl_c_saying;
 use crate::summary::{Told, summary};
-use crate::{campaign, pictures, repeatable, unwritten};
+use crate::trouble::Trouble;
+use crate::{atomic_write, campaign, output, pictures, repeatable, unwritten};
+
+/// Options of `run`.
+#[derive(Debug, Args)]
+pub struct RunArgs {
+    /// The scenario.
+    #[command(flatten)]
+    pub scenario: ScenarioArgs,
+    /// Seed [default: the scenario's, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Write every event to FILE, one JSON object per line
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub trace: Option<PathBuf>,
+    /// Write the record, the pictures and the page to DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Write the pictures for slides too, to DIR/slides: large texts, light and dark
+    #[arg(long, requires = "out")]
+    pub slides: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// Print all metrics
+    #[arg(long)]
+    pub metrics: bool,
+    /// Run twice and compare the runs event by event
+    #[arg(long)]
+    pub check_determinism: bool,
+    /// Stop the run after this much wall-clock time, as in 10min; its verdict is then `unknown`. --out keeps what it has by then
+    #[arg(long, value_name = "TIME", conflicts_with = "trace")]
+    pub max_time: Option<Span>,
+}
 
 /// Says what of a scenario did not apply. A kept run is about its faults, so those that never struck count too.
 fn tell_missing(loaded: &Loaded, outcome: &Outcome) {
@@ -88,7 +122,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, Trouble> {
 /// Runs the scenario and writes its trace. Returns `None` if a failed write ended the run.
 fn traced(loaded: &Loaded, seed: u64, path: &Path) -> Option<Outcome> {
     let (options, mut outcome) = (TellOptions::whole(Form::JsonLines), None);
-    unwritten::defer(output::write_by(path, |out| {
+    unwritten::defer(atomic_write::write_by(path, |out| {
         outcome = Some(tell(loaded, seed, &options, out)?);
         Ok(())
     }));

@@ -1,15 +1,12 @@
-//! A graph of services in a run's summary and in the files of `--out`: RED, USE, edges, critical path, goodput, error
-//! budgets. What is told is `checks::services`' business.
+//! The tables of a graph of services in a run's summary: RED, USE, edges and the critical path.
 
-use std::path::{Path, PathBuf};
-
-use scenarios::Loaded;
-use scenarios::checks::services::{Figures, OF_EDGES, OWN, figures, tables};
-use scenarios::objectives::goals;
-use scenarios::run::{Outcome, Record};
+use scenarios::checks::services::{Figures, OF_EDGES, OWN, figures};
+use scenarios::run::Outcome;
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{number, percent_fixed};
 
-use crate::output::{self, Trouble, number};
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
 
 /// At most this many parts of the critical path are listed.
 const PARTS_SHOWN: usize = 8;
@@ -72,7 +69,7 @@ fn services(figures: &Figures) -> String {
 
 /// So many of so many in per cent; of none there is no share.
 fn share(some: i64, all: i64) -> String {
-    if all > 0 { format!("{:.2}%", some as f64 / all as f64 * 100.0) } else { "–".into() }
+    if all > 0 { percent_fixed(some as f64 / all as f64, 2) } else { "–".into() }
 }
 
 fn edges(figures: &Figures) -> String {
@@ -87,7 +84,7 @@ fn edges(figures: &Figures) -> String {
             if edge.calls > 0 { format!("{:.3}", edge.amplification()) } else { "–".into() },
             share(edge.failures, edge.calls),
             share(edge.lesser, edge.calls),
-            edge.open.map_or_else(|| "–".into(), |open| format!("{:.1}%", open * 100.0)),
+            edge.open.map_or_else(|| "–".into(), |open| percent_fixed(open, 1)),
         ]);
     }
     if !lesser {
@@ -101,49 +98,17 @@ fn path(figures: &Figures) -> String {
         return String::new();
     }
     let shown = figures.path.iter().take(PARTS_SHOWN);
-    let parts: Vec<String> = shown.map(|(name, share)| format!("{name} {:.1}%", share * 100.0)).collect_vec();
+    let parts: Vec<String> =
+        shown.map(|(name, share)| format!("{name} {}", percent_fixed(*share, 1))).collect_vec();
     let traces = number(figures.traces as f64);
     format!("\ncritical path of {traces} traces: {}\n", parts.join(", "))
 }
 
 /// Columns as wide as they need: the first to the left, the others to the right.
 fn table(rows: &[Vec<String>]) -> String {
-    let columns = rows.first().map_or(0, Vec::len);
-    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..columns).map(width).collect_vec();
-    let line = |row: &Vec<String>| {
-        let mut text = format!("  {:<width$}", row[0], width = widths[0]);
-        for (cell, width) in row.iter().zip(&widths).skip(1) {
-            text.push_str(&format!("  {cell:>width$}"));
-        }
-        text.push('\n');
-        text
-    };
-    rows.iter().map(line).collect()
-}
-
-/// Writes the figures as CSV files; answers what was written, nothing without services.
-pub fn write(loaded: &Loaded, record: &Record, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
-    if figures(record).is_none() {
-        return Ok(Vec::new());
-    }
-    let mut files = vec![
-        ("services.csv".to_string(), tables::services(record)),
-        ("edges.csv".to_string(), tables::edge_windows(record)),
-        ("goodput.csv".to_string(), tables::goodput(record)),
-        ("traces.csv".to_string(), tables::traces(record)),
-    ];
-    for (place, (goal, _)) in goals(&loaded.scenario).enumerate() {
-        let number = if place == 0 { String::new() } else { format!("-{}", place + 1) };
-        files.push((format!("objective{number}.csv"), tables::objective(record, &goal)));
-    }
-    let mut written = Vec::new();
-    for (name, text) in files {
-        let path = dir.join(name);
-        output::write_whole(&path, text.as_bytes())?;
-        written.push(path);
-    }
-    Ok(written)
+    let mut table = Table::new(2, &[Left(0), Right(0)]);
+    rows.iter().for_each(|row| table.row(row));
+    table.render()
 }
 
 #[cfg(test)]

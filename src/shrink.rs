@@ -12,13 +12,16 @@ use scenarios::plain::{file_argument, visible};
 use scenarios::program;
 use scenarios::shrink::{LATENCIES, News, STEPS, Shrunk, Size, shrink};
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{counted, number};
 use scenarios::verdict::Verdict;
 
 use crate::arguments::ScenarioArgs;
 use crate::meter::now;
-use crate::output::{self, Trouble, cannot, counted, number};
 use crate::stop::on_ctrl_c;
-use crate::{repeatable, unwritten};
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
+use crate::trouble::{Trouble, cannot};
+use crate::{atomic_write, output, repeatable, unwritten};
 
 /// Options of `shrink`.
 #[derive(Debug, Args)]
@@ -80,7 +83,7 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, Trouble> {
     }
     say!("squall: {} runs in {:.1} s", shrunk.runs, started.elapsed().as_secs_f64());
     let text = shrunk.capsule.to_text();
-    let out = out.filter(|path| unwritten::defer(output::write_whole(path, text.as_bytes())).is_some());
+    let out = out.filter(|path| unwritten::defer(atomic_write::write_whole(path, text.as_bytes())).is_some());
     if args.json {
         output::print_json(&document(&shrunk, &text))?;
     } else if args.test {
@@ -196,10 +199,12 @@ fn summary(shrunk: &Shrunk, capsule: &str, out: Option<&Path>) -> String {
             witness.story.iter().for_each(|step| text.push_str(&format!("  {step}\n")));
         }
     }
-    let _ = writeln!(text, "\n{:<14} {:>12} {:>12}", "", "before", "after");
+    let mut table = Table::new(0, &[Left(14), Right(11)]);
+    table.row(["", "before", "after"]);
     for ((name, before), (_, after)) in parts(&shrunk.before).into_iter().zip(parts(&shrunk.after)) {
-        let _ = writeln!(text, "{name:<14} {:>12} {:>12}", number(before as f64), number(after as f64));
+        table.row([name, &number(before as f64), &number(after as f64)]);
     }
+    let _ = write!(text, "\n{}", table.render());
     if !shrunk.is_stopped {
         let (latencies, of) =
             (LATENCIES.map(|factor| format!("{}%", factor * 100.0)).join(", "), LATENCIES.len());

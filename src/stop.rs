@@ -3,9 +3,9 @@
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-pub use scenarios::panics::quietly;
+use crate::trouble::{Trouble, cannot};
 
-use crate::output::{Trouble, cannot};
+pub use scenarios::panics::quietly;
 
 static STOP: AtomicBool = AtomicBool::new(false);
 

@@ -10,7 +10,7 @@ use scenarios::options::parameter::Values;
 use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sweep::{Plan, Sweep};
 
-use crate::output::Trouble;
+use crate::trouble::Trouble;
 
 /// Writes a sweep's pictures and page into a directory.
 pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), Trouble> {

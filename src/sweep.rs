@@ -13,13 +13,16 @@ use scenarios::options::goal::{Objective, Requirement};
 use scenarios::options::parameter::Parameter;
 use scenarios::shard::{MANIFEST, Manifest};
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{mean_with_interval, number};
 use scenarios::sweep::{Plan, Spec, Sweep};
 
 use crate::arguments::{ScenarioArgs, Seeds, seeds};
-use crate::output::{self, Trouble, cannot};
 use crate::progress::Meter;
 use crate::stop::{self, on_ctrl_c, quietly};
-use crate::{campaign, repeatable, studies};
+use crate::table::Column::{Left, Right};
+use crate::table::Table;
+use crate::trouble::{Trouble, cannot};
+use crate::{campaign, output, repeatable, studies};
 
 /// Options of `sweep`.
 #[derive(Debug, Args)]
@@ -201,36 +204,33 @@ pub fn print(plan: &Plan, found: &Sweep, json: bool) -> Result<(), Trouble> {
 /// How many points are listed before the rest is only counted.
 const POINTS_SHOWN: usize = 40;
 
-fn summary(plan: &Plan, found: &Sweep) -> String {
+/// A row for each of the first points: its runs, its metrics, and remarks.
+fn point_table(plan: &Plan, found: &Sweep) -> String {
     let metrics = plan.metrics();
-    let width = found.points.iter().map(|point| point.label.chars().count()).max().unwrap_or(0).max(5);
-    let mut text = format!("{:<width$}  {:>7}", "point", "runs");
+    let columns = [vec![Left(0), Right(7)], vec![Right(26); metrics.len()], vec![Left(0)]].concat();
+    let mut table = Table::new(0, &columns);
+    table.row(["point", "runs"].into_iter().chain(metrics.iter().map(String::as_str)));
+    for (index, point) in found.points.iter().enumerate().take(POINTS_SHOWN) {
+        let mut row = vec![point.label.clone(), point.worlds.to_string()];
+        row.extend(metrics.iter().map(|metric| match point.metrics.get(metric) {
+            Some(value) => mean_with_interval(value.mean, value.ci95, value.runs, number),
+            None => "–".into(),
+        }));
+        let remarks = [
+            (found.best == Some(index)).then(|| "best".to_string()),
+            found.front.contains(&index).then(|| "Pareto front".to_string()),
+            (!point.breaks.is_empty()).then(|| format!("misses {}", point.breaks.join(", "))),
+            (point.unexpected > 0).then(|| format!("{} unexpected results", point.unexpected)),
+        ];
+        row.push(remarks.into_iter().flatten().collect::<Vec<String>>().join("  "));
+        table.row(row);
+    }
+    table.render()
+}
+
+fn summary(plan: &Plan, found: &Sweep) -> String {
+    let mut text = point_table(plan, found);
     // Writing to a string does not fail.
-    for metric in &metrics {
-        let _ = write!(text, "  {metric:>26}");
-    }
-    text.push('\n');
-    for (place, point) in found.points.iter().enumerate().take(POINTS_SHOWN) {
-        let _ = write!(text, "{:<width$}  {:>7}", point.label, point.worlds);
-        for metric in &metrics {
-            let cell = point.metrics.get(metric).map_or("–".into(), |own| {
-                format!("{} ± {}", output::number(own.mean), output::half_width(own.ci95, own.runs))
-            });
-            let _ = write!(text, "  {cell:>width$}", width = metric.len().max(26));
-        }
-        let best = if found.best == Some(place) { "  best" } else { "" };
-        let front = if found.front.contains(&place) { "  Pareto front" } else { "" };
-        let breaks = if point.breaks.is_empty() {
-            String::new()
-        } else {
-            format!("  misses {}", point.breaks.join(", "))
-        };
-        let unexpected = match point.unexpected {
-            0 => String::new(),
-            count => format!("  {count} unexpected results"),
-        };
-        let _ = writeln!(text, "{best}{front}{breaks}{unexpected}");
-    }
     if found.points.len() > POINTS_SHOWN {
         let _ = writeln!(
             text,
@@ -247,17 +247,15 @@ fn summary(plan: &Plan, found: &Sweep) -> String {
                 100.0 * r
             ))
         );
-        let number = |value: &Option<f64>| value.map_or("–".to_string(), |value| format!("{value:+.3}"));
-        let rows: Vec<(String, String)> = plan
-            .parameters
-            .iter()
-            .zip(own.coefficients.iter().zip(&own.first_order))
-            .map(|(p, (line, share))| {
-                let share = share.map_or("–".to_string(), |share| format!("{share:.3}"));
-                (p.path.clone(), format!("{:>8}  {share:>6}", number(line)))
-            })
-            .collect_vec();
-        text.push_str(&output::rows("  ", &rows));
+        let mut table = Table::new(2, &[Left(0), Right(8), Right(6)]);
+        for (parameter, (coefficient, share)) in
+            plan.parameters.iter().zip(own.coefficients.iter().zip(&own.first_order))
+        {
+            let coefficient = coefficient.map_or("–".to_string(), |value| format!("{value:+.3}"));
+            let share = share.map_or("–".to_string(), |share| format!("{share:.3}"));
+            table.row([&parameter.path, &coefficient, &share]);
+        }
+        text.push_str(&table.render());
     }
     if found.stopped {
         text.push_str("\nstopped early: too few runs for a conclusion\n");

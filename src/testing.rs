@@ -28,11 +28,11 @@ use scenarios::replay::command;
 use scenarios::run::{CheckResult, Outcome, attempt};
 use scenarios::schema::Expect;
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::counted;
 use scenarios::verdict::Verdict;
 use scenarios::{Loaded, Scenario, registry};
 
 use crate::hunt::outdated;
-use crate::output::counted;
 use crate::repeatable::{Finding, findings};
 
 /// The variable that names the only seed to run.

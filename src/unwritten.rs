@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::output::Trouble;
+use crate::trouble::Trouble;
 
 static ERRORS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 

@@ -3,6 +3,8 @@
 //! Widths are those of DejaVu Sans, which is wider than the fonts most machines show, so what fits here fits there.
 //! Not covered: shaping, kerning, hyphenation, and the reading of font files.
 
+pub use sim_core::number::counted as count;
+
 /// Advance widths of the printable ASCII characters in thousandths of the font size, regular weight.
 const WIDTHS: [u16; 95] = [
     318, 401, 460, 838, 636, 950, 780, 275, 390, 390, 500, 838, 318, 361, 318, 337, 636, 636, 636, 636, 636,
@@ -133,13 +135,6 @@ pub fn words(camel: &str) -> String {
         before_lower = c.is_lowercase();
     }
     spaced
-}
-
-/// `1 fault`, `2 faults`.
-#[must_use]
-pub fn count(n: u64, noun: &str) -> String {
-    let plural = if n == 1 { "" } else { "s" };
-    format!("{} {noun}{plural}", crate::number::whole(n))
 }
 
 #[cfg(test)]

@@ -99,6 +99,7 @@ pub mod lone;
 pub mod machine;
 pub mod network;
 pub mod node;
+pub mod number;
 #[doc(hidden)]
 pub mod numbered;
 pub mod observer;

@@ -53,8 +53,7 @@ impl FromStr for Ratio {
 impl fmt::Display for Ratio {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Rounded to twelve digits so that 0.07 is "7%", not "7.000000000000001%".
-        let percent = format!("{:.12}", self.0 * 100.0);
-        f.pad(&format!("{}%", percent.trim_end_matches('0').trim_end_matches('.')))
+        f.pad(&crate::number::percent_trimmed(self.0, 12))
     }
 }
 

@@ -10,7 +10,7 @@ use super::arguments::ClusterArgs;
 use super::job::Job;
 use super::kubernetes::{self, Target};
 use super::{hyperqueue, slurm};
-use crate::output::{Trouble, cannot};
+use crate::trouble::{Trouble, cannot};
 
 /// The script that runs a shard.
 pub const SHARD: &str = "shard.sh";

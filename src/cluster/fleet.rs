@@ -15,8 +15,8 @@ use scenarios::sim_core::sorted::SortedMap;
 
 use super::arguments::ReportArgs;
 use super::job::{RESULT, State};
-use crate::output::{self, Trouble, cannot};
-use crate::{campaign, pictures};
+use crate::trouble::{Trouble, cannot};
+use crate::{atomic_write, campaign, output, pictures};
 
 /// A finished job with what it found.
 struct Finished {
@@ -37,7 +37,7 @@ pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {
     jobs.order_by_key(|job| std::cmp::Reverse(job.state.ended));
     let _folder = campaign::folder(Some(&args.out))?;
     let page = args.out.join(PAGE);
-    output::write_whole(&page, fleet_page(&fleet(&jobs, &args.out)?).as_bytes())?;
+    atomic_write::write_whole(&page, fleet_page(&fleet(&jobs, &args.out)?).as_bytes())?;
     output::print(&format!("{} jobs: {}\n", jobs.len(), page.display()))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 use super::engine::SHARD;
 use super::job::Job;
 use super::shell::{last_line, run, run_in};
-use crate::output::Trouble;
+use crate::trouble::Trouble;
 
 /// The job file.
 pub const FILE: &str = "hyperqueue.toml";

@@ -15,8 +15,9 @@ use super::Planned;
 use super::arguments::ClusterArgs;
 use super::engine::{Engine, Queue, SHARD};
 use super::shell::script_word;
-use crate::cli::MergeArgs;
-use crate::output::{self, Trouble, cannot};
+use crate::atomic_write;
+use crate::merge::MergeArgs;
+use crate::trouble::{Trouble, cannot};
 
 /// The file that says what a job was.
 pub const JOB: &str = "job.json";
@@ -132,11 +133,11 @@ impl<'a> Job<'a> {
     /// Writes the job's files, and returns what is noted of it.
     pub fn write(&self) -> Result<State, Trouble> {
         let known = self.known()?;
-        output::make_dir(&self.dir.join("logs"))?;
-        output::make_dir(&self.dir.join("shards"))?;
-        output::write_whole(&self.dir.join(SHARD), self.script().as_bytes())?;
+        atomic_write::make_dir(&self.dir.join("logs"))?;
+        atomic_write::make_dir(&self.dir.join("shards"))?;
+        atomic_write::write_whole(&self.dir.join(SHARD), self.script().as_bytes())?;
         let text = self.engine.text(self);
-        output::write_whole(&self.dir.join(self.engine.file()), text.as_bytes())?;
+        atomic_write::write_whole(&self.dir.join(self.engine.file()), text.as_bytes())?;
         self.keep(&known)?;
         Ok(known)
     }
@@ -223,7 +224,7 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
     /// Notes how the job stands.
     pub fn keep(&self, state: &State) -> Result<(), Trouble> {
         let text = serde_json::to_string_pretty(state).map_err(cannot)? + "\n";
-        output::write_whole(&self.dir.join(JOB), text.as_bytes())
+        atomic_write::write_whole(&self.dir.join(JOB), text.as_bytes())
     }
 
     /// The folders of its shards.

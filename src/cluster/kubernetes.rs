@@ -10,13 +10,14 @@ use std::path::Path;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use scenarios::plain::quoted;
+use scenarios::sim_core::number::counted;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::engine::{Pending, SHARD, Waiting};
 use super::job::Job;
 use super::shell::{last_line, run_in};
-use crate::output::{Trouble, cannot, counted};
+use crate::trouble::{Trouble, cannot};
 
 /// The job file.
 pub const FILE: &str = "kubernetes.yaml";

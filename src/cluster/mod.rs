@@ -21,13 +21,14 @@ use scenarios::campaign::part::Part;
 use scenarios::plain::quoted;
 use scenarios::shard::Manifest;
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::counted;
 
 use self::arguments::{ClusterArgs, What, Words};
 use self::engine::{Engine, Queue};
 use self::job::{Job, State};
 use crate::cli::{Cli, Command};
-use crate::output::{Trouble, cannot, counted};
 use crate::stop::on_ctrl_c_saying;
+use crate::trouble::{Trouble, cannot};
 use crate::{compare, merge, sweep, unwritten};
 
 /// Runs a command on a cluster, or reports on earlier jobs.

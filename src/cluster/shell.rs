@@ -5,7 +5,7 @@ use std::process::Command;
 
 use scenarios::plain::quoted;
 
-use crate::output::{Trouble, cannot};
+use crate::trouble::{Trouble, cannot};
 
 /// Runs a command and returns its standard output.
 pub fn run(words: &[&str]) -> Result<String, Trouble> {

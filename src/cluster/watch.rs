@@ -10,12 +10,13 @@ use std::time::{Duration, Instant};
 use scenarios::campaign::log::{RUNS, WORLDS};
 use scenarios::explore::causes;
 use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{counted, rough_duration};
 use scenarios::sim_core::sorted::SortedSet;
 
 use super::engine::{Pending, Queue};
 use super::job::Job;
-use crate::meter::{clear, duration, now};
-use crate::output::{Trouble, cannot, counted};
+use crate::meter::{clear, now};
+use crate::trouble::{Trouble, cannot};
 
 /// How watching ended.
 pub enum End {
@@ -146,7 +147,7 @@ fn progress(job: &Job<'_>, logs: &[Log], (missing, failures): (usize, usize), st
     let seconds = started.elapsed().as_secs_f64();
     let left = match job.runs {
         Some(all) if runs > 0 => {
-            format!(", {} left", duration(seconds * all.saturating_sub(runs) as f64 / runs as f64))
+            format!(", {} left", rough_duration(seconds * all.saturating_sub(runs) as f64 / runs as f64))
         }
         _ => String::new(),
     };

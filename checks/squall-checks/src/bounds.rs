@@ -2,6 +2,7 @@
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
+use sim_core::number::trimmed;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -15,14 +16,9 @@ fn fail(anomaly: &str, headline: String) -> Judged {
 }
 
 fn within(what: &str, found: f64, (least, most): (f64, f64)) -> Judged {
-    let line = format!("{what}: {} (required: {} to {})", decimal(found), decimal(least), decimal(most));
+    let line =
+        format!("{what}: {} (required: {} to {})", trimmed(found, 5), trimmed(least, 5), trimmed(most, 5));
     if (least..=most).contains(&found) { (Verdict::Pass, line) } else { fail("out of bounds", line) }
-}
-
-/// Five decimals at most, and none that say nothing.
-fn decimal(value: f64) -> String {
-    let text = format!("{value:.5}");
-    text.trim_end_matches('0').trim_end_matches('.').to_string()
 }
 
 /// Of the operations asked from one time until another, the share that ended ok lies between two bounds.
@@ -265,7 +261,7 @@ fn lesser(record: &Record, goal: &Goal) -> String {
             let how = if goal.full {
                 "counted as errors"
             } else {
-                "counted as successes; set `full: true` to count them as errors"
+                "counted as successes; set `degraded_counts_as_failure: true` to count them as errors"
             };
             format!("; {share:.2}% of replies were degraded ({how})")
         }

@@ -4,6 +4,7 @@
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
+use sim_core::number::percent_trimmed;
 use sim_core::record::Record;
 use sim_core::time::{Span, Time};
 
@@ -16,8 +17,7 @@ pub use crate::verdict::Judged;
 
 /// A share in per cent, with as many decimals as tell it from 100%.
 fn percent(share: f64) -> String {
-    let text = format!("{:.4}", share * 100.0);
-    format!("{}%", text.trim_end_matches('0').trim_end_matches('.'))
+    percent_trimmed(share, 4)
 }
 
 /// A few operations that did not end ok, where most of them follow each other, as positions in the history.

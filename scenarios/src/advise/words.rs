@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use sim_core::lists::CollectVec as _;
+use sim_core::number::milliseconds;
 use sim_core::time::Span;
 
 use super::answer::{Advice, Change, Evidence};
@@ -13,15 +14,7 @@ use crate::version::VERSION;
 /// A time in ms with a unit that fits.
 #[must_use]
 pub fn time(ms: Option<f64>) -> String {
-    match ms {
-        None => "–".into(),
-        Some(ms) if ms < 10.0 => format!("{ms:.1} ms"),
-        Some(ms) if ms < 1_000.0 => format!("{ms:.0} ms"),
-        Some(ms) if ms < 10_000.0 => format!("{:.1} s", ms / 1e3),
-        Some(ms) if ms < 300e3 => format!("{:.0} s", ms / 1e3),
-        Some(ms) if ms < 7_200e3 => format!("{:.0} min", ms / 60e3),
-        Some(ms) => format!("{:.1} h", ms / 3_600e3),
-    }
+    ms.map_or("–".into(), milliseconds)
 }
 
 /// A consistency as a word.

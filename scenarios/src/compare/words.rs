@@ -4,6 +4,7 @@ use checks::metrics::direction::Better;
 use checks::statistics::paired::LEVEL;
 use checks::statistics::signs::sign_test;
 use sim_core::lists::CollectVec as _;
+use sim_core::number::{mean_with_interval, ungrouped};
 
 use super::Plan;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};
@@ -175,22 +176,7 @@ fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -
         (0, greater) => format!(", greater for all {greater} seeds that differ, by widely varying amounts"),
         (smaller, _) => format!(", less for all {smaller} seeds that differ, by widely varying amounts"),
     };
-    format!("{sign}{} ± {}{share}{always}", number(own.mean), half(own.ci95, own.worlds))
-}
-
-/// Half the width of an interval; of one world there is none.
-fn half(ci95: f64, worlds: u64) -> String {
-    if worlds > 1 { number(ci95) } else { "?".into() }
-}
-
-/// A number with as many decimals as its size leaves of worth.
-fn number(value: f64) -> String {
-    let decimals = match value.abs() {
-        size if size >= 1_000.0 || size == 0.0 => 0,
-        size if size >= 10.0 => 2,
-        _ => 4,
-    };
-    format!("{value:.decimals$}")
+    format!("{sign}{}{share}{always}", mean_with_interval(own.mean, own.ci95, own.worlds, ungrouped))
 }
 
 /// One sentence: what to choose by this metric, or that the data cannot tell.
@@ -216,8 +202,8 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         let more = if found.costs.is_some() { "costs more" } else { "is larger" };
         let share = 100.0 * gain / metric.candidates[frugal].mean.abs();
         let gains = match share.is_finite() {
-            true => format!("but gains only {} ({share:.1}%)", number(gain)),
-            false => format!("but gains only {}", number(gain)),
+            true => format!("but gains only {} ({share:.1}%)", ungrouped(gain)),
+            false => format!("but gains only {}", ungrouped(gain)),
         };
         let gains = if gain == 0.0 { "and gains nothing".to_string() } else { gains };
         return format!("{name}: choose {}; {} {more} {gains}", labels[frugal], labels[best]);
@@ -269,7 +255,7 @@ fn untold(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
     let widest = metric.differences.iter().map(|own| own.ci95).fold(0.0, f64::max);
     let mostly = (0..found.labels.len()).find_map(|c| mostly(found, metric, c));
     let but = mostly.or_else(|| seeming(found, metric)).unwrap_or_default();
-    format!("{name}: no significant difference from {base} ({worlds} seeds, ± {}){but}", number(widest))
+    format!("{name}: no significant difference from {base} ({worlds} seeds, ± {}){but}", ungrouped(widest))
 }
 
 /// That an interval leaves out 0 all the same, which among many is no evidence.
@@ -398,7 +384,8 @@ fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
     };
     let smallest = found.smallest(&among);
     if smallest.len() < among.len() && plan.bounds.iter().any(|bound| bound.metric == *name) {
-        let own = |c: &usize| format!("{} ({name} {})", found.labels[*c], number(metric.candidates[*c].mean));
+        let own =
+            |c: &usize| format!("{} ({name} {})", found.labels[*c], ungrouped(metric.candidates[*c].mean));
         let smallest: Vec<String> = smallest.iter().map(own).collect_vec();
         return Some(format!(
             "Overall: choose {}, the {} candidate that meets the bounds; the best in {name} is {}",
@@ -426,9 +413,8 @@ fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
         format!(", {} against {}", difference(found, metric, best), found.labels[found.baseline])
     };
     Some(format!(
-        "Overall: choose {}, which meets the bounds: {name} {} ± {}{against}{but}",
+        "Overall: choose {}, which meets the bounds: {name} {}{against}{but}",
         found.labels[best],
-        number(own.mean),
-        half(own.ci95, own.runs)
+        mean_with_interval(own.mean, own.ci95, own.runs, ungrouped)
     ))
 }

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use sim_core::lists::CollectVec as _;
+use sim_core::number::trimmed;
 use sim_core::time::Span;
 
 use super::vary::Vary;
@@ -140,7 +141,7 @@ impl Range {
     pub fn text(&self, value: f64) -> String {
         match &self.unit {
             Unit::Time => Span::from_ns_f64(value).to_string(),
-            Unit::Suffix(suffix) => format!("{}{suffix}", decimal(value)),
+            Unit::Suffix(suffix) => format!("{}{suffix}", trimmed(value, 9)),
         }
     }
 
@@ -158,12 +159,6 @@ impl Range {
 pub(crate) fn three_digits(value: f64) -> f64 {
     // The decimal form rounds exactly, where a product of powers of ten would not.
     format!("{value:.2e}").parse().unwrap_or(value)
-}
-
-/// Without an exponent, and without digits that say nothing.
-fn decimal(value: f64) -> String {
-    let text = format!("{value:.9}");
-    text.trim_end_matches('0').trim_end_matches('.').to_string()
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
+
 use crate::text::problem::Problem;
 use crate::text::tree::Source;
 use crate::text::typo;
@@ -72,39 +74,66 @@ fn floor(text: &str, position: usize) -> usize {
     position
 }
 
-/// The part of a long line that is shown, and how many characters were left out before it.
-fn window(text: &str, column: usize) -> (String, usize) {
-    const WIDTH: usize = 100;
-    let skip = if column > WIDTH - 20 { column - WIDTH / 2 } else { 0 };
-    (text.chars().skip(skip).take(WIDTH).collect(), skip)
-}
+/// Width of a rendered diagnostic. A longer source line keeps only the part around the carets.
+const COLUMNS: usize = 110;
 
 impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let number = self.line.to_string();
-        let margin = " ".repeat(number.len());
-        let (shown, skipped) = window(&self.text, self.column);
-        // Tabs are kept in the caret's line, so that it stands under what it means.
-        let indent: String = shown
-            .chars()
-            .take(self.column - 1 - skipped)
-            .map(|c| if c == '\t' { '\t' } else { ' ' })
-            .collect();
-        let carets = "^".repeat(self.width.min(shown.chars().count().saturating_sub(indent.len())).max(1));
-        writeln!(f, "{}", self.message)?;
-        writeln!(f, "{margin}--> {}:{}:{}", self.file, self.line, self.column)?;
-        writeln!(f, "{margin} |")?;
-        writeln!(f, "{number} | {shown}")?;
-        write!(f, "{margin} | {indent}{carets}")?;
-        if !self.path.is_empty() {
-            write!(f, "\n{margin} = field: {}", self.path)?;
+        let offset = |chars: usize| self.text.char_indices().nth(chars).map_or(self.text.len(), |(at, _)| at);
+        let before = self.column.saturating_sub(1);
+        let span = offset(before)..offset(before.saturating_add(self.width));
+        let snippet = Snippet::source(&self.text)
+            .path(&self.file)
+            .line_start(self.line)
+            .annotation(AnnotationKind::Primary.span(span));
+        let path = Some(&self.path).filter(|path| !path.is_empty());
+        let notes = [("field", path), ("expected", self.expected.as_ref()), ("help", self.help.as_ref())]
+            .into_iter()
+            .filter_map(|(name, text)| Some(Level::NOTE.with_name(name).message(text?)));
+        let report = Level::ERROR.no_name().primary_title(&self.message).element(snippet).elements(notes);
+        f.write_str(&Renderer::plain().term_width(COLUMNS).render(&[report]))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Diagnostic;
+
+    fn rendered(text: &str, column: usize, width: usize) -> String {
+        let (message, file, path) = ("wrong".into(), "a.ron".into(), "cluster".into());
+        Diagnostic {
+            message,
+            file,
+            line: 7,
+            column,
+            text: text.into(),
+            width,
+            path,
+            expected: None,
+            help: None,
         }
-        if let Some(expected) = &self.expected {
-            write!(f, "\n{margin} = expected: {expected}")?;
+        .to_string()
+    }
+
+    #[test]
+    fn carets_stand_under_the_text_and_columns_count_characters() {
+        let expected =
+            "wrong\n --> a.ron:7:5\n  |\n7 | 日本␛ nodse\n  |       ^^^^^\n  |\n  = field: cluster";
+        assert_eq!(rendered("日本\u{1b} nodse", 5, 5), expected);
+    }
+
+    #[test]
+    fn a_long_line_is_abridged_and_keeps_its_column() {
+        let text = rendered(&"ab ".repeat(1_000), 2_002, 2);
+        assert!(text.contains("a.ron:7:2002") && text.contains("^^") && text.len() < 300, "{text}");
+    }
+
+    #[test]
+    fn any_position_has_a_caret() {
+        for line in ["", "\t", "é\u{301}日", &" ".repeat(200), &"日\t".repeat(100)] {
+            for (column, width) in [(1, 1), (2, 1), (0, 0), (3, usize::MAX), (150, 40), (usize::MAX, 1)] {
+                assert!(rendered(line, column, width).contains('^'), "{line:?} {column} {width}");
+            }
         }
-        if let Some(help) = &self.help {
-            write!(f, "\n{margin} = help: {help}")?;
-        }
-        Ok(())
     }
 }

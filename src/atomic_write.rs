@@ -1,0 +1,56 @@
+//! Writes a command's files whole or not at all, and creates their directories.
+
+use std::io::Write;
+use std::path::Path;
+
+use scenarios::campaign::disk;
+
+use crate::trouble::{Trouble, cannot};
+
+/// Makes a directory and those above it.
+pub fn make_dir(dir: &Path) -> Result<(), Trouble> {
+    if std::fs::metadata(dir).is_ok_and(|there| !there.is_dir()) {
+        return Err(cannot(format!("{}: not a directory; choose another path", dir.display())));
+    }
+    std::fs::create_dir_all(dir).map_err(|why| cannot(format!("{}: {why}", dir.display())))
+}
+
+/// Writes a file whole or not at all, also through a loss of power.
+///
+/// A link is followed, and what is no file (a pipe, a device) is written into as it is.
+pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), Trouble> {
+    if let Ok(there) = std::fs::metadata(path)
+        && !there.is_file()
+    {
+        return std::fs::write(path, bytes).map_err(|why| cannot(format!("{}: {why}", path.display())));
+    }
+    let path = &std::fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
+    disk::replace(&disk::System, path, bytes).map_err(|why| cannot(format!("{}: {why}", path.display())))
+}
+
+/// The same for content that is written bit by bit, so that memory need not hold it.
+pub fn write_by(
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> std::io::Result<()>,
+) -> Result<(), Trouble> {
+    let written = match std::fs::metadata(path) {
+        Ok(there) if !there.is_file() => std::fs::File::create(path).and_then(|file| {
+            let mut out = std::io::BufWriter::new(file);
+            write(&mut out)?;
+            out.flush()
+        }),
+        _ => disk::replace_by(&std::fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf()), write),
+    };
+    written.map_err(|why| cannot(format!("{}: {why}", path.display())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::write_whole;
+
+    #[test]
+    fn a_file_that_cannot_be_written_leaves_nothing() {
+        assert!(write_whole(std::path::Path::new("/nonexistent/dir/file"), b"x").is_err());
+        assert!(write_whole(std::path::Path::new("/"), b"x").is_err());
+    }
+}

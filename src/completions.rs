@@ -1,0 +1,28 @@
+//! `squall completions`: prints a shell completion script.
+
+use std::process::ExitCode;
+
+use clap::Args;
+
+use crate::output;
+use crate::trouble::{Trouble, cannot};
+
+/// Options of `completions`.
+#[derive(Debug, Args)]
+pub struct CompletionsArgs {
+    /// Shell
+    #[arg(value_enum)]
+    pub shell: clap_complete::Shell,
+}
+
+/// Prints a completion script: it asks squall itself, so that it knows scenarios and their fields.
+pub fn completions(args: &CompletionsArgs) -> Result<ExitCode, Trouble> {
+    let mut script = Vec::new();
+    let name = args.shell.to_string();
+    let shells = clap_complete::env::Shells::builtins();
+    let shell = shells.completer(&name).ok_or_else(|| cannot(format!("no completion script for {name}")))?;
+    let written = shell.write_registration("COMPLETE", "squall", "squall", "squall", &mut script);
+    written.map_err(|why| cannot(format!("cannot generate the completion script: {why}")))?;
+    output::print(&String::from_utf8_lossy(&script))?;
+    Ok(ExitCode::SUCCESS)
+}

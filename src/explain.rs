@@ -1,0 +1,54 @@
+//! `squall explain`: describes a model, fault, check, metric, scenario or field.
+
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+use scenarios::catalogue;
+use scenarios::program;
+
+use crate::trouble::{Trouble, cannot};
+use crate::{explain_path, output};
+
+/// Options of `explain`.
+#[derive(Debug, Args)]
+pub struct ExplainArgs {
+    /// Model, fault, check, metric, scenario or field; or `path` for the fields that --set and --vary accept
+    pub name: String,
+    /// With `path`: only fields that start with PREFIX, as in model.Raft
+    #[arg(add = crate::complete::paths())]
+    pub prefix: Option<String>,
+    /// With `path`: the fields of SCENARIO, with their values and defaults
+    #[arg(long, value_name = "SCENARIO", value_hint = ValueHint::FilePath, add = crate::complete::scenarios())]
+    pub of: Option<String>,
+    /// With `path`: print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Explains a thing by its name.
+pub fn explain(args: &ExplainArgs) -> Result<ExitCode, Trouble> {
+    if args.name == "path" {
+        return explain_path::explain_path(args);
+    }
+    if args.prefix.is_some() || args.of.is_some() || args.json {
+        return Err(cannot("PREFIX, --of and --json require `squall explain path`"));
+    }
+    // A program with models of its own knows them.
+    let is_type = args.name.starts_with(char::is_uppercase) && program() == "squall";
+    let own =
+        if is_type { "; a model of your own crate is known to `cargo run -- explain` there" } else { "" };
+    match catalogue::explain(&args.name) {
+        Ok(text) => output::print(&format!("{}\n", text.trim_end()))?,
+        Err(nearest) if nearest.is_empty() => {
+            return Err(cannot(format!(
+                "unknown name \"{}\"; `squall list --help` shows the kinds of names{own}",
+                args.name
+            )));
+        }
+        Err(nearest) => {
+            let nearest = nearest.join("\", \"");
+            return Err(cannot(format!("unknown name \"{}\"; did you mean \"{nearest}\"?{own}", args.name)));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}

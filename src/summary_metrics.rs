@@ -1,0 +1,102 @@
+//! The metrics in a run's summary: which of them to show, and whether latencies are steady.
+
+use scenarios::Loaded;
+use scenarios::checks::metrics::{About, of_one_client, resolution};
+use scenarios::checks::steady::{Course, course};
+use scenarios::opening::Opening;
+use scenarios::run::Outcome;
+use scenarios::schema::CheckSpec;
+use scenarios::sim_core::lists::CollectVec as _;
+use scenarios::sim_core::number::{moment, number};
+
+use crate::{phrases, services, table};
+
+/// The figures that every reader wants.
+const HEADLINES: [&str; 11] = [
+    "operations",
+    "availability",
+    "throughput_per_s",
+    "latency_ms_p50",
+    "latency_ms_p99",
+    "outage_ms_longest",
+    "recover_heal_ms",
+    "messages_per_operation",
+    "leader_changes",
+    "recovery_point_ms",
+    "recovery_time_ms",
+];
+
+/// Metrics of work that is lost or left over, which no summary omits. `<…>` stands for a part that varies.
+const WARNINGS: [&str; 8] = [
+    "lost_writes",
+    "jobs_lost",
+    "dead_letters",
+    "backlog",
+    "operations_in_flight",
+    "lag_<group>_max",
+    "unhandled_<group>",
+    "measure_lag_max",
+];
+
+/// The table of metrics and the line on the steady state.
+pub fn metrics(loaded: &Loaded, outcome: &Outcome, opening: &Opening, show_all: bool) -> String {
+    let is_shown = |name: &str| show_all || is_told(name, loaded, opening);
+    let is_resolution = |name: &str| {
+        let mut shown = outcome.metrics.keys().filter(|metric| is_shown(metric));
+        shown.any(|metric| {
+            resolution(metric, |name| outcome.metrics.get(name).copied()).is_some_and(|(own, _)| own == name)
+        })
+    };
+    metric_table(outcome, |name| is_shown(name) || is_resolution(name)) + &steady(outcome)
+}
+
+/// Whether a metric is told unasked: a headline, a warning, or what the scenario judges or tells to look for.
+fn is_told(name: &str, loaded: &Loaded, opening: &Opening) -> bool {
+    let judged = |check: &CheckSpec| check.name().split(' ').any(|word| word == name);
+    HEADLINES.contains(&name)
+        || WARNINGS.iter().any(|warning| About::open(warning, "").fits(name))
+        || opening.look_for.contains(&format!("`{name}`"))
+        || loaded.scenario.judged().any(judged)
+}
+
+/// The metrics that `is_told` names, or the first few where it names almost none; the others are counted. Zeros are no news, but no
+/// availability at all is. What a table above has is not repeated.
+fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
+    const FEW: usize = 3;
+    const FIRST: usize = 12;
+    if outcome.metrics.is_empty() {
+        return String::new();
+    }
+    let listed = outcome.metrics.iter().filter(|(name, _)| !services::in_tables(name));
+    let (zero, other): (Vec<_>, Vec<_>) =
+        listed.partition(|(name, value)| **value == 0.0 && !name.starts_with("availability"));
+    let (clients, own): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| of_one_client(name));
+    let mut shown = own.iter().filter(|(name, _)| is_told(name)).collect_vec();
+    if shown.len() < FEW {
+        shown = own
+            .iter()
+            .enumerate()
+            .filter(|(index, (name, _))| *index < FIRST || is_told(name))
+            .map(|(_, metric)| metric)
+            .collect();
+    }
+    let lines: Vec<(String, String)> =
+        shown.iter().map(|(name, value)| ((*name).clone(), number(**value))).collect_vec();
+    let left = phrases::left_out(own.len() - shown.len(), zero.len(), clients.len());
+    format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
+}
+
+/// Whether one mean describes the latencies of a run.
+fn steady(outcome: &Outcome) -> String {
+    match course(&outcome.record) {
+        Some(Course::Steady { from, mean_ms, half_width_ms }) => {
+            let (mean, width) = (number(mean_ms), number(half_width_ms));
+            format!(
+                "\nsteady       from {} on: mean latency {mean} ms ± {width} ms\n",
+                moment(from.0, outcome.record.ended.0)
+            )
+        }
+        Some(Course::Drifting) => "\nsteady       no: latencies still change at the end of the run\n".into(),
+        None => String::new(),
+    }
+}
