@@ -87,7 +87,7 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Wrong
     memory(scenario, model.memory(&machines)).map_err(|error| Wrong { error, names: Vec::new() })?;
     model.validate_network(&scenario.network.config()).map_err(of_model)?;
     let world = scenario.world(model.groups(&machines), 0);
-    world.validate().map_err(|error| {
+    world.validate_with_faults(&scenario.fault_specs()).map_err(|error| {
         let path = file_path(&error.path);
         let names = world.names();
         let mut known = names.nodes;

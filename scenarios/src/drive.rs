@@ -6,7 +6,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use checks::metrics::{cost, lost};
+use checks::metrics::lost;
 use models::model::Model;
 use models::survivors::{Acknowledged, Survivors};
 use sim_core::any::{AnyMessage, AnyNode, AnyTimer};
@@ -183,14 +183,12 @@ fn begin<N: Machine>(
     seed: u64,
     looks: &mut Looks,
 ) -> World<N> {
-    let mut world: World<N> = match World::new(scenario.world(groups, seed)) {
+    let mut world: World<N> = match World::with_faults(scenario.world(groups, seed), &scenario.fault_specs())
+    {
         Ok(world) => world,
         // `Loaded` has been validated by the very same rules.
         Err(error) => panic!("a scenario that was loaded must be a valid world: {error}"),
     };
-    world.name_faults(&scenario.fault_ids());
-    world.end_faults(scenario.faults.iter().map(|line| line.until.clone()));
-    world.space_faults(scenario.faults.iter().map(|line| line.calm));
     if let Err(error) = world.change(&scenario.changes) {
         panic!("a scenario that was loaded must have valid changes: {error}");
     }
@@ -230,7 +228,7 @@ fn record<N: Machine>(scenario: &Scenario, world: World<N>, looks: Looks, last: 
     let mut record = world.finish();
     looks.keep(&mut record);
     if cost.is_some() || machines.is_some() {
-        cost::keep(&mut record, cost.unwrap_or(0.0) + machines.unwrap_or(0.0));
+        record.set_cost(cost.unwrap_or(0.0) + machines.unwrap_or(0.0));
     }
     if let Some(Survivors { writes, acknowledged }) = last.survivors {
         let told = |own: Acknowledged| (own.write, own.asked, own.at);

@@ -21,6 +21,7 @@ pub mod explore;
 pub mod export;
 mod failure;
 pub mod found;
+mod frozen;
 pub mod hunt;
 pub mod inspect;
 mod judge;

@@ -18,8 +18,7 @@ use sim_core::client::ClientConfig;
 use sim_core::describe::Describe;
 use sim_core::disk::DiskConfig;
 use sim_core::fault::planned::identities;
-use sim_core::fault::{FaultLine, PlannedFault};
-use sim_core::lists::CollectVec as _;
+use sim_core::fault::{FaultSpec, PlannedFault};
 use sim_core::network::link::LinkConfig;
 use sim_core::network::topology::Topology;
 use sim_core::network::{Draws, NetworkConfig};
@@ -437,20 +436,20 @@ impl Scenario {
         identities(&self.faults)
     }
 
-    /// The fault plan in the engine's form, without the identities of its lines.
+    /// The fault plan in the engine's form.
     #[must_use]
-    pub fn fault_lines(&self) -> Vec<FaultLine> {
-        self.faults.iter().cloned().map(FaultLine::from).collect_vec()
+    pub fn fault_specs(&self) -> Vec<FaultSpec> {
+        self.faults.iter().cloned().map(FaultSpec::from).collect()
     }
 
-    /// The scenario's world with these nodes.
+    /// The scenario's world with these nodes. It lacks the faults, which [`Scenario::fault_specs`] returns.
     pub(crate) fn world<C>(&self, groups: Vec<NodeGroup<C>>, seed: u64) -> WorldConfig<C> {
         WorldConfig {
             seed,
             groups,
             network: self.network.config(),
             clients: self.clients.clone(),
-            faults: self.fault_lines(),
+            faults: Vec::new(),
             schedule: self.run.schedule(),
             tie_break: self.tie_break,
         }

@@ -11,10 +11,7 @@ use crate::schema::{CheckSpec, Scenario, Stop};
 
 /// Whether all of them are known to the model.
 pub(crate) fn validate(scenario: &Scenario, words: &Words) -> Result<(), UnknownWord> {
-    words.check_faults(&scenario.fault_lines())?;
-    for (i, line) in scenario.faults.iter().enumerate() {
-        line.until.iter().try_for_each(|event| words.check_event(&format!("faults[{i}].until"), event))?;
-    }
+    words.check_fault_specs(&scenario.fault_specs())?;
     match &scenario.run.stop {
         Some(Stop::Mark(name) | Stop::Times(name, _) | Stop::All(name)) => {
             words.check_mark("run.stop", name)?;

@@ -8,7 +8,7 @@
 //! A counter that gossips: clients add to any node, nodes tell each other the largest count they know.
 //!
 //! ```
-//! use sim_core::fault::{Fault, FaultLine, Shape, Target, Trigger};
+//! use sim_core::fault::{Fault, FaultSpec, Shape, Target, Trigger};
 //! use sim_core::node::{Context, Node, Reply, Request};
 //! use sim_core::peer::Peer;
 //! use sim_core::random::distribution::Distribution;
@@ -45,11 +45,10 @@
 //! }
 //!
 //! let mut config = WorldConfig::simple(1, 5, 5, Distribution::Uniform { min: Span::ms(1), max: Span::ms(9) });
-//! config.faults.push(
-//!     FaultLine::new(Trigger::At(Span::secs(2)), Target::One, Fault::partition(Shape::Isolate)).lasting(Span::secs(3)),
-//! );
+//! let isolate = FaultSpec::new(Trigger::At(Span::secs(2)), Target::One, Fault::partition(Shape::Isolate));
+//! let faults = [isolate.lasting(Span::secs(3))];
 //! config.schedule.stop_at = Span::secs(8); // then two seconds in which nothing more is asked
-//! let mut world: World<Counter> = World::new(config).expect("a sound configuration");
+//! let mut world: World<Counter> = World::with_faults(config, &faults).expect("a sound configuration");
 //! assert!(world.run(Time(10_000_000_000), &mut ()).is_continue());
 //! let counts: Vec<u64> = world.states().live().map(|(_, node)| node.count).collect();
 //! assert!(counts.iter().all(|count| *count == counts[0]), "all nodes agree in the end: {counts:?}");
@@ -91,6 +90,7 @@ pub mod disk;
 pub mod fault;
 mod fifo;
 pub mod fingerprint;
+mod frozen;
 pub mod history;
 #[doc(hidden)]
 pub mod kinds;
@@ -113,6 +113,7 @@ mod quantity;
 pub mod queue;
 pub mod random;
 pub mod record;
+mod record_facts;
 pub mod recording;
 mod request;
 #[doc(hidden)]

@@ -13,8 +13,8 @@ pub struct Peer(u32);
 const CLIENT: u32 = 1 << 31;
 
 impl Peer {
-    /// The engine itself, as the source of fault and measurement events.
-    pub(crate) const ENGINE: Peer = Peer(u32::MAX);
+    /// The engine itself, as the source of faults and of measures that concern the whole run.
+    pub const ENGINE: Peer = Peer(u32::MAX);
 
     /// The node with this index, counted from 0.
     ///

@@ -48,7 +48,7 @@ pub struct Record {
     pub parted: Vec<Parted>,
     /// What became of the messages.
     pub network: NetworkCounts,
-    /// The numbers that nodes asked to keep, by name.
+    /// The numbers that nodes recorded, by name. Reserved entries hold [`Record::cost`] and [`Record::group_of`].
     pub measures: IndexMap<String, Vec<Measure>>,
     /// When and in what all replicas of an object were alike, where somebody looked.
     #[serde(default)]

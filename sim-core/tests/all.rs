@@ -11,6 +11,7 @@ mod golden;
 mod healing;
 mod links;
 mod machines;
+mod record;
 mod recording;
 mod remembered;
 mod routing;

@@ -1,7 +1,7 @@
 //! Each fault does what it says, for as long as it says, and is in the record.
 
 use crate::common::{Beater, at, clients, config, record, world};
-use sim_core::fault::{Crash, Event, Fault, FaultLine, Lie, Shape, Target, Trigger};
+use sim_core::fault::{Crash, Event, Fault, FaultLine, FaultSpec, Lie, Shape, Target, Trigger};
 use sim_core::network::link::GilbertElliott;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
@@ -410,4 +410,36 @@ fn nodes_are_struck_in_turn() {
     let struck: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
     assert!(struck.len() >= 4, "{struck:?}");
     assert!(struck.iter().enumerate().all(|(turn, node)| node.index() == turn % 3), "{struck:?}");
+}
+
+#[test]
+fn a_fault_spec_runs_like_a_line_with_its_setters() {
+    let gap = Distribution::Uniform { min: Span::ms(100), max: Span::ms(900) };
+    let when = Trigger::Every { gap, from: Span::ZERO, until: None };
+    let line = FaultLine::new(when, Target::One, Fault::Pause).lasting(Span::secs(1));
+    let (id, until, quiet_period) = (7, Some(Event::Mark("third beat".into())), Span::ms(700));
+
+    let mut with_line = config(3, Span::ms(100));
+    with_line.faults.push(line.clone());
+    let mut world: World<Beater> = World::new(with_line).expect("a sound configuration");
+    world.name_faults(&[id]);
+    world.end_faults([until.clone()]);
+    world.space_faults([quiet_period]);
+    let expected = world.run_to_end();
+
+    let run = |spec: &FaultSpec| {
+        let world = World::<Beater>::with_faults(config(3, Span::ms(100)), std::slice::from_ref(spec));
+        world.expect("a sound configuration").run_to_end()
+    };
+    let mut spec = FaultSpec::from(line);
+    assert_ne!(run(&spec).faults, expected.faults);
+    (spec.id, spec.until, spec.quiet_period) = (Some(id), until, quiet_period);
+    assert_eq!(run(&spec), expected);
+}
+
+#[test]
+fn fault_specs_are_validated_after_the_faults_of_the_configuration() {
+    let spec = FaultSpec::new(Trigger::At(Span::ZERO), named("n9"), Fault::Pause);
+    let error = World::<Beater>::with_faults(with(Fault::Pause), &[spec]).err().expect("there is no n9");
+    assert_eq!(error.path, "faults[1].target");
 }

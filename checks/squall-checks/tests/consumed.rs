@@ -122,3 +122,12 @@ fn effects_are_judged_as_every_pair_of_them_tells() {
     }
     assert!(sound > 500 && unsound > 500, "{sound} sound, {unsound} unsound");
 }
+
+#[test]
+fn groups_whose_names_differ_in_a_digit_each_get_every_record() {
+    let mut record = run(&[(1, 0, 1, 2, '+')], &[(1, 10), (1, 11)]);
+    assert!(check_run(&record, &ONCE).is_fail(), "two members of one group handled the record");
+    record.nodes =
+        ["team10", "team20"].map(|name| NodeInfo { name: name.into(), place: String::new() }).into();
+    assert_eq!(check_run(&record, &ONCE), Verdict::Pass);
+}

@@ -14,11 +14,9 @@ use sim_core::units::Bandwidth;
 
 use super::Worlds;
 use super::comparison::{Comparison, MetricComparison};
+use crate::frozen::sizes::implied_sizes;
 use crate::load::Loaded;
-use crate::schema::{CheckSpec, Scenario, registry};
-
-/// Fields that count as sizes without a declaration, in programs with models of their own.
-const USUAL_SIZES: [&str; 7] = ["instances", "workers", "nodes", "concurrency", "places", "copies", "n"];
+use crate::schema::{CheckSpec, Scenario};
 
 /// The margin of indifference unless another is asked for: a gain of a smaller share does not pay for a larger system.
 pub const MARGIN: f64 = 0.02;
@@ -43,10 +41,11 @@ fn settings(own: &Loaded) -> Value {
 
 /// Which of some candidates are the same as one, but smaller.
 pub(crate) fn smaller<'l>(candidates: impl Iterator<Item = &'l Loaded>, than: &Loaded) -> Vec<usize> {
+    let implied = implied_sizes(&than.scenario.model);
     let than = settings(than);
     candidates
         .enumerate()
-        .filter(|(_, own)| only_larger(&settings(own), &than))
+        .filter(|(_, own)| only_larger(&settings(own), &than, implied))
         .map(|(place, _)| place)
         .collect_vec()
 }
@@ -57,30 +56,34 @@ pub(super) fn larger(candidates: &[&Loaded]) -> Vec<Vec<usize>> {
         return vec![Vec::new(); candidates.len()];
     }
     let all: Vec<Value> = candidates.iter().map(|own| settings(own)).collect();
-    all.iter().map(|own| (0..all.len()).filter(|other| only_larger(own, &all[*other])).collect()).collect()
+    let larger_than = |(candidate, own): (&&Loaded, &Value)| {
+        let implied = implied_sizes(&candidate.scenario.model);
+        (0..all.len()).filter(|other| only_larger(own, &all[*other], implied)).collect()
+    };
+    candidates.iter().zip(&all).map(larger_than).collect()
 }
 
-/// Whether two scenarios differ in sizes alone, of which none is smaller in the second.
-fn only_larger(a: &Value, b: &Value) -> bool {
-    a != b && grows(Scenario::SHAPE, a, b)
+/// Whether two scenarios differ in sizes alone, of which none is smaller in the second. Fields named in `implied` are sizes too.
+fn only_larger(a: &Value, b: &Value, implied: &[&str]) -> bool {
+    a != b && grows(Scenario::SHAPE, a, b, implied)
 }
 
 /// Whether two values of this shape are equal except for sizes that are greater in the second.
-fn grows(shape: Shape, a: &Value, b: &Value) -> bool {
+fn grows(shape: Shape, a: &Value, b: &Value, implied: &[&str]) -> bool {
     match (shape, a, b) {
         _ if a == b => true,
-        (Shape::Optional(inner), ..) => grows(*inner, a, b),
+        (Shape::Optional(inner), ..) => grows(*inner, a, b, implied),
         (Shape::List(item), Value::Array(a), Value::Array(b)) => {
-            a.len() == b.len() && a.iter().zip(b).all(|(a, b)| grows(*item, a, b))
+            a.len() == b.len() && a.iter().zip(b).all(|(a, b)| grows(*item, a, b, implied))
         }
         (Shape::Tuple(shapes), Value::Array(a), Value::Array(b)) => {
-            shapes.iter().zip(a.iter().zip(b)).all(|(shape, (a, b))| grows(*shape, a, b))
+            shapes.iter().zip(a.iter().zip(b)).all(|(shape, (a, b))| grows(*shape, a, b, implied))
         }
         (_, Value::Object(a), Value::Object(b)) => {
             let entry_grows = |((name, a), b): ((&String, &Value), &Value)| match shape {
                 _ if a == b => true,
-                Shape::Map([_, value]) => grows(*value, a, b),
-                _ => shape.member(name).is_some_and(|member| member_grows(&member, a, b)),
+                Shape::Map([_, value]) => grows(*value, a, b, implied),
+                _ => shape.member(name).is_some_and(|member| member_grows(&member, a, b, implied)),
             };
             a.keys().eq(b.keys()) && a.iter().zip(b.values()).all(entry_grows)
         }
@@ -88,13 +91,13 @@ fn grows(shape: Shape, a: &Value, b: &Value) -> bool {
     }
 }
 
-fn member_grows(member: &Member, a: &Value, b: &Value) -> bool {
-    let is_size = member.is_size() || (registry::is_extended() && USUAL_SIZES.contains(&member.name));
+fn member_grows(member: &Member, a: &Value, b: &Value, implied: &[&str]) -> bool {
+    let is_size = member.is_size() || implied.contains(&member.name);
     let amount =
         |value: &Value| value.as_f64().or_else(|| Some(value.as_str()?.parse::<Bandwidth>().ok()?.get()));
     match (amount(a), amount(b)) {
         (Some(a), Some(b)) if is_size => a < b,
-        _ => grows(member.shape, a, b),
+        _ => grows(member.shape, a, b, implied),
     }
 }
 

@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use sim_core::any::AnyNode;
 use sim_core::describe::{Describe, Shape};
-use sim_core::fault::{Crash, Fault, FaultLine, Lie, Target, Trigger};
+use sim_core::fault::{Crash, Fault, Lie, PlannedFault, Target, Trigger};
 use sim_core::fingerprint::{Fingerprint, content};
 use sim_core::machine::Machine;
 use sim_core::node::{Effect, Work};
@@ -134,8 +134,8 @@ fn faults(span: Span) -> Vec<Fault> {
     all.filter(|fault| !matches!(fault, Fault::ClockDrift { ppm } if *ppm < 1000.0)).collect()
 }
 
-fn with_lines(scenario: &Scenario, lines: &[FaultLine]) -> Option<Loaded> {
-    valid(Scenario { faults: lines.iter().cloned().map(Into::into).collect(), ..scenario.clone() })
+fn with_lines(scenario: &Scenario, lines: &[PlannedFault]) -> Option<Loaded> {
+    valid(Scenario { faults: lines.to_vec(), ..scenario.clone() })
 }
 
 /// How often each fault was effective and how often it was marked, and the breaches of the law.
@@ -151,7 +151,7 @@ struct Tally {
 
 impl Tally {
     /// Adds each fault in turn to the lines of `others`.
-    fn try_all(&mut self, (name, scenario): &(&str, Scenario), seed: u64, others: &[FaultLine]) {
+    fn try_all(&mut self, (name, scenario): &(&str, Scenario), seed: u64, others: &[PlannedFault]) {
         let duration = scenario.run.duration.0;
         let without = with_lines(scenario, others).expect(name);
         let (before, _) = behaviour(&without, seed);
@@ -166,7 +166,7 @@ impl Tally {
                 _ if (index as u64 + seed).is_multiple_of(2) => Target::All,
                 _ => Target::One,
             };
-            let line = FaultLine::new(Trigger::At(Span(duration / 3 + 1)), target, fault.clone());
+            let line = PlannedFault::new(Trigger::At(Span(duration / 3 + 1)), target, fault.clone());
             let lines = [others, &[line.lasting(Span(duration / 2))]].concat();
             let Some(loaded) = with_lines(scenario, &lines) else { continue };
             let case = format!("{name}, seed {seed}, {} other lines, {fault:?}", others.len());
@@ -195,7 +195,7 @@ fn check_law(per_model: usize, seeds: u64) {
         let duration = base.1.run.duration.0;
         let power_loss = Fault::Crash(Crash::LoseUnsynced);
         let crash =
-            |at, lasts| FaultLine::new(Trigger::At(at), Target::All, power_loss.clone()).lasting(lasts);
+            |at, lasts| PlannedFault::new(Trigger::At(at), Target::All, power_loss.clone()).lasting(lasts);
         for seed in 1..=seeds {
             tally.try_all(&base, seed, &[]);
             tally.try_all(&base, seed, &[crash(Span(duration / 10 * 7), Span(duration / 4))]);
@@ -236,11 +236,11 @@ fn check_lies(per_model: usize, seeds: u64) {
             for (seed, share) in (1..=seeds).zip([1.0, 0.1, 0.4].into_iter().cycle()) {
                 let (how, share) = (ron::from_str(&how).expect("a lie"), Ratio::new(share).expect("a share"));
                 let at = Trigger::At(Span(scenario.run.duration.0 / 5 * (seed % 2)));
-                let line = |fault| FaultLine::new(at.clone(), Target::All, fault);
+                let line = |fault| PlannedFault::new(at.clone(), Target::All, fault);
                 let mut lines = vec![line(Fault::Lie { how, share })];
                 if seed % 3 == 0 {
                     let restart = Trigger::At(Span(scenario.run.duration.0 / 2));
-                    lines.push(FaultLine::new(restart, Target::One, Fault::Restart));
+                    lines.push(PlannedFault::new(restart, Target::One, Fault::Restart));
                     lines.push(line(Fault::Corrupt(Ratio::new(0.1).expect("a share"))));
                 }
                 let mut loaded = with_lines(&scenario, &lines).expect(name);

@@ -1,9 +1,9 @@
-//! A fault line with an identity, as scenario files have it.
+//! A fault as scenario files write it. It converts into a [`FaultSpec`] when a run starts.
 
 use serde::{Deserialize, Serialize};
 
 use crate::describe::Describe;
-use crate::fault::{Event, Fault, FaultLine, Target, Trigger, always};
+use crate::fault::{Event, Fault, FaultSpec, Target, Trigger};
 use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::units::Ratio;
@@ -44,6 +44,10 @@ pub struct PlannedFault {
     pub id: Option<u32>,
 }
 
+pub(crate) fn always() -> Ratio {
+    Ratio::ONE
+}
+
 fn is_zero(span: &Span) -> bool {
     *span == Span::ZERO
 }
@@ -52,7 +56,19 @@ impl PlannedFault {
     /// A line that strikes these targets once and lasts until all faults heal.
     #[must_use]
     pub fn new(when: Trigger, target: Target, fault: Fault) -> PlannedFault {
-        FaultLine::new(when, target, fault).into()
+        let FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
+            FaultSpec::new(when, target, fault);
+        PlannedFault {
+            when,
+            target,
+            fault,
+            lasts: duration,
+            until,
+            swarm: probability,
+            keep_up: min_running,
+            calm: quiet_period,
+            id,
+        }
     }
 
     /// The same line with this duration.
@@ -62,17 +78,20 @@ impl PlannedFault {
     }
 }
 
-impl From<FaultLine> for PlannedFault {
-    fn from(line: FaultLine) -> PlannedFault {
-        let FaultLine { when, target, fault, lasts, swarm, keep_up } = line;
-        PlannedFault { id: None, when, target, fault, lasts, until: None, swarm, keep_up, calm: Span::ZERO }
-    }
-}
-
-impl From<PlannedFault> for FaultLine {
-    fn from(line: PlannedFault) -> FaultLine {
-        let PlannedFault { id: _, when, target, fault, lasts, until: _, swarm, keep_up, calm: _ } = line;
-        FaultLine { when, target, fault, lasts, swarm, keep_up }
+impl From<PlannedFault> for FaultSpec {
+    fn from(planned: PlannedFault) -> FaultSpec {
+        let PlannedFault { when, target, fault, lasts, until, swarm, keep_up, calm, id } = planned;
+        FaultSpec {
+            when,
+            target,
+            fault,
+            duration: lasts,
+            until,
+            probability: swarm,
+            min_running: keep_up,
+            quiet_period: calm,
+            id,
+        }
     }
 }
 

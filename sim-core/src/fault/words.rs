@@ -1,7 +1,7 @@
 //! Whether the roles, marks and kinds of messages that a fault plan names are words of the protocol. A word that no node
 //! ever uses would strike nobody, or wait for ever, and nothing would tell.
 
-use crate::fault::{Event, Fault, FaultLine, Target};
+use crate::fault::{Event, Fault, FaultSpec, Target};
 use crate::node::Words;
 use crate::world::ConfigError;
 
@@ -29,11 +29,11 @@ impl Words {
     ///
     /// # Errors
     /// The first name that no node uses.
-    pub fn check_faults(&self, lines: &[FaultLine]) -> Result<(), UnknownWord> {
+    pub fn check_fault_specs(&self, lines: &[FaultSpec]) -> Result<(), UnknownWord> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }
 
-    fn check_line(&self, path: &str, line: &FaultLine) -> Result<(), UnknownWord> {
+    fn check_line(&self, path: &str, line: &FaultSpec) -> Result<(), UnknownWord> {
         line.when.events().iter().try_for_each(|event| self.check_event(&format!("{path}.when"), event))?;
         if let Target::Role(name) | Target::NotRole(name) = &line.target {
             self.check_role(&format!("{path}.target"), name)?;
@@ -41,7 +41,7 @@ impl Words {
         if let Fault::Partition { only: Some(name), .. } = &line.fault {
             known(&format!("{path}.fault"), name, "sends messages of the kind", self.messages.iter())?;
         }
-        Ok(())
+        line.until.iter().try_for_each(|event| self.check_event(&format!("{path}.until"), event))
     }
 
     /// Checks the name in an event.

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use crate::client::session::Clients;
 use crate::clock::Clock;
+use crate::fault::FaultSpec;
 use crate::machine::Machine;
 use crate::network::Network;
 use crate::observer::{Link, Observer};
@@ -25,10 +26,22 @@ impl<N: Machine> World<N> {
     /// What [`WorldConfig::validate`] finds wrong; a fault that names a role, a mark or a kind of message that the protocol
     /// does not have, if it lists them (`Node::WORDS`).
     pub fn new(config: WorldConfig<N::Config>) -> Result<World<N>, ConfigError> {
-        config.validate()?;
+        World::with_faults(config, &[])
+    }
+
+    /// The same as [`World::new`], with `faults` after those of the configuration.
+    ///
+    /// # Errors
+    /// Those of [`World::new`].
+    pub fn with_faults(
+        config: WorldConfig<N::Config>,
+        faults: &[FaultSpec],
+    ) -> Result<World<N>, ConfigError> {
+        let faults = config.fault_plan(faults);
+        config.layout().validate(&faults)?;
         let manner = N::manner(&config.groups[0].config);
         if let Some(words) = manner.words {
-            words.check_faults(&config.faults).map_err(|unknown| unknown.error)?;
+            words.check_fault_specs(&faults).map_err(|unknown| unknown.error)?;
         }
         let streams = Streams::new(config.seed);
         let placement = config.placement()?;
@@ -68,7 +81,7 @@ impl<N: Machine> World<N> {
             groups,
             network,
             clients: Clients::new(config.clients, config.schedule.stop_at, count, &streams),
-            plan: Plan::new(config.faults, names, config.schedule.heal_at),
+            plan: Plan::new(faults, names, config.schedule.heal_at),
             streams,
             effects: Vec::new(),
             tie_break: config.tie_break,

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use crate::change::{Change, Entity};
-use crate::fault::Event as Awaited;
+use crate::fault::FaultSpec;
 use crate::fingerprint::content;
 use crate::lists::Order as _;
 use crate::machine::Machine;
@@ -12,7 +12,7 @@ use crate::observer::{Happening, Observer};
 use crate::peer::Peer;
 use crate::random::{Purpose, Streams};
 use crate::record::{Injection, Record};
-use crate::time::{Span, Time};
+use crate::time::Time;
 use crate::words::in_words;
 use crate::world::timers::next_arming;
 use crate::world::{ConfigError, Event, Flow, Kind, World};
@@ -37,28 +37,8 @@ pub(super) struct Timeout {
 }
 
 impl<N: Machine> World<N> {
-    /// Names the random streams of the fault lines, in their order, so that lines can come and go without a change to
-    /// the draws of the others. Without it, a line's name is its place. Call it before the run starts.
-    pub fn name_faults(&mut self, ids: &[u32]) {
-        for (line, id) in self.plan.lines.iter_mut().zip(ids) {
-            line.id = *id;
-        }
-    }
-
-    /// Ends the faults of each line at the first such event after they struck, in the lines' order. Call it before the run
-    /// starts.
-    pub fn end_faults(&mut self, events: impl IntoIterator<Item = Option<Awaited>>) {
-        for (line, event) in self.plan.lines.iter_mut().zip(events) {
-            line.until = event;
-        }
-    }
-
-    /// Leaves out the strikes of each line for which no fault was in force for less than this time, in the lines' order. Call
-    /// it before the run starts.
-    pub fn space_faults(&mut self, calms: impl IntoIterator<Item = Span>) {
-        for (line, calm) in self.plan.lines.iter_mut().zip(calms) {
-            line.calm = calm;
-        }
+    pub(crate) fn fault_specs_mut(&mut self) -> impl Iterator<Item = &mut FaultSpec> {
+        self.plan.lines.iter_mut().map(|line| &mut line.spec)
     }
 
     /// Changes single messages and the draws of single entities. Call it before the run starts. The record lists each
@@ -68,7 +48,7 @@ impl<N: Machine> World<N> {
     /// The path of the first invalid field, and why it is invalid.
     pub fn change(&mut self, changes: &[Change]) -> Result<(), ConfigError> {
         let names = &self.plan.names;
-        let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id).collect();
+        let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id()).collect();
         let (mut touches, mut reseeds, mut ends, mut timeouts) =
             (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (place, change) in changes.iter().enumerate() {

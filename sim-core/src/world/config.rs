@@ -4,8 +4,8 @@ use crate::client::load::Load;
 use crate::client::workload::{Ask, Mix};
 use crate::client::{ClientConfig, Routing};
 use crate::disk::DiskConfig;
-use crate::fault::FaultLine;
 use crate::fault::target::Names;
+use crate::fault::{FaultLine, FaultSpec};
 use crate::network::link::LinkConfig;
 use crate::network::topology::Placement;
 use crate::network::{Draws, NetworkConfig};
@@ -26,7 +26,7 @@ pub struct WorldConfig<C> {
     pub network: NetworkConfig,
     /// Client groups that generate the load; can be empty.
     pub clients: Vec<ClientConfig>,
-    /// Faults to inject.
+    /// Faults to inject. [`World::with_faults`](crate::world::World::with_faults) adds faults with more settings.
     pub faults: Vec<FaultLine>,
     /// Times at which faults heal, clients stop and the run ends.
     pub schedule: Schedule,
@@ -126,7 +126,6 @@ impl<C> WorldConfig<C> {
             groups: groups.collect(),
             network: &self.network,
             clients: &self.clients,
-            faults: &self.faults,
             schedule: self.schedule,
         }
     }
@@ -150,6 +149,19 @@ impl<C> WorldConfig<C> {
     /// # Errors
     /// The path of the first invalid field, and why it is invalid.
     pub fn validate(&self) -> Result<(), ConfigError> {
-        self.layout().validate()
+        self.validate_with_faults(&[])
+    }
+
+    /// Checks the whole configuration, with `faults` after its own.
+    ///
+    /// # Errors
+    /// The path of the first invalid field, and why it is invalid.
+    pub fn validate_with_faults(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
+        self.layout().validate(&self.fault_plan(faults))
+    }
+
+    /// The configuration's own faults, followed by `more`.
+    pub(super) fn fault_plan(&self, more: &[FaultSpec]) -> Vec<FaultSpec> {
+        self.faults.iter().cloned().map(FaultSpec::from).chain(more.iter().cloned()).collect()
     }
 }

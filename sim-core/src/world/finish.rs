@@ -38,6 +38,7 @@ impl<N: Machine> World<N> {
         self.mark_unnoticed_faults();
         let mut record = std::mem::take(&mut self.record);
         self.record_touches(&mut record);
+        record.set_groups(&self.plan.names.groups);
         record.ended = self.now;
         record.events = self.counts.events;
         record.fingerprint = self.counts.fingerprint;

@@ -6,7 +6,7 @@
 use std::ops::ControlFlow;
 
 use crate::disk::Disk;
-use crate::fault::{Crash, Fault, FaultLine, Shape, Trigger, WITHOUT_TARGET};
+use crate::fault::{Crash, Fault, FaultSpec, Shape, Trigger, WITHOUT_TARGET};
 use crate::fingerprint::content;
 use crate::machine::Machine;
 use crate::network::cut::PeerSet;
@@ -63,7 +63,7 @@ impl<N: Machine> World<N> {
             if !state.enabled {
                 continue;
             }
-            if state.until.as_ref().is_some_and(|event| what.is(event)) {
+            if state.spec.until.as_ref().is_some_and(|event| what.is(event)) {
                 self.plan
                     .active_of(line)
                     .into_iter()
@@ -113,7 +113,7 @@ impl<N: Machine> World<N> {
             return ControlFlow::Continue(());
         }
         let index = line as usize;
-        let (id, strikes) = (self.plan.lines[index].id, self.plan.lines[index].strikes);
+        let (id, strikes) = (self.plan.lines[index].id(), self.plan.lines[index].strikes);
         let mut timing = self.streams.block(Purpose::Fault, u64::from(id), 2 * strikes + 1);
         let (hit, length, choice) = (timing.unit(), timing.bits(), timing.bits());
         self.plan.lines[index].strikes += 1;
@@ -139,12 +139,12 @@ impl<N: Machine> World<N> {
         self.plan.ids += 1;
         self.plan.lines[index].injected += 1;
         let strike = Strike { id: self.plan.ids, line: index, targets, rng };
-        let lasts = spec.lasts.as_ref().map(|lasts| lasts.sample(&mut Rng::from_key(length)));
+        let lasts = spec.duration.as_ref().map(|lasts| lasts.sample(&mut Rng::from_key(length)));
         self.inject(strike, &spec, lasts, observer)
     }
 
     /// Whom a strike falls on, after leaving out those it must spare.
-    fn targets(&self, spec: &FaultLine, cause: (Option<Peer>, u64), rng: &mut Rng) -> Vec<Peer> {
+    fn targets(&self, spec: &FaultSpec, cause: (Option<Peer>, u64), rng: &mut Rng) -> Vec<Peer> {
         let role =
             |node: Peer| self.slots[node.index()].state.as_ref().map(|_| self.rests[node.index()].role);
         let progress = |node: Peer| self.slots[node.index()].state.as_ref().map_or(0, Machine::progress);
@@ -153,10 +153,10 @@ impl<N: Machine> World<N> {
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart | Fault::Pause) {
             targets.retain(|node| !node.is_client() && self.is_running(*node));
             let running = (0..self.slots.len()).filter(|i| self.is_running(Peer::node(*i as u32))).count();
-            targets.truncate(running.saturating_sub(spec.keep_up as usize));
+            targets.truncate(running.saturating_sub(spec.min_running as usize));
         }
-        if spec.keep_up > 0 && spec.fault.destroys_data() {
-            self.spare_copies(&mut targets, spec.keep_up);
+        if spec.min_running > 0 && spec.fault.destroys_data() {
+            self.spare_copies(&mut targets, spec.min_running);
         }
         targets
     }
@@ -169,7 +169,7 @@ impl<N: Machine> World<N> {
     fn inject<O: Observer<N>>(
         &mut self,
         strike: Strike,
-        spec: &FaultLine,
+        spec: &FaultSpec,
         lasts: Option<Span>,
         observer: &mut O,
     ) -> Flow {
@@ -189,7 +189,7 @@ impl<N: Machine> World<N> {
             line,
         });
         let own = &self.plan.lines[line];
-        let luck = u64::from(own.id) << 32 | u64::from(own.injected);
+        let luck = u64::from(own.id()) << 32 | u64::from(own.injected);
         let (detail, groups) = self.apply_links((id, luck), &spec.fault, &targets, &mut rng);
         self.record.faults[place].detail = detail;
         // Clusters without names are too large for lists of their nodes.

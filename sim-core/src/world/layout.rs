@@ -4,7 +4,7 @@
 use crate::client::load::Load;
 use crate::client::{ClientConfig, Routing, script};
 use crate::disk::DiskConfig;
-use crate::fault::FaultLine;
+use crate::fault::FaultSpec;
 use crate::fault::target::Names;
 use crate::network::NetworkConfig;
 use crate::network::topology::{Placement, Topology};
@@ -24,7 +24,6 @@ pub(super) struct Layout<'a> {
     pub(super) groups: Vec<Machines<'a>>,
     pub(super) network: &'a NetworkConfig,
     pub(super) clients: &'a [ClientConfig],
-    pub(super) faults: &'a [FaultLine],
     pub(super) schedule: Schedule,
 }
 
@@ -125,7 +124,7 @@ impl Layout<'_> {
     }
 
     /// Whether everything makes sense together.
-    pub(super) fn validate(&self) -> Result<(), ConfigError> {
+    pub(super) fn validate(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
         let fail = |path: String| move |message: String| ConfigError { path, message };
         if self.node_count() == 0 {
             return Err(fail("groups".into())("a cluster has at least one node".into()));
@@ -167,9 +166,9 @@ impl Layout<'_> {
             let message = format!("two nodes are called {name}; use a name that does not end in a digit");
             return Err(fail("groups".into())(message));
         }
-        for (i, line) in self.faults.iter().enumerate() {
+        for (i, line) in faults.iter().enumerate() {
             line.validate(&names)
-                .map_err(|(field, message)| fail(format!("faults[{i}].{field}"))(message))?;
+                .map_err(|error| fail(format!("faults[{i}].{}", error.field))(error.message))?;
         }
         let Schedule { heal_at, stop_at, end_at } = self.schedule;
         if heal_at > end_at || stop_at > end_at {

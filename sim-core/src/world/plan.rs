@@ -1,7 +1,7 @@
 //! The fault plan of a run: its lines, their progress, and the faults in force.
 
 use crate::fault::target::Names;
-use crate::fault::{Event as Awaited, FaultLine, Trigger};
+use crate::fault::{Event as Awaited, FaultSpec, Trigger};
 use crate::peer::Peer;
 use crate::random::distribution::Distribution;
 use crate::random::{Purpose, Streams};
@@ -35,9 +35,9 @@ pub(super) struct Plan {
 }
 
 pub(super) struct Line {
-    pub(super) spec: FaultLine,
-    /// Names the line's random stream, so that other lines may come and go.
-    pub(super) id: u32,
+    pub(super) spec: FaultSpec,
+    /// Index in the plan.
+    index: u32,
     /// Whether this run's swarm has it.
     pub(super) enabled: bool,
     pub(super) strikes: u64,
@@ -47,10 +47,13 @@ pub(super) struct Line {
     pub(super) seen: u32,
     /// Strikes an `On` trigger has caused.
     pub(super) caused: u32,
-    /// The event that ends its faults.
-    pub(super) until: Option<Awaited>,
-    /// How long no fault must have been in force before it strikes.
-    pub(super) calm: Span,
+}
+
+impl Line {
+    /// Key of the fault's random stream.
+    pub(super) fn id(&self) -> u32 {
+        self.spec.id.unwrap_or(self.index)
+    }
 }
 
 /// A fault in force.
@@ -92,17 +95,15 @@ impl Occurrence<'_> {
 }
 
 impl Plan {
-    pub(super) fn new(lines: Vec<FaultLine>, names: Names, heal_at: Span) -> Plan {
+    pub(super) fn new(lines: Vec<FaultSpec>, names: Names, heal_at: Span) -> Plan {
         let line = |(place, spec)| Line {
             spec,
-            id: place as u32,
+            index: place as u32,
             enabled: false,
             strikes: 0,
             injected: 0,
             seen: 0,
             caused: 0,
-            until: None,
-            calm: Span::ZERO,
         };
         let lines = lines.into_iter().enumerate().map(line).collect();
         Plan {
@@ -126,9 +127,9 @@ impl Plan {
     /// Draws which lines this run's swarm has.
     pub(super) fn begin(&mut self, streams: &Streams) {
         for line in &mut self.lines {
-            let mut rng = streams.block(Purpose::Fault, u64::from(line.id), u64::MAX);
-            line.enabled = rng.chance(line.spec.swarm.get());
-            let awaited = line.spec.when.events().iter().chain(&line.until);
+            let mut rng = streams.block(Purpose::Fault, u64::from(line.id()), u64::MAX);
+            line.enabled = rng.chance(line.spec.probability.get());
+            let awaited = line.spec.when.events().iter().chain(&line.spec.until);
             self.listens |= line.enabled && awaited.clone().next().is_some();
             let is_frequent =
                 |event| matches!(event, &Awaited::Sends(_) | &Awaited::Receives(_) | &Awaited::Answers);
@@ -147,7 +148,7 @@ impl Plan {
 
     /// Whether no fault has been in force for as long as this line wants.
     pub(super) fn is_calm(&self, line: usize, now: Time) -> bool {
-        let calm = self.lines[line].calm;
+        let calm = self.lines[line].spec.quiet_period;
         let is_over = self.ended.is_none_or(|ended| now >= ended + calm);
         calm == Span::ZERO || (self.active.is_empty() && is_over)
     }
@@ -161,7 +162,7 @@ impl Plan {
     /// When a line strikes next, if it does so by the clock.
     pub(super) fn next(&self, line: usize, now: Time, streams: &Streams) -> Option<Time> {
         let state = &self.lines[line];
-        let mut rng = streams.block(Purpose::Fault, u64::from(state.id), 2 * state.strikes);
+        let mut rng = streams.block(Purpose::Fault, u64::from(state.id()), 2 * state.strikes);
         let after = |gap: Span, from: Span, until: Option<Span>| {
             let at = now.max(Time::ZERO + from) + gap;
             until.is_none_or(|until| at < Time::ZERO + until).then_some(at)

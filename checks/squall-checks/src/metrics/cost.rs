@@ -1,7 +1,6 @@
 //! The cost of a run, by the prices in its scenario. The model counts what is paid for.
 
-use sim_core::peer::Peer;
-use sim_core::record::{Measure, Record};
+use sim_core::record::Record;
 
 use super::{About, Metrics};
 
@@ -12,18 +11,14 @@ pub(super) const METRICS: &[About] =
 /// The metric's name.
 pub const NAME: &str = "cost";
 
-/// The measure that keeps it: measures are whole numbers.
-const KEPT: &str = "cost_billionths";
-
-/// Keeps the cost in the record.
+/// The same as [`Record::set_cost`].
 pub fn keep(record: &mut Record, cost: f64) {
-    let measure = Measure { at: record.ended, node: Peer::node(0), value: (cost * 1e9 + 0.5) as i64 };
-    record.measures.insert(KEPT.to_string(), vec![measure]);
+    record.set_cost(cost);
 }
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
-    if let Some(cost) = record.measures.get(KEPT).and_then(|list| list.last()) {
-        metrics.insert(NAME.to_string(), cost.value as f64 / 1e9);
+    if let Some(cost) = record.cost() {
+        metrics.insert(NAME.to_string(), cost);
     }
 }
 

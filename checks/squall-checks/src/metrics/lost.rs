@@ -31,7 +31,7 @@ pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
 pub fn keep(record: &mut Record, lost: impl Iterator<Item = Write>) {
     let measure = |(_, asked, at): Write| {
         let value = i64::try_from(at.since(asked).0).unwrap_or(i64::MAX);
-        Measure { at, node: Peer::node(0), value }
+        Measure { at, node: Peer::ENGINE, value }
     };
     record.measures.insert(KEPT.to_string(), lost.map(measure).collect_vec());
 }

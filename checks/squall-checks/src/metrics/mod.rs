@@ -151,7 +151,8 @@ pub fn is_known(name: &str) -> bool {
 pub const IDENTITIES: &[&str] = &[
     "applied",
     backlog::MEASURE,
-    "cost_billionths",
+    Record::COST_KEY,
+    Record::GROUPS_KEY,
     "declared_dead",
     "effect",
     "error_ppb",

@@ -2,8 +2,8 @@
 //!
 //! Consumers measure `handled` with the value of each record at the instant of its effect. A consumer that loses its
 //! partition, or crashes before it commits, leaves records to another one, which may repeat or miss them. The anomalies
-//! correspond to those of Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and aborted reads. The
-//! nodes of a group have its name and a number.
+//! correspond to those of Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and aborted reads. Each
+//! consumer group is one node group.
 
 use std::collections::BTreeSet;
 
@@ -58,7 +58,7 @@ pub(crate) fn groups<'r>(
 ) -> (SortedMap<&'r str, Fates<'r>>, Vec<&'r Measure>) {
     let (mut groups, mut unknown) = (SortedMap::<&str, Fates<'_>>::new(), Vec::new());
     for effect in record.measures.get("handled").into_iter().flatten() {
-        let fates = groups.entry(group(record, effect)).or_default();
+        let fates = groups.entry(record.group_of(effect.node)).or_default();
         let Some(append) = appends.get(&effect.value) else {
             unknown.push(effect);
             continue;
@@ -68,7 +68,7 @@ pub(crate) fn groups<'r>(
     }
     // A group that has handled nothing yet is a group too.
     for waiting in backlog::of(record).filter(|_| !groups.is_empty()).unwrap_or_default() {
-        groups.entry(group(record, waiting)).or_default();
+        groups.entry(record.group_of(waiting.node)).or_default();
     }
     (groups, unknown)
 }
@@ -76,10 +76,6 @@ pub(crate) fn groups<'r>(
 /// The name of the node that had an effect.
 fn name<'r>(record: &'r Record, effect: &Measure) -> &'r str {
     record.nodes.get(effect.node.index()).map_or("", |node| &node.name)
-}
-
-fn group<'r>(record: &'r Record, effect: &Measure) -> &'r str {
-    name(record, effect).trim_end_matches(|c: char| c.is_ascii_digit())
 }
 
 /// Judges a run.
@@ -103,8 +99,10 @@ pub fn check_run(record: &Record, promise: &Promise) -> Verdict {
     }
     let mut late = None;
     for (name, fates) in &groups {
-        let own =
-            backlog::of(record).unwrap_or_default().iter().filter(|waiting| group(record, waiting) == *name);
+        let own = backlog::of(record)
+            .unwrap_or_default()
+            .iter()
+            .filter(|waiting| record.group_of(waiting.node) == *name);
         let waiting: BTreeSet<i64> = own.map(|waiting| waiting.value).collect();
         let overdue = appends.iter().filter(|(_, append)| {
             !promise.may_lose

@@ -1,0 +1,60 @@
+//! Facts that a record states about its run: node groups and cost.
+
+use sim_core::peer::Peer;
+use sim_core::record::{Measure, Record};
+use sim_core::time::{Span, Time};
+use sim_core::world::NodeGroup;
+
+use crate::common::{config, record};
+
+fn run(groups: &[(&str, u32)]) -> Record {
+    let mut config = config(groups.iter().map(|(_, count)| count).sum(), Span::ZERO);
+    let template = config.groups.remove(0);
+    for &(name, count) in groups {
+        config.groups.push(NodeGroup { name: name.into(), count, ..template.clone() });
+    }
+    record(config)
+}
+
+fn groups(record: &Record) -> Vec<&str> {
+    (0..record.node_count).map(|index| record.group_of(Peer::node(index))).collect()
+}
+
+#[test]
+fn equal_node_names_can_belong_to_different_groups() {
+    let (one, two) = (run(&[("db", 11)]), run(&[("db", 10), ("db1", 1)]));
+    assert_eq!(one.nodes, two.nodes);
+    assert_eq!(groups(&one), ["db"; 11]);
+    assert_eq!(groups(&two), [["db"; 10].as_slice(), &["db1"]].concat());
+}
+
+#[test]
+fn groups_may_interleave_and_clients_have_none() {
+    let record = run(&[("web", 1), ("s3", 2), ("web", 1)]);
+    assert_eq!(groups(&record), ["web", "s3", "s3", "web"]);
+    assert_eq!([Peer::client(0), Peer::node(4)].map(|peer| record.group_of(peer)), ["", ""]);
+}
+
+#[test]
+fn a_stored_record_without_groups_falls_back_on_names() {
+    let mut record = run(&[("web", 2), ("db1", 2)]);
+    record.measures.clear();
+    assert_eq!(groups(&record), ["web", "web", "db1", "db1"]);
+}
+
+#[test]
+fn the_cost_belongs_to_no_node() {
+    let mut record = Record::default();
+    assert_eq!(record.cost(), None);
+    record.set_cost(12.345);
+    assert_eq!(record.cost(), Some(12.345));
+    assert!(record.measures.values().flatten().all(|measure| measure.node == Peer::ENGINE));
+}
+
+#[test]
+fn a_stored_record_with_the_cost_at_node_0_keeps_it() {
+    let mut record = Record::default();
+    let stored = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
+    record.measures.insert("cost_billionths".into(), vec![stored]);
+    assert_eq!(record.cost(), Some(2.5));
+}
