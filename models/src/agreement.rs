@@ -4,6 +4,7 @@ use std::hash::Hash;
 use std::ops::ControlFlow;
 
 use sim_core::fingerprint::content;
+use sim_core::observer::Involved;
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
 use sim_core::sorted::SortedMap;
@@ -16,9 +17,16 @@ pub struct Agreement {
     known: SortedMap<u64, (u64, Peer)>,
     /// For each node, the last place that has been compared.
     compared: SortedMap<Peer, u64>,
+    involved: Option<Involved>,
 }
 
 impl Agreement {
+    /// The two nodes and the index of the last disagreement, for [`sim_core::observer::Observer::involved`].
+    #[must_use]
+    pub fn involved(&self) -> Option<Involved> {
+        self.involved.clone()
+    }
+
     /// Compares what a node has learned since the last time: all places up to `last`. `value` returns the value of a place, unless
     /// the node keeps it no more, and `told` says it in words: `write x1 5 in instance 7`.
     pub fn compare<V: Hash>(
@@ -37,6 +45,7 @@ impl Agreement {
             let (known, by) = *self.known.entry(place).or_insert((digest, node));
             if known != digest {
                 let detail = format!("{node} learned {}, and {by} another value", told(place, value));
+                self.involved = Some(Involved::new([node, by], [place]));
                 return ControlFlow::Break(Violation { at, node, property: "agreement".into(), detail });
             }
         }

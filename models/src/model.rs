@@ -21,13 +21,15 @@ use sim_core::processor::ProcessorConfig;
 use sim_core::record::TraceSpan;
 use sim_core::record::Violation;
 use sim_core::recording::Glance;
+use sim_core::terminology::Terminology;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
-use sim_core::world::{ClockConfig, NodeGroup, World};
+use sim_core::world::{ClockConfig, ConfigError, NodeGroup, World};
 
 pub use sim_core::node::Words;
 
 use crate::spans::SpanKind;
+pub use crate::state_view::{NodeState, StateView};
 use crate::survivors::Survivors;
 
 /// Runs a world until an instant, and watches its invariants if there are any.
@@ -36,43 +38,77 @@ pub type Loop<M> =
 
 /// A model, as its settings in a scenario file. `Default` is not asked for: a file says what it wants, and a field
 /// may be left out only where its type's own serde default documents what that means.
+///
+/// A model requires five members: [`Node`](Model::Node), [`Invariants`](Model::Invariants), [`NAME`](Model::NAME),
+/// [`SUMMARY`](Model::SUMMARY) and [`groups`](Model::groups). The others are optional hooks:
+///
+/// | group | purpose | start with |
+/// |---|---|---|
+/// | names and state | pictures, the player and `diagnose` | [`terminology`](Model::terminology), [`inspect`](Model::inspect) |
+/// | settings | reject an invalid scenario before it runs | [`check_settings`](Model::check_settings) |
+/// | clients | the operations and consistency levels that nodes support | [`offers`](Model::offers) |
+/// | checks and metrics | facts that only the nodes' state has | [`invariants`](Model::invariants), [`held`](Model::held) |
+/// | speed | an event loop compiled for this model | [`FAST`](Model::FAST) |
 pub trait Model:
     Clone + std::fmt::Debug + Serialize + DeserializeOwned + Describe + Send + Sync + 'static
 {
+    // Required
+
     /// The node that runs it.
     type Node: Node;
+
     /// The properties that are watched while it runs; `()` for none.
     type Invariants: Observer<Self::Node> + Default + 'static;
 
     /// The name in scenario files and listings, that of the settings' type: `Raft` for `model: Raft(…)`.
     const NAME: &'static str;
+
     /// One sentence on what it is, with its source.
     const SUMMARY: &'static str;
 
-    /// Whether clients may ask for a level with each request ([`sim_core::client::level`]).
-    const LEVELS: bool = false;
-    /// Whether clients are told values, which checks can judge; a service graph only tells how a call ended.
-    const VALUES: bool = true;
-    /// Whether it has replicas that must come to be alike, which [`Model::replicas`] compares.
-    const REPLICATED: bool = false;
-    /// The loop of worlds with its nodes alone, if the speed of its runs is promised. The function has no type parameters, so
-    /// the loop is compiled in the model's crate. Other models share one loop.
-    const FAST: Option<Loop<Self>> = None;
+    /// The nodes, group by group.
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<Self::Node as Node>::Config>>;
+
+    // Names and state
+
     /// The words that its nodes use of themselves, for scenarios that wait for one or strike at one; `None` where they
     /// are not all known beforehand.
     const WORDS: Option<Words> = <Self::Node as Node>::WORDS;
 
-    /// Adds the checks and metrics that belong to the model: `squall::add!(MyCheck, MyMetrics)`. Called whenever a program adds
-    /// the model, so that its commands and tests know them too.
-    fn extend() {}
+    /// The classes of its roles and the labels of its messages. Default: names have their conventional meaning.
+    #[must_use]
+    fn terminology() -> Terminology {
+        Terminology::new()
+    }
 
-    /// Whether the settings make sense for this cluster. By default, they always do.
+    /// Shows a node's state in the protocol's own terms, for the player, `diagnose` and `replay --at`. The first two call it
+    /// after every step, so add only a few fields. Default: nothing.
+    fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
+        crate::frozen::views::inspect(state, view);
+    }
+
+    /// The kind of each span that the nodes recorded, in the same order. Default: all are internal.
+    fn span_kinds(&self, _cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
+        vec![SpanKind::Internal; spans.len()]
+    }
+
+    // Settings
+
+    /// Checks the settings against the cluster. Default: all settings are valid.
+    ///
+    /// # Errors
+    /// The invalid field, as a path below the model's settings or as `cluster.nodes`, and what to change.
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+        let _ = cluster;
+        Ok(())
+    }
+
+    /// The same as [`Model::check_settings`], which it calls by default. Implement only one of the two.
     ///
     /// # Errors
     /// The field, as a path below the model's settings or as `cluster.nodes`, and what is wrong with it.
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        let _ = cluster;
-        Ok(())
+        self.check_settings(cluster).map_err(|error| (error.path, error.message))
     }
 
     /// Whether the settings make sense on this network.
@@ -92,22 +128,6 @@ pub trait Model:
         Ok(())
     }
 
-    /// Whether clients ask nodes that can answer, for operations that the model offers.
-    ///
-    /// # Errors
-    /// The field, as a path in the scenario (`clients[0].routing`), and what is wrong with it.
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        let _ = (cluster, clients);
-        Ok(())
-    }
-
-    /// Whether nodes carry out calls of this kind. A run in which clients issue any other call does not pass: its check
-    /// `workload` is unknown. Default: all calls.
-    fn offers(&self, call: &Call) -> bool {
-        let _ = call;
-        true
-    }
-
     /// Settings that are valid and hardly meant: `heartbeat` and why, for whoever runs the scenario.
     fn doubtful(&self) -> Option<(&'static str, String)> {
         None
@@ -118,12 +138,6 @@ pub trait Model:
         None
     }
 
-    /// Whether simulated time passes during an operation although neither links nor processors take any. A client that
-    /// asks again at once would otherwise never see the end of the run.
-    fn time_passes(&self, delays: &Delays) -> bool {
-        delays.syncs || delays.waits
-    }
-
     /// About how many bytes its nodes take on the heap from their start on. A cluster that takes more than the run's limit
     /// is refused; 0 where that does not grow faster than the cluster.
     fn memory(&self, cluster: &Cluster) -> u64 {
@@ -131,13 +145,34 @@ pub trait Model:
         0
     }
 
-    /// The nodes, group by group.
-    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<Self::Node as Node>::Config>>;
+    /// Whether simulated time passes during an operation although neither links nor processors take any. A client that
+    /// asks again at once would otherwise never see the end of the run.
+    fn time_passes(&self, delays: &Delays) -> bool {
+        delays.syncs || delays.waits
+    }
 
-    /// The properties, fresh for one run.
-    fn invariants(&self, cluster: &Cluster) -> Self::Invariants {
-        let _ = cluster;
-        Self::Invariants::default()
+    // Clients
+
+    /// Whether clients may ask for a level with each request ([`sim_core::client::level`]).
+    const LEVELS: bool = false;
+
+    /// Whether clients are told values, which checks can judge; a service graph only tells how a call ended.
+    const VALUES: bool = true;
+
+    /// Whether nodes carry out calls of this kind. A run in which clients issue any other call does not pass: its check
+    /// `workload` is unknown. Default: all calls.
+    fn offers(&self, call: &Call) -> bool {
+        let _ = call;
+        true
+    }
+
+    /// Whether clients ask nodes that can answer, for operations that the model offers.
+    ///
+    /// # Errors
+    /// The field, as a path in the scenario (`clients[0].routing`), and what is wrong with it.
+    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        let _ = (cluster, clients);
+        Ok(())
     }
 
     /// Whether a client may ask for this level, where the model knows levels.
@@ -148,6 +183,21 @@ pub trait Model:
         let _ = (cluster, level);
         Ok(())
     }
+
+    // Checks and metrics
+
+    /// The properties, fresh for one run.
+    fn invariants(&self, cluster: &Cluster) -> Self::Invariants {
+        let _ = cluster;
+        Self::Invariants::default()
+    }
+
+    /// Adds the checks and metrics that belong to the model: `squall::add!(MyCheck, MyMetrics)`. Called whenever a program adds
+    /// the model, so that its commands and tests know them too.
+    fn extend() {}
+
+    /// Whether it has replicas that must come to be alike, which [`Model::replicas`] compares.
+    const REPLICATED: bool = false;
 
     /// What the live nodes hold, compared with each other; `None` where the model has no replicas that must come to be
     /// alike. The nodes are in the order of their indices.
@@ -166,17 +216,6 @@ pub trait Model:
     {
         let _ = nodes;
         None
-    }
-
-    /// Work that the settings plan and that clients may notice, such as the replacement of an instance: its name, which its
-    /// parts share, its beginning and its end.
-    fn planned(&self) -> Vec<(String, Span, Span)> {
-        Vec::new()
-    }
-
-    /// The kind of each span that the nodes recorded, in the same order. Default: all are internal.
-    fn span_kinds(&self, _cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
-        vec![SpanKind::Internal; spans.len()]
     }
 
     /// Which writes of clients the system still has, where the log that it goes on with tells.
@@ -200,6 +239,12 @@ pub trait Model:
         None
     }
 
+    /// Work that the settings plan and that clients may notice, such as the replacement of an instance: its name, which its
+    /// parts share, its beginning and its end.
+    fn planned(&self) -> Vec<(String, Span, Span)> {
+        Vec::new()
+    }
+
     /// What the run has cost until `at`, by prices in the settings; `None` without any. The metric `cost` has it.
     #[must_use]
     fn cost<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>, at: Time) -> Option<f64>
@@ -210,8 +255,18 @@ pub trait Model:
         None
     }
 
+    // Speed
+
+    /// The loop of worlds with its nodes alone, if the speed of its runs is promised. The function has no type parameters, so
+    /// the loop is compiled in the model's crate. Other models share one loop.
+    const FAST: Option<Loop<Self>> = None;
+
+    // Deprecated
+
     /// A node as it is at this moment, in the protocol's own terms, in a few lines; empty where the model has none.
     #[must_use]
+    #[doc(hidden)]
+    #[deprecated(note = "implement or call `Model::inspect`")]
     fn view(node: &Self::Node, moment: &Moment) -> String {
         let _ = (node, moment);
         String::new()
@@ -219,6 +274,8 @@ pub trait Model:
 
     /// The same for programs: an object whose fields are the protocol's own; `None` where the model has no view.
     #[must_use]
+    #[doc(hidden)]
+    #[deprecated(note = "implement or call `Model::inspect`")]
     fn view_json(node: &Self::Node, moment: &Moment) -> Option<serde_json::Value> {
         let _ = (node, moment);
         None
@@ -226,12 +283,16 @@ pub trait Model:
 
     /// What a node shows of itself after each of its steps: few fields, cheap to make, in the protocol's own terms. Nothing
     /// where the model has none.
+    #[doc(hidden)]
+    #[deprecated(note = "implement or call `Model::inspect`")]
     fn glance(node: &Self::Node, glance: &mut Glance) {
         let _ = (node, glance);
     }
 
     /// What a node that is down would boot from, by its disk; `None` where the model keeps nothing there.
     #[must_use]
+    #[doc(hidden)]
+    #[deprecated(note = "implement or call `Model::inspect`")]
     fn stored(&self, disk: &Disk) -> Option<Stored> {
         let _ = disk;
         None

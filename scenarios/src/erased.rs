@@ -3,10 +3,9 @@
 use std::any::TypeId;
 use std::sync::Arc;
 
-use models::model::{Cluster, Delays, Model, Moment, Stored};
+use models::model::{Cluster, Delays, Model, NodeState, StateView};
 use models::spans::SpanKind;
 use models::survivors::Survivors;
-use serde_json::Value;
 use sim_core::any::{AnyConfig, AnyNode, Typed};
 use sim_core::client::ClientConfig;
 use sim_core::client::level::Level;
@@ -15,7 +14,7 @@ use sim_core::network::NetworkConfig;
 use sim_core::node::Node;
 use sim_core::observer::Watcher;
 use sim_core::record::{Record, TraceSpan};
-use sim_core::recording::Glance;
+use sim_core::terminology::Terminology;
 use sim_core::time::{Span, Time};
 use sim_core::value::Call;
 use sim_core::world::limits::Pulse;
@@ -88,19 +87,16 @@ impl<M: Model> AnyModel for M {
     fn survivors(&self, states: States<'_, AnyNode>, at: Time) -> Option<Survivors> {
         M::survivors(states.typed(AnyNode::get::<M::Node>).live(), at)
     }
-    fn view(&self, node: &AnyNode, moment: &Moment) -> String {
-        node.get().map(|node| M::view(node, moment)).unwrap_or_default()
+    fn terminology(&self) -> Terminology {
+        M::terminology()
     }
-    fn view_json(&self, node: &AnyNode, moment: &Moment) -> Option<Value> {
-        M::view_json(node.get()?, moment)
-    }
-    fn glance(&self, node: &AnyNode, glance: &mut Glance) {
+    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>) {
         if let Some(node) = node.get() {
-            M::glance(node, glance);
+            M::inspect(NodeState::Up(node), view);
         }
     }
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Model::stored(self, disk)
+    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>) {
+        M::inspect(NodeState::Down(self, disk), view);
     }
     fn run_fast(&self, scenario: &Scenario, seed: u64, pulse: Option<&Arc<Pulse>>) -> Option<Record> {
         // A constant condition: nothing is compiled for the others.

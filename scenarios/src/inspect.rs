@@ -1,12 +1,11 @@
 //! The nodes of a run at one instant, in their protocol's own terms, for people and for programs.
 //!
-//! What a node shows of itself is its model's business ([`models::model::Model::view`]).
+//! What a node shows of itself is its model's business ([`models::model::Model::inspect`]).
 
 use std::fmt;
 
-use models::model::Moment;
+use models::model::{Moment, StateView};
 use serde_json::{Value, json};
-use sim_core::any::AnyNode;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life};
@@ -16,7 +15,6 @@ use sim_core::time::Time;
 use crate::drive::{drive_to, names};
 use crate::load::Loaded;
 use crate::replicas::Looks;
-use crate::schema::AnyModel;
 
 /// All nodes at an instant.
 #[derive(Clone, Debug)]
@@ -64,18 +62,16 @@ pub fn inspect(loaded: &Loaded, seed: u64, at: Time) -> Inspection {
     let (states, now, events) = (world.states(), world.now(), world.events());
     let nodes = (0..states.len() as u32).map(Peer::node).map(|node| {
         let state = states.get(node);
-        let disk = states.disk(node).filter(|_| state.is_none());
-        let stored = disk.and_then(|disk| model.stored(disk));
         let moment = Moment { at: now.min(at), clock: states.clock(node) };
-        let view = state
-            .map(|state| model.view(state, &moment))
-            .or(stored.as_ref().map(|stored| stored.text.clone()));
-        let json = state.and_then(|state| model.view_json(state, &moment));
-        let (view, json) = match (state, view.unwrap_or_default()) {
-            // A model without a view of its own still has what the player shows of it.
-            (Some(state), view) if view.is_empty() => glanced(model, state),
-            (_, view) => (view, json),
-        };
+        let mut fields = Glance::default();
+        let mut view = StateView::full(&mut fields, state.map(|_| &moment));
+        match (state, states.disk(node)) {
+            (Some(state), _) => model.inspect_node(state, &mut view),
+            (None, Some(disk)) => model.inspect_disk(disk, &mut view),
+            (None, None) => {}
+        }
+        let (view, json) = view.finish();
+        let (json, stored) = if state.is_some() { (json, None) } else { (None, json) };
         Inspected {
             name: names.get(node.index()).cloned().unwrap_or_else(|| node.to_string()),
             is_up: state.is_some(),
@@ -83,7 +79,7 @@ pub fn inspect(loaded: &Loaded, seed: u64, at: Time) -> Inspection {
             down: None,
             view,
             json,
-            stored: stored.map(|stored| stored.json),
+            stored,
         }
     });
     let mut nodes: Vec<Inspected> = nodes.collect_vec();
@@ -94,19 +90,6 @@ pub fn inspect(loaded: &Loaded, seed: u64, at: Time) -> Inspection {
     }
     let faults = record.faults.into_iter().filter(|fault| fault.until.is_none()).collect_vec();
     Inspection { scenario: loaded.name.clone(), seed, at: now.min(at), events, faults, nodes }
-}
-
-/// What a node shows in the player, as lines and as an object.
-fn glanced(model: &dyn AnyModel, node: &AnyNode) -> (String, Option<Value>) {
-    let mut glance = Glance::new(Vec::new());
-    model.glance(node, &mut glance);
-    let (mut text, mut json) = (String::new(), serde_json::Map::new());
-    for (name, item, value) in glance.fields() {
-        let name = if item.is_empty() { name.to_string() } else { format!("{name} {item}") };
-        text.push_str(&format!("{name}: {value}\n"));
-        json.insert(name, value.into());
-    }
-    (text, (!json.is_empty()).then_some(Value::Object(json)))
 }
 
 impl Inspection {

@@ -24,6 +24,7 @@ pub mod found;
 mod frozen;
 pub mod hunt;
 pub mod inspect;
+mod involved;
 mod judge;
 #[cfg(test)]
 mod laws;
@@ -31,6 +32,7 @@ pub mod library;
 pub mod limits;
 pub mod load;
 pub mod memory;
+mod message_labels;
 pub mod metastable;
 pub mod objectives;
 pub mod one_request;
@@ -69,3 +71,5 @@ pub use load::Loaded;
 pub use open::load;
 pub use schema::{Scenario, registry};
 pub use version::{build, program};
+
+pub use self::message_labels::label_messages;

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::Record;
+use sim_core::terminology::{RoleClass, Roles};
 use sim_core::time::{Span, Time};
 
 use crate::schema::{CheckSpec, Scenario};
@@ -52,6 +53,7 @@ pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
 
 /// The rollouts of services, as their controllers told them.
 fn rollouts(record: &Record) -> Vec<Planned> {
+    let roles = Roles::of(record);
     let mut found: Vec<(Peer, Planned)> = Vec::new();
     for change in &record.statuses {
         if let Some((_, open)) =
@@ -59,7 +61,7 @@ fn rollouts(record: &Record) -> Vec<Planned> {
         {
             open.until = change.at;
         }
-        if ["rollout", "rollback"].contains(&change.role.as_str()) {
+        if roles.class_of(&change.role) == RoleClass::Deploying {
             let node = record.nodes.get(change.node.index()).map_or("", |node| node.name.as_str());
             let service = node.rsplit_once("-controller").map_or(node, |(service, _)| service);
             let name = format!("{} of {service}", change.role);

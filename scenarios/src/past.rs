@@ -1,10 +1,10 @@
 //! What led to an event, or to what a failed check reports: its causes in a run's trace.
 
-use checks::metrics::leads;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Record, StatusChange};
 use sim_core::sorted::{SortedMap, SortedSet};
+use sim_core::terminology::Terminology;
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
@@ -43,7 +43,7 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
         Some(line) => roots.push(line),
         None => {
             let stopped = record.violation.is_some();
-            let leading = leading(&record, &statuses);
+            let leading = leading(&record, &loaded.scenario.model.get().terminology(), &statuses);
             let outcome = Outcome::of(loaded, record, &RunOptions::default());
             let told: Vec<u64> =
                 outcome.told().filter_map(|operation| ends.get(&operation).copied()).collect_vec();
@@ -77,10 +77,14 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
 }
 
 /// Where several nodes lead at once before a line, the lines in which they began to: whoever reads the story must know of all.
-fn leading(record: &Record, statuses: &SortedMap<(Time, String), u64>) -> impl Fn(u64) -> Vec<u64> + use<> {
+fn leading(
+    record: &Record,
+    terminology: &Terminology,
+    statuses: &SortedMap<(Time, String), u64>,
+) -> impl Fn(u64) -> Vec<u64> + use<> {
     let line = |change: &StatusChange| {
         let name = record.nodes.get(change.node.index())?.name.clone();
-        Some((change.node, leads(&change.role), *statuses.get(&(change.at, name))?))
+        Some((change.node, terminology.class_of(&change.role).leads(), *statuses.get(&(change.at, name))?))
     };
     let changes: Vec<(Peer, bool, u64)> = record.statuses.iter().filter_map(line).collect_vec();
     move |end| {

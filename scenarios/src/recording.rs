@@ -5,6 +5,7 @@
 
 use checks::outage;
 use checks::verdict::Verdict;
+use models::model::StateView;
 use sim_core::any::AnyNode;
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::observer::Watcher;
@@ -14,13 +15,14 @@ use sim_core::time::{Span, Time};
 use sim_core::value::Key;
 
 use crate::drive::drive_to_panic;
+use crate::involved::involved;
 use crate::judge::CheckResult;
 use crate::load::Loaded;
 use crate::replicas::Looks;
 use crate::run::Outcome;
 use crate::schema::CheckSpec;
 
-pub use sim_core::recording::Recording;
+pub use sim_core::recording::{Annotations, Recording};
 
 /// The most events of a recording.
 const EVENTS_MAX: usize = 120_000;
@@ -31,6 +33,16 @@ const KEYS_MAX: usize = 6;
 /// `from` chooses another part. `None` for a run with more than a thousand nodes, or one that ended before its first event.
 #[must_use]
 pub fn record(loaded: &Loaded, outcome: &Outcome, from: Option<Time>) -> Option<Recording> {
+    record_annotated(loaded, outcome, from).map(|(recording, _)| recording)
+}
+
+/// The same as [`record`], with the meaning of the recorded texts.
+#[must_use]
+pub fn record_annotated(
+    loaded: &Loaded,
+    outcome: &Outcome,
+    from: Option<Time>,
+) -> Option<(Recording, Annotations)> {
     let record = &outcome.record;
     if record.events == 0 || record.node_count > NODES_MAX {
         return None;
@@ -39,11 +51,11 @@ pub fn record(loaded: &Loaded, outcome: &Outcome, from: Option<Time>) -> Option<
     let part = Part { from, until: record.ended, events: EVENTS_MAX };
     let glance = Glance::new(keys(outcome));
     let model = loaded.scenario.model.get();
-    let look = |node: &AnyNode, glance: &mut Glance| model.glance(node, glance);
+    let look = |node: &AnyNode, glance: &mut Glance| model.inspect_node(node, &mut StateView::brief(glance));
     let mut recorder = Recorder::new(part, glance, look);
     let watching = (Some(&mut recorder as &mut dyn Watcher<AnyNode>), &mut Looks::default());
     let (world, _) = drive_to_panic(&loaded.scenario, model, record.seed, record.ended, watching);
-    Some(recorder.finish(world.now()))
+    Some(recorder.finish_annotated(world.now(), &model.terminology(), &involved(loaded, outcome)))
 }
 
 /// The positions in the history of the operations that violations are about.

@@ -11,6 +11,7 @@ use sim_core::change::Change;
 use sim_core::lists::CollectVec as _;
 use sim_core::observer::Watcher;
 use sim_core::peer::Peer;
+use sim_core::terminology::Roles;
 use sim_core::time::Time;
 
 use crate::cut;
@@ -59,6 +60,7 @@ impl Outcome {
 
     pub(crate) fn of(loaded: &Loaded, mut record: Record, options: &RunOptions) -> Outcome {
         let scenario = &loaded.scenario;
+        Roles::store(&scenario.model.get().terminology(), &mut record);
         if let Some(panic) = Panic::of(&record) {
             return Outcome::of_panic(loaded, record, &panic);
         }

@@ -14,7 +14,7 @@ use crate::carried::Carried;
 use crate::fingerprint::{Fingerprint, content};
 use crate::machine::{Machine, Manner};
 use crate::node::{Context, Effect, Node, Work};
-use crate::observer::{Erased, Happening, Link, Observer, Step, Watcher};
+use crate::observer::{Erased, Happening, Involved, Link, Observer, Step, Watcher};
 use crate::peer::Peer;
 use crate::record::Violation;
 use crate::time::Time;
@@ -397,6 +397,10 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for Typed<N, O> {
         let effects: Vec<EffectOf<N>> = effects.collect();
         let states = step.states.typed(AnyNode::get::<N>);
         self.0.after(&Step { at: step.at, node: step.node, effects: &effects, states })
+    }
+
+    fn involved(&self) -> Option<Involved> {
+        self.0.involved()
     }
 
     fn link(&mut self, link: Link) {

@@ -120,6 +120,7 @@ mod request;
 pub mod room;
 mod slab;
 pub mod sorted;
+pub mod terminology;
 pub mod time;
 pub mod trace;
 mod under_way;

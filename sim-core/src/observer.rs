@@ -2,6 +2,7 @@
 //! one pays nothing. Several are combined as a tuple; `Option` makes one optional, and [`Erased`] shares one compiled loop
 //! among those that are not worth a loop of their own.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use crate::fingerprint::Fingerprint;
@@ -10,7 +11,8 @@ use crate::machine::Machine;
 use crate::network::Drop;
 use crate::node::{Effect, RequestId, Work};
 use crate::peer::Peer;
-use crate::record::{Injection, Life, Violation};
+use crate::record::{Injection, Life, Record, Violation};
+use crate::terminology::conventions;
 use crate::time::Time;
 use crate::world::States;
 
@@ -117,6 +119,37 @@ pub trait Observer<N: Machine> {
     fn link(&mut self, link: Link) {
         let _ = link;
     }
+
+    /// The nodes and log entries of the violation that this observer returned last. `diagnose` and the player follow them.
+    /// With `None`, they follow those that the violation's detail names.
+    fn involved(&self) -> Option<Involved> {
+        None
+    }
+}
+
+/// The nodes and log entries that a violation is about.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Involved {
+    /// The nodes, in ascending order.
+    pub nodes: Vec<Peer>,
+    /// The indexes of the log entries, in ascending order.
+    pub entries: Vec<u64>,
+}
+
+impl Involved {
+    /// Sorts both lists and removes duplicates.
+    pub fn new(nodes: impl IntoIterator<Item = Peer>, entries: impl IntoIterator<Item = u64>) -> Involved {
+        let (nodes, entries) = (BTreeSet::from_iter(nodes), BTreeSet::from_iter(entries));
+        Involved { nodes: nodes.into_iter().collect(), entries: entries.into_iter().collect() }
+    }
+
+    /// The fallback for an observer without [`Observer::involved`]: those that the detail of a record's violation names.
+    #[must_use]
+    pub fn named_in(record: &Record) -> Involved {
+        let named = |violation: &Violation| conventions::involved(record, &violation.detail);
+        record.violation.as_ref().map(named).unwrap_or_default()
+    }
 }
 
 /// An observer whose type is erased: every [`Observer`] is one.
@@ -132,6 +165,10 @@ pub trait Watcher<N: Machine> {
     fn see_after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation>;
     /// See [`Observer::link`].
     fn see_link(&mut self, link: Link);
+    /// See [`Observer::involved`].
+    fn see_involved(&self) -> Option<Involved> {
+        None
+    }
 }
 
 impl<N: Machine, O: Observer<N>> Watcher<N> for O {
@@ -148,6 +185,9 @@ impl<N: Machine, O: Observer<N>> Watcher<N> for O {
     }
     fn see_link(&mut self, link: Link) {
         self.link(link);
+    }
+    fn see_involved(&self) -> Option<Involved> {
+        self.involved()
     }
 }
 
@@ -170,6 +210,9 @@ impl<N: Machine> Observer<N> for Erased<'_, N> {
     }
     fn link(&mut self, link: Link) {
         self.0.see_link(link);
+    }
+    fn involved(&self) -> Option<Involved> {
+        self.0.see_involved()
     }
 }
 
@@ -199,6 +242,9 @@ impl<N: Machine, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
         self.0.link(link);
         self.1.link(link);
     }
+    fn involved(&self) -> Option<Involved> {
+        self.0.involved().or_else(|| self.1.involved())
+    }
 }
 
 impl<N: Machine, A: Observer<N>> Observer<N> for Option<A> {
@@ -223,6 +269,9 @@ impl<N: Machine, A: Observer<N>> Observer<N> for Option<A> {
             observer.link(link);
         }
     }
+    fn involved(&self) -> Option<Involved> {
+        self.as_ref()?.involved()
+    }
 }
 
 impl<N: Machine, A: Observer<N>> Observer<N> for &mut A {
@@ -243,5 +292,8 @@ impl<N: Machine, A: Observer<N>> Observer<N> for &mut A {
     #[inline]
     fn link(&mut self, link: Link) {
         (**self).link(link);
+    }
+    fn involved(&self) -> Option<Involved> {
+        (**self).involved()
     }
 }

@@ -20,10 +20,9 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
@@ -31,7 +30,7 @@ pub use self::config::Chain;
 pub use self::master::Master;
 pub use self::message::{Message, Timer};
 pub use self::server::{Server, Shared};
-use crate::model::{Cluster, Held, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 
 sim_core::node_kinds! {
     /// A node of the cluster.
@@ -81,19 +80,28 @@ impl Model for Chain {
         view::held(nodes)
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("head", RoleClass::Leader)
+            .role("single", RoleClass::Leader)
+            .role("middle", RoleClass::Follower)
+            .role("tail", RoleClass::Singleton)
+            .role("master", RoleClass::Coordinator)
+            .role("newcomer", RoleClass::Other)
+            .role("spare", RoleClass::Other)
+            .epoch(EpochName::Epoch)
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Member, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

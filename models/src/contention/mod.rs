@@ -10,12 +10,11 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::Span;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
-use crate::model::{Cluster, Model, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 use crate::policy::Backoff;
 
 /// Contention for one row under optimistic concurrency.
@@ -123,8 +122,11 @@ impl Model for Contention {
         cluster.alike(*self)
     }
 
-    fn glance(node: &ContentionNode, glance: &mut Glance) {
-        glance.put("version", node.version);
-        glance.put("rejected writes", node.attempt);
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        out.put("version", node.version);
+        out.put("rejected writes", node.attempt);
     }
+
+    crate::frozen::views::deprecated_views!();
 }

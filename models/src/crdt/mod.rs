@@ -41,12 +41,11 @@ pub mod two_phase_set;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::Time;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
-use crate::model::{Cluster, Held, Model, Moment, Replicas, Words};
+use crate::model::{Cluster, Held, Model, NodeState, Replicas, StateView, Words};
 
 pub use config::{Crdt, Kind, Sends, Via};
 pub use message::Message;
@@ -107,15 +106,17 @@ impl Model for Crdt {
         Some(replicas::held(&nodes.collect::<Vec<_>>()))
     }
 
-    fn view(node: &CrdtNode, _: &Moment) -> String {
-        let name =
-            |key: &Option<sim_core::value::Key>| key.map_or_else(String::new, |key| format!("x{key}: "));
-        let lines =
-            node.objects().states.iter().map(|(key, state)| format!("{}{}", name(key), state.value()));
-        lines.collect_vec().join("\n")
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+        out.text(|| {
+            let name =
+                |key: &Option<sim_core::value::Key>| key.map_or_else(String::new, |key| format!("x{key}: "));
+            let lines =
+                node.objects().states.iter().map(|(key, state)| format!("{}{}", name(key), state.value()));
+            lines.collect_vec().join("\n")
+        });
     }
 
-    fn glance(node: &CrdtNode, glance: &mut Glance) {
-        node.glance(glance);
-    }
+    crate::frozen::views::deprecated_views!();
 }

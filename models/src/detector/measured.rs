@@ -12,13 +12,12 @@ use sim_core::describe::Describe;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::Span;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
 use crate::detector::{Detector, Watch};
-use crate::model::{Cluster, Model, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
 /// A ring of heartbeats that measures failure detectors.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -190,9 +189,12 @@ impl Model for Detectors {
         cluster.alike(Arc::new(Shared { settings: self.clone(), nodes: cluster.nodes }))
     }
 
-    fn glance(node: &DetectorNode, glance: &mut Glance) {
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
         for (back, (_, suspected)) in node.watches.iter().enumerate() {
-            glance.item("node before it", back + 1, if *suspected { "suspected" } else { "trusted" });
+            out.indexed("node before it", back as u64 + 1, if *suspected { "suspected" } else { "trusted" });
         }
     }
+
+    crate::frozen::views::deprecated_views!();
 }

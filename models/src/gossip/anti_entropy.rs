@@ -24,7 +24,7 @@ use sim_core::world::NodeGroup;
 use crate::gossip::rumor::Exchange;
 use crate::gossip::{someone_else, tree};
 use crate::life::{Heard, first_number};
-use crate::model::{Cluster, Model, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
 /// Anti-entropy: nodes reconcile their databases with random others.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -375,7 +375,10 @@ impl Model for AntiEntropy {
         cluster.alike(Arc::new(Shared { settings: self.clone(), nodes: cluster.nodes }))
     }
 
-    fn glance(node: &AntiEntropyNode, glance: &mut Glance) {
-        node.glance(glance);
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
     }
+
+    crate::frozen::views::deprecated_views!();
 }

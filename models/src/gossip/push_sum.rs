@@ -11,13 +11,12 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::node::{Context, Node};
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::Span;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
 use crate::gossip::someone_else;
-use crate::model::{Cluster, Model, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
 /// Push-sum: the average of all nodes' values by gossip.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -170,8 +169,11 @@ impl Model for PushSum {
         cluster.alike(Arc::new(Shared { settings: self.clone(), nodes: cluster.nodes, average }))
     }
 
-    fn glance(node: &PushSumNode, glance: &mut Glance) {
-        glance.put("estimate", format_args!("{:.4}", node.estimate()));
-        glance.put("settled", node.settled);
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        out.put("estimate", format_args!("{:.4}", node.estimate()));
+        out.put("settled", node.settled);
     }
+
+    crate::frozen::views::deprecated_views!();
 }

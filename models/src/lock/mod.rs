@@ -18,6 +18,7 @@ use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
 use sim_core::recording::Glance;
+use sim_core::terminology::{RoleClass, Terminology};
 use sim_core::world::NodeGroup;
 
 pub use self::config::{LockService, Purpose};
@@ -26,7 +27,7 @@ use self::storage::State;
 pub use self::storage::Storage;
 pub use self::worker::{Worker, WorkerConfig};
 use crate::lease::{Grants, Lock, Rule, Service, Token, stored};
-use crate::model::{Cluster, Held, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Held, Model, NodeState, StateView, Stored, Words};
 use crate::wal::peek;
 
 sim_core::node_kinds! {
@@ -128,74 +129,97 @@ impl Model for LockService {
         })
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        match node {
-            Member::Locks(service) => lock(service.lock()),
-            Member::Storage(storage) => records(storage.state()),
-            Member::Worker(worker) => worker.view(),
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("leader", RoleClass::Leader)
+            .role("follower", RoleClass::Follower)
+            .role("holder", RoleClass::LockHolder)
+            .role("waiting", RoleClass::Other)
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                node_fields(node, out);
+                out.text(|| node_text(node));
+                out.json(|| node_json(node));
+            }
+            NodeState::Down(_, disk) => out.stored(on_disk(disk)),
         }
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(match node {
-            Member::Locks(service) => {
-                let Lock { token, holder, .. } = service.lock();
-                serde_json::json!({ "holder": holder.map(|holder| name(Some(holder))), "token": token })
-            }
-            Member::Storage(storage) => {
-                let State { token, records, .. } = storage.state();
-                let name =
-                    |key: &Option<sim_core::value::Key>| key.map_or_else(String::new, |key| key.to_string());
-                let values: serde_json::Map<_, _> = records
-                    .iter()
-                    .map(|(key, record)| (name(key), record.value.to_string().into()))
-                    .collect();
-                serde_json::json!({ "token": token, "records": values })
-            }
-            Member::Worker(worker) => {
-                let (holds, token) = (worker.claim.is_holder(), worker.claim.token());
-                serde_json::json!({ "holds_lock": holds, "token": token, "queue": worker.queue.len() })
-            }
-        })
-    }
+    crate::frozen::views::deprecated_views!();
+}
 
-    fn glance(node: &Member, glance: &mut Glance) {
-        match node {
-            Member::Locks(service) => {
-                glance.headline("holder", name(service.lock().holder));
-                glance.put("token", shown(service.lock().token));
-            }
-            Member::Storage(storage) => {
-                let state = storage.state();
-                glance.put("token", shown(state.token));
-                for key in glance.keys().to_vec() {
-                    glance.object(
-                        key,
-                        state.records.get(&key).map(|record| record.value.clone()).unwrap_or_default(),
-                    );
-                }
-            }
-            Member::Worker(worker) => {
-                glance.put("has the lock", if worker.claim.is_holder() { "yes" } else { "no" });
-                glance.put("token", shown(worker.claim.token()));
-                glance.put("queue", worker.queue.len());
-            }
+/// A node in a few lines.
+fn node_text(node: &Member) -> String {
+    match node {
+        Member::Locks(service) => lock(service.lock()),
+        Member::Storage(storage) => records(storage.state()),
+        Member::Worker(worker) => worker.view(),
+    }
+}
+
+/// A node for programs.
+fn node_json(node: &Member) -> serde_json::Value {
+    match node {
+        Member::Locks(service) => {
+            let Lock { token, holder, .. } = service.lock();
+            serde_json::json!({ "holder": holder.map(|holder| name(Some(holder))), "token": token })
+        }
+        Member::Storage(storage) => {
+            let State { token, records, .. } = storage.state();
+            let name =
+                |key: &Option<sim_core::value::Key>| key.map_or_else(String::new, |key| key.to_string());
+            let values: serde_json::Map<_, _> =
+                records.iter().map(|(key, record)| (name(key), record.value.to_string().into())).collect();
+            serde_json::json!({ "token": token, "records": values })
+        }
+        Member::Worker(worker) => {
+            let (holds, token) = (worker.claim.is_holder(), worker.claim.token());
+            serde_json::json!({ "holds_lock": holds, "token": token, "queue": worker.queue.len() })
         }
     }
+}
 
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        let (mut state, mut latest) = (State::default(), None);
-        let is_sound = peek(disk, |record| match stored(record) {
-            Some(lock) => latest = Some(lock),
-            None => _ = state.restore(record),
-        });
-        let text = match latest {
-            _ if !is_sound => "  on its disk: refused, something that was durable is damaged".to_string(),
-            Some(latest) => lock(latest),
-            None => records(&state),
-        };
-        let json =
-            serde_json::json!({ "sound": is_sound, "token": latest.map_or(state.token, |lock| lock.token) });
-        Some(Stored { text, json })
+/// The fields that a node shows after each step.
+fn node_fields(node: &Member, glance: &mut Glance) {
+    match node {
+        Member::Locks(service) => {
+            glance.headline("holder", name(service.lock().holder));
+            glance.put("token", shown(service.lock().token));
+        }
+        Member::Storage(storage) => {
+            let state = storage.state();
+            glance.put("token", shown(state.token));
+            for key in glance.keys().to_vec() {
+                glance.object(
+                    key,
+                    state.records.get(&key).map(|record| record.value.clone()).unwrap_or_default(),
+                );
+            }
+        }
+        Member::Worker(worker) => {
+            glance.put("has the lock", if worker.claim.is_holder() { "yes" } else { "no" });
+            glance.put("token", shown(worker.claim.token()));
+            glance.put("queue", worker.queue.len());
+        }
     }
+}
+
+/// The state that a node would boot from.
+fn on_disk(disk: &Disk) -> Stored {
+    let (mut state, mut latest) = (State::default(), None);
+    let is_sound = peek(disk, |record| match stored(record) {
+        Some(lock) => latest = Some(lock),
+        None => _ = state.restore(record),
+    });
+    let text = match latest {
+        _ if !is_sound => "  on its disk: refused, something that was durable is damaged".to_string(),
+        Some(latest) => lock(latest),
+        None => records(&state),
+    };
+    let json =
+        serde_json::json!({ "sound": is_sound, "token": latest.map_or(state.token, |lock| lock.token) });
+    Stored { text, json }
 }

@@ -44,11 +44,10 @@ mod view;
 use std::sync::Arc;
 
 use sim_core::client::ClientConfig;
-use sim_core::disk::Disk;
 use sim_core::history::Answer;
 use sim_core::node::{Node, Reply};
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::time::Time;
 use sim_core::value::{Call, Value};
 use sim_core::world::NodeGroup;
@@ -62,7 +61,7 @@ pub use self::message::{Message, Timer};
 use self::projection::config::Reads;
 use self::projection::query::token;
 pub use self::projection::view::View;
-use crate::model::{Cluster, Model, Moment, Replicas, Stored, Words};
+use crate::model::{Cluster, Model, NodeState, Replicas, StateView, Words};
 
 /// What every node is booted with.
 #[derive(Debug)]
@@ -226,19 +225,29 @@ impl Model for PartitionedLog {
         groups::backlog::of(&nodes.collect::<Vec<_>>())
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("leader", RoleClass::Leader)
+            .role("follower", RoleClass::Follower)
+            .role("controller", RoleClass::Other)
+            .role("consumer", RoleClass::Other)
+            .role("rebalancing", RoleClass::Other)
+            .role("replaying", RoleClass::Other)
+            .role("view", RoleClass::Other)
+            .epoch(EpochName::Epoch)
+            .election_marks(&["leader elected", "unclean election"])
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Member, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

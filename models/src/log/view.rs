@@ -175,27 +175,28 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
     match node {
         Member::Controller(controller) => {
             for (partition, number) in controller.metadata().partitions.iter().zip(0..) {
-                glance.item("leader", number, name(partition.leader));
-                glance.item("in sync", number, names(&partition.isr));
+                glance.indexed("leader", number, name(partition.leader));
+                glance.indexed("in sync", number, names(&partition.isr));
             }
         }
         Member::View(view) => {
             let (version, positions) = view.state();
             glance.put("version", version);
-            positions.for_each(|(partition, next)| glance.item("next", partition, next));
+            positions.for_each(|(partition, next)| glance.indexed("next", u64::from(partition), next));
         }
         Member::Consumer(consumer) => {
             glance.put("generation", consumer.generation);
-            positions(consumer).for_each(|(partition, next)| glance.item("next", partition, next));
+            positions(consumer)
+                .for_each(|(partition, next)| glance.indexed("next", u64::from(partition), next));
         }
         Member::Application(application) => {
             glance.put("unacknowledged", application.lanes.iter().map(|lane| lane.len()).sum::<usize>());
         }
         Member::Broker(broker) => {
             for (number, replica) in &broker.replicas {
-                glance.item("role", number, role(replica));
-                glance.item("log", number, replica.log.end());
-                glance.item("high watermark", number, replica.high_watermark);
+                glance.indexed("role", u64::from(*number), role(replica));
+                glance.indexed("log", u64::from(*number), replica.log.end());
+                glance.indexed("high watermark", u64::from(*number), replica.high_watermark);
             }
         }
     }

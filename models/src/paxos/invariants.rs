@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::observer::{Observer, Step};
+use sim_core::observer::{Involved, Observer, Step};
 use sim_core::record::Violation;
 
 use super::message::told;
@@ -15,6 +15,10 @@ pub struct Invariants(Agreement);
 
 impl Observer<Server> for Invariants {
     const NODES_ONLY: bool = true;
+
+    fn involved(&self) -> Option<Involved> {
+        self.0.involved()
+    }
 
     fn after(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
         let Some(server) = step.states.get(step.node) else { return ControlFlow::Continue(()) };

@@ -23,10 +23,9 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
@@ -34,7 +33,7 @@ pub use self::config::{Bug, Paxos, Proposers, Reads};
 pub use self::invariants::Invariants;
 pub use self::message::{Message, Timer};
 pub use self::server::{Server, Shared};
-use crate::model::{Cluster, Held, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 
 impl Model for Paxos {
     type Node = Server;
@@ -73,19 +72,29 @@ impl Model for Paxos {
         view::held(nodes)
     }
 
-    fn view(node: &Server, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("acceptor", RoleClass::Follower)
+            .role("candidate", RoleClass::Candidate)
+            .role("leader", RoleClass::Leader)
+            .epoch(EpochName::Ballot)
+            .election_marks(&["early election", "election started", "leader elected"])
+            .label("prepare", "Prepare")
+            .label("promise", "Promise")
+            .label("accept", "Accept")
+            .label("accepted", "Accepted")
     }
 
-    fn view_json(node: &Server, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Server, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

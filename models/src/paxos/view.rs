@@ -7,7 +7,7 @@ use sim_core::disk::Disk;
 use sim_core::history::Answer;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::recording::{Glance, LogEntry};
 use sim_core::value::{Call, Operation};
 
 use super::message::{Record, told};
@@ -20,11 +20,10 @@ use crate::wal::peek;
 const SHOWN: usize = 6;
 
 /// The last accepted proposals, oldest first: instance, number, value, and whether it is chosen.
-fn latest(server: &Server) -> impl Iterator<Item = (u64, String)> {
+fn latest(server: &Server) -> impl Iterator<Item = (u64, String, bool)> {
     let skipped = server.votes.len().saturating_sub(SHOWN);
     server.votes.iter().skip(skipped).map(|(instance, vote)| {
-        let state = if *instance <= server.chosen { " ✓" } else { "" };
-        (*instance, format!("{}: {}{state}", vote.ballot, told(&vote.value)))
+        (*instance, format!("{}: {}", vote.ballot, told(&vote.value)), *instance <= server.chosen)
     })
 }
 
@@ -38,8 +37,9 @@ pub(super) fn text(server: &Server) -> String {
     }
     .expect("a string");
     write!(text, "\n  promised {promised}, knows all chosen values up to {chosen}").expect("a string");
-    for (instance, vote) in latest(server) {
-        write!(text, "\n    {instance} accepted with {vote}").expect("a string");
+    for (instance, vote, is_chosen) in latest(server) {
+        let state = if is_chosen { " ✓" } else { "" };
+        write!(text, "\n    {instance} accepted with {vote}{state}").expect("a string");
     }
     text
 }
@@ -63,8 +63,8 @@ pub(super) fn glance(server: &Server, glance: &mut Glance) {
     glance.put("role", server.role.name());
     glance.headline("promised", server.promised);
     glance.put("chosen", server.chosen);
-    for (instance, vote) in latest(server) {
-        glance.item("accepted", instance, vote);
+    for (instance, vote, is_chosen) in latest(server) {
+        glance.log_entry("accepted", LogEntry::new(instance, is_chosen), vote);
     }
     for key in glance.keys().to_vec() {
         if let Answer::Value(value) = server.machine.read(&Operation { key, call: Call::Read }) {

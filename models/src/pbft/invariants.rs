@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::observer::{Observer, Step};
+use sim_core::observer::{Involved, Observer, Step};
 use sim_core::record::Violation;
 
 use super::Member;
@@ -15,6 +15,10 @@ pub struct Invariants(Agreement);
 
 impl Observer<Member> for Invariants {
     const NODES_ONLY: bool = true;
+
+    fn involved(&self) -> Option<Involved> {
+        self.0.involved()
+    }
 
     fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         match step.states.get(step.node) {

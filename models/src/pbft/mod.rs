@@ -26,10 +26,9 @@ mod view_change;
 
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
@@ -38,7 +37,7 @@ pub use self::invariants::Invariants;
 pub use self::library::Library;
 pub use self::message::{Message, Timer};
 pub use self::replica::{Replica, Shared};
-use crate::model::{Cluster, Held, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 
 sim_core::node_kinds! {
     /// A node of the cluster.
@@ -89,19 +88,33 @@ impl Model for Pbft {
         view::held(nodes)
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("primary", RoleClass::Leader)
+            .role("backup", RoleClass::Follower)
+            .role("view-change", RoleClass::Electing)
+            .role("library", RoleClass::Other)
+            .epoch(EpochName::View)
+            .label("submit", "REQUEST")
+            .label("pre-prepare", "PRE-PREPARE")
+            .label("prepare", "PREPARE")
+            .label("commit", "COMMIT")
+            .label("result", "REPLY")
+            .label("checkpoint", "CHECKPOINT")
+            .label("view-change", "VIEW-CHANGE")
+            .label("new-view", "NEW-VIEW")
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Member, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

@@ -99,7 +99,7 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
     glance.headline("view", replica.view);
     glance.put("executed", replica.executed);
     for (sequence, value, phase) in latest(replica) {
-        glance.item("requests", sequence, format_args!("{phase}: {value}"));
+        glance.indexed("requests", sequence, format_args!("{phase}: {value}"));
     }
     for key in glance.keys().to_vec() {
         if let Answer::Value(value) = replica.machine.read(&Operation { key, call: Call::Read }) {

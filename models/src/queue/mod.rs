@@ -31,11 +31,10 @@ mod worker;
 
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::kinds;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, Terminology};
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
@@ -44,7 +43,7 @@ pub use self::config::{Acknowledge, Promote, Queue, TaskQueue};
 pub use self::message::{Message, Timer};
 pub use self::store::Store;
 pub use self::worker::Worker;
-use crate::model::{Cluster, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 use crate::raft::{self, RaftConfig};
 
 /// What every node is booted with.
@@ -142,19 +141,20 @@ impl Model for TaskQueue {
         backlog::of(nodes)
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new().embedding(&raft::Raft::terminology()).epoch(EpochName::Term)
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Member, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

@@ -41,12 +41,11 @@ use sim_core::client::level::Level;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key};
 use sim_core::world::NodeGroup;
 
-use crate::model::{Cluster, Model, Moment, Replicas, Words};
+use crate::model::{Cluster, Model, NodeState, Replicas, StateView, Words};
 
 pub use attempts::Attempt;
 pub use config::{
@@ -146,17 +145,21 @@ impl Model for Quorum {
         Some(replicas::held(&nodes.collect::<Vec<_>>()))
     }
 
-    fn view(node: &QuorumNode, _: &Moment) -> String {
-        let name = |key: &Option<Key>| key.map_or_else(|| "the object".to_string(), |key| format!("x{key}"));
-        let held = node.all_held().iter().map(|(key, held)| format!("{}: {}", name(key), held.cell.answer()));
-        let kept = node
-            .kept_for_others()
-            .iter()
-            .map(|((home, key), hint)| format!("{} for {home}: {}", name(key), hint.cell.answer()));
-        held.chain(kept).collect_vec().join("\n")
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+        out.text(|| {
+            let name =
+                |key: &Option<Key>| key.map_or_else(|| "the object".to_string(), |key| format!("x{key}"));
+            let held =
+                node.all_held().iter().map(|(key, held)| format!("{}: {}", name(key), held.cell.answer()));
+            let kept = node
+                .kept_for_others()
+                .iter()
+                .map(|((home, key), hint)| format!("{} for {home}: {}", name(key), hint.cell.answer()));
+            held.chain(kept).collect_vec().join("\n")
+        });
     }
 
-    fn glance(node: &QuorumNode, glance: &mut Glance) {
-        node.glance(glance);
-    }
+    crate::frozen::views::deprecated_views!();
 }

@@ -48,12 +48,11 @@ mod view;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::time::Time;
 use sim_core::value::Call;
 use sim_core::world::{NodeGroup, World};
@@ -63,7 +62,7 @@ pub use self::config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};
 pub use self::invariants::Invariants;
 pub use self::node::{RaftConfig, RaftNode, Role};
 
-use crate::model::{Cluster, Held, Loop, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Held, Loop, Model, NodeState, StateView, Words};
 
 /// What servers say of themselves.
 pub(crate) const WORDS: Words = Words {
@@ -156,23 +155,53 @@ impl Model for Raft {
         Invariants::new()
     }
 
-    fn view(node: &RaftNode, moment: &Moment) -> String {
-        node.view(moment)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("follower", RoleClass::Follower)
+            .role("pre-candidate", RoleClass::PreCandidate)
+            .role("candidate", RoleClass::Candidate)
+            .role("leader", RoleClass::Leader)
+            .epoch(EpochName::Term)
+            .election_marks(&["pre-vote started", "early election", "election started", "leader elected"])
+            .label("pre-vote", "PreVote")
+            .label("pre-vote reply", "PreVote reply")
+            .label("vote", "RequestVote")
+            .label("vote reply", "RequestVote reply")
+            .label("append", "AppendEntries")
+            .label("heartbeat", "AppendEntries (heartbeat)")
+            .label("append reply", "AppendEntries reply")
+            .label("snapshot", "InstallSnapshot")
+            .label("snapshot reply", "InstallSnapshot reply")
+            .label("timeout now", "TimeoutNow")
+            .label("read index", "ReadIndex")
+            .label("read index reply", "ReadIndex reply")
+            .reply("pre-vote reply", "pre-vote")
+            .reply("vote reply", "vote")
+            .reply("append reply", "append")
+            .reply("snapshot reply", "snapshot")
+            .reply("read index reply", "read index")
     }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                node.glance(out);
+                if let Some(moment) = out.moment() {
+                    out.text(|| node.view(moment));
+                    out.json(|| node.view_json(moment));
+                }
+            }
+            NodeState::Down(raft, disk) => {
+                if let Some(stored) = stored::stored(raft, disk) {
+                    out.stored(stored);
+                }
+            }
+        }
+    }
+
+    crate::frozen::views::deprecated_views!();
 
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n RaftNode)>) -> Option<Held> {
         held::held(&nodes.map(|(_, node)| node).collect_vec())
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        stored::stored(self, disk)
-    }
-
-    fn view_json(node: &RaftNode, moment: &Moment) -> Option<serde_json::Value> {
-        Some(node.view_json(moment))
-    }
-
-    fn glance(node: &RaftNode, glance: &mut Glance) {
-        node.glance(glance);
     }
 }

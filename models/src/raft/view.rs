@@ -12,7 +12,7 @@ use super::node::{RaftNode, Role};
 use crate::model::Moment;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::recording::{Glance, LogEntry};
 
 use super::progress::{Progress, Replication};
 
@@ -137,12 +137,10 @@ impl RaftNode {
         let from = (self.log.base().index + 1).max((last + 1).saturating_sub(ENTRIES_GLANCED));
         let old: Vec<u64> = glance.entries().iter().copied().filter(|index| *index < from).collect_vec();
         for entry in old.into_iter().chain(from..=last).filter_map(|index| self.log.get(index)) {
-            let state = if entry.index <= self.commit { " ✓" } else { "" };
+            let shown = LogEntry::new(entry.index, entry.index <= self.commit).term(entry.term);
             match &entry.payload {
-                Payload::Noop => {
-                    glance.item("log", entry.index, format_args!("t{} empty{state}", entry.term))
-                }
-                payload => glance.item("log", entry.index, format_args!("t{} {payload}{state}", entry.term)),
+                Payload::Noop => glance.log_entry("log", shown, format_args!("t{} empty", entry.term)),
+                payload => glance.log_entry("log", shown, format_args!("t{} {payload}", entry.term)),
             }
         }
         glance.agreement("membership", self.membership());

@@ -29,10 +29,9 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::time::Time;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
@@ -42,7 +41,7 @@ pub use self::database::{Database, Shared};
 pub use self::message::{Message, Timer};
 pub use self::sentinel::Sentinel;
 use crate::lease::{Grants, Rule, Service};
-use crate::model::{Cluster, Model, Moment, Replicas, Stored, Words};
+use crate::model::{Cluster, Model, NodeState, Replicas, StateView, Words};
 use crate::survivors::Survivors;
 
 sim_core::node_kinds! {
@@ -126,19 +125,24 @@ impl Model for Replication {
         Some(Survivors { writes: latest.writes().collect(), acknowledged: None })
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("primary", RoleClass::Leader)
+            .role("replica", RoleClass::Follower)
+            .epoch(EpochName::View)
+            .election_marks(&["promoted"])
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Member, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

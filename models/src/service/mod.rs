@@ -48,8 +48,8 @@ use sim_core::client::ClientConfig;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::TraceSpan;
-use sim_core::recording::Glance;
 use sim_core::sorted::SortedMap;
+use sim_core::terminology::{RoleClass, Terminology};
 use sim_core::time::{Span, Time};
 use sim_core::world::NodeGroup;
 
@@ -58,7 +58,7 @@ use self::config::ServiceSpec;
 use self::database::Database;
 use self::node::ServiceNode;
 use self::plan::{NodePlan, Plan};
-use crate::model::{Cluster, Delays, Model, Words};
+use crate::model::{Cluster, Delays, Model, NodeState, StateView, Words};
 use crate::spans::SpanKind;
 use crate::survivors::Survivors;
 
@@ -165,7 +165,23 @@ impl Model for Service {
         (!held.is_empty()).then(|| jobs.collect())
     }
 
-    fn glance(node: &ServiceNode, glance: &mut Glance) {
-        node.glance(glance);
+    fn terminology() -> Terminology {
+        let own = Terminology::new()
+            .role("empty", RoleClass::Idle)
+            .role("idle", RoleClass::Idle)
+            .role("starting", RoleClass::Starting)
+            .role("serving", RoleClass::Follower)
+            .role("leaving", RoleClass::Leaving)
+            .role("rollout", RoleClass::Deploying)
+            .role("rollback", RoleClass::Deploying)
+            .role("unready", RoleClass::Other);
+        store::terminologies().iter().fold(own, Terminology::embedding)
     }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+    }
+
+    crate::frozen::views::deprecated_views!();
 }

@@ -15,13 +15,14 @@ use sim_core::node::{Context, Effect, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
 use sim_core::processor::ProcessorConfig;
 use sim_core::recording::Glance;
+use sim_core::terminology::Terminology;
 use sim_core::time::Time;
 use sim_core::world::ClockConfig;
 
 use super::caller::Ctx;
 use super::config::StoreSpec;
 use super::message::Message;
-use crate::model::{Cluster, Held, Model, Words};
+use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 use crate::survivors::{Acknowledged, Survivors};
 
 /// Declares which models can be databases, and what their nodes have in common here.
@@ -52,6 +53,11 @@ macro_rules! stores {
 
         /// The words of a graph's own nodes, and those of all databases.
         pub(super) const WORDS: &[Option<Words>] = &[Some(super::words::OWN), $(<$model as Model>::WORDS),+];
+
+        /// The terminologies of all databases.
+        pub(super) fn terminologies() -> Vec<Terminology> {
+            vec![$(<$model as Model>::terminology()),+]
+        }
 
         impl Store {
             /// The configurations of its nodes: each holds for so many.
@@ -141,7 +147,7 @@ macro_rules! stores {
             }
 
             pub(super) fn glance(&self, glance: &mut Glance) {
-                match self { $(Guest::$name(node) => <$model as Model>::glance(node, glance)),+ }
+                match self { $(Guest::$name(node) => <$model as Model>::inspect(NodeState::Up(node), &mut StateView::brief(glance))),+ }
             }
         }
 

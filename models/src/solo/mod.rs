@@ -10,12 +10,12 @@ use sim_core::history::Answer;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::{Context, Node, Reply, Request, RequestId};
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::sorted::SortedMap;
+use sim_core::terminology::{RoleClass, Terminology};
 use sim_core::value::{Call, Key, Operation, Value};
 use sim_core::world::NodeGroup;
 
-use crate::model::{Cluster, Delays, Held, Model};
+use crate::model::{Cluster, Delays, Held, Model, NodeState, StateView};
 use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
@@ -171,9 +171,16 @@ impl Model for Solo {
         Some(server.map.iter().map(|(key, value)| (*key, vec![value.clone()])).collect_vec())
     }
 
-    fn glance(node: &SoloNode, glance: &mut Glance) {
-        for key in glance.keys().to_vec() {
-            glance.object(key, node.map.get(&key).unwrap_or(&Value::Nil));
+    fn terminology() -> Terminology {
+        Terminology::new().role("primary", RoleClass::Leader)
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        for key in out.keys().to_vec() {
+            out.object(key, node.map.get(&key).unwrap_or(&Value::Nil));
         }
     }
+
+    crate::frozen::views::deprecated_views!();
 }

@@ -9,12 +9,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::{Span, Time};
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
-use crate::model::{Cluster, Model, Moment, Replicas, Words};
+use crate::model::{Cluster, Model, NodeState, Replicas, StateView, Words};
 use crate::swim::config::{Choice, Gossip, Lifeguard, Phases, Suspicion, Swim};
 use crate::swim::formulas;
 use crate::swim::node::{Shared, SwimNode};
@@ -149,11 +148,11 @@ impl Model for Memberlist {
         Swim::replicas(nodes, at)
     }
 
-    fn view(node: &SwimNode, moment: &Moment) -> String {
-        Swim::view(node, moment)
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        if let NodeState::Up(node) = state {
+            Swim::inspect(NodeState::Up(node), out);
+        }
     }
 
-    fn glance(node: &SwimNode, glance: &mut Glance) {
-        node.glance(glance);
-    }
+    crate::frozen::views::deprecated_views!();
 }

@@ -18,7 +18,6 @@ mod tests;
 use std::sync::Arc;
 
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::time::Time;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
@@ -26,7 +25,7 @@ use sim_core::world::NodeGroup;
 pub use self::config::Swim;
 pub use self::memberlist::Memberlist;
 use self::node::{Shared, SwimNode};
-use crate::model::{Cluster, Model, Moment, Replicas, Words};
+use crate::model::{Cluster, Model, NodeState, Replicas, StateView, Words};
 
 impl Model for Swim {
     type Node = SwimNode;
@@ -65,11 +64,11 @@ impl Model for Swim {
         Some(membership::compare(nodes))
     }
 
-    fn view(node: &SwimNode, _: &Moment) -> String {
-        membership::view(node)
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+        out.text(|| membership::view(node));
     }
 
-    fn glance(node: &SwimNode, glance: &mut Glance) {
-        node.glance(glance);
-    }
+    crate::frozen::views::deprecated_views!();
 }

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::observer::{Observer, Step};
+use sim_core::observer::{Involved, Observer, Step};
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
 use sim_core::sorted::SortedMap;
@@ -16,10 +16,15 @@ use super::service::State;
 pub struct Invariants {
     /// For each transaction, whether it was committed, and the first service that decided.
     known: SortedMap<Tx, (bool, Peer)>,
+    involved: Option<Involved>,
 }
 
 impl Observer<Member> for Invariants {
     const NODES_ONLY: bool = true;
+
+    fn involved(&self) -> Option<Involved> {
+        self.involved.clone()
+    }
 
     fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         let Some(Member::Service(service)) = step.states.get(step.node) else {
@@ -34,6 +39,7 @@ impl Observer<Member> for Invariants {
             let told = |commits: bool| if commits { "committed" } else { "aborted" };
             let detail = format!("{} {} {tx}, and {by} {} it", step.node, told(commits), told(known));
             let property = "atomic commitment".into();
+            self.involved = Some(Involved::new([step.node, by], []));
             return ControlFlow::Break(Violation { at: step.at, node: step.node, property, detail });
         }
         ControlFlow::Continue(())

@@ -29,7 +29,6 @@ use sim_core::kinds;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::RequestId;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
@@ -39,7 +38,7 @@ pub use self::coordinator::Coordinator;
 pub use self::invariants::Invariants;
 pub use self::message::{Message, Timer};
 pub use self::service::Service;
-use crate::model::{Cluster, Model, Moment, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 use crate::raft::{self, RaftConfig};
 
 /// What every node is booted with.
@@ -141,15 +140,12 @@ impl Model for Transactions {
         Some(backlog::of(nodes))
     }
 
-    fn view(node: &Member, _: &Moment) -> String {
-        view::text(node)
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        view::glance(node, out);
+        out.text(|| view::text(node));
+        out.json(|| view::object(node));
     }
 
-    fn view_json(node: &Member, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
-    }
-
-    fn glance(node: &Member, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
+    crate::frozen::views::deprecated_views!();
 }

@@ -22,10 +22,9 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::disk::Disk;
 use sim_core::node::Node;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::terminology::{EpochName, RoleClass, Terminology};
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
@@ -33,7 +32,7 @@ pub use self::config::{Reads, Zab};
 pub use self::invariants::Invariants;
 pub use self::message::{Message, Timer};
 pub use self::server::{Server, Shared};
-use crate::model::{Cluster, Held, Model, Moment, Stored, Words};
+use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 
 impl Model for Zab {
     type Node = Server;
@@ -74,19 +73,33 @@ impl Model for Zab {
         view::held(nodes)
     }
 
-    fn view(node: &Server, _: &Moment) -> String {
-        view::text(node)
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("looking", RoleClass::Electing)
+            .role("follower", RoleClass::Follower)
+            .role("candidate", RoleClass::Candidate)
+            .role("leader", RoleClass::Leader)
+            .epoch(EpochName::Epoch)
+            .election_marks(&["early election", "election started", "leader elected"])
+            .label("cepoch", "CEPOCH")
+            .label("new-epoch", "NEWEPOCH")
+            .label("ack-epoch", "ACK-E")
+            .label("new-leader", "NEWLEADER")
+            .label("propose", "PROPOSE")
+            .label("ack", "ACK")
+            .label("commit", "COMMIT")
     }
 
-    fn view_json(node: &Server, _: &Moment) -> Option<serde_json::Value> {
-        Some(view::object(node))
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
     }
 
-    fn glance(node: &Server, glance: &mut Glance) {
-        view::glance(node, glance);
-    }
-
-    fn stored(&self, disk: &Disk) -> Option<Stored> {
-        Some(view::on_disk(disk))
-    }
+    crate::frozen::views::deprecated_views!();
 }

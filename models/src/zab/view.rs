@@ -1,13 +1,14 @@
 //! Servers as people and programs see them.
 
 use std::fmt::Write as _;
+use std::ops::RangeInclusive;
 
 use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
 use sim_core::history::Answer;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
-use sim_core::recording::Glance;
+use sim_core::recording::{Glance, LogEntry};
 use sim_core::value::{Call, Operation};
 
 use super::message::{Epochs, told};
@@ -19,10 +20,15 @@ use crate::wal::peek;
 /// Number of the last transactions that a view shows.
 const SHOWN: u64 = 6;
 
+/// The indexes of the last transactions, oldest first.
+fn latest_indexes(server: &Server) -> RangeInclusive<u64> {
+    let end = server.log.end();
+    end.saturating_sub(SHOWN) + 1..=end
+}
+
 /// The last transactions, oldest first: position, content, and whether they are delivered.
 fn latest(server: &Server) -> impl Iterator<Item = (String, String)> {
-    let end = server.log.end();
-    (end.saturating_sub(SHOWN) + 1..=end).filter_map(|index| {
+    latest_indexes(server).filter_map(|index| {
         let state = if index <= server.delivered { " ✓" } else { "" };
         let (at, entry) = (server.log.position(index)?, server.log.get(index)?);
         Some((at.to_string(), format!("{}{state}", told(entry))))
@@ -70,8 +76,14 @@ pub(super) fn glance(server: &Server, glance: &mut Glance) {
     glance.put("role", server.role_name());
     glance.headline("epoch", server.epochs.current);
     glance.put("delivered", server.delivered);
-    for (at, transaction) in latest(server) {
-        glance.item("history", at, transaction);
+    for index in latest_indexes(server) {
+        if let Some((at, entry)) = server.log.position(index).zip(server.log.get(index)) {
+            glance.log_entry(
+                "history",
+                LogEntry::new(index, index <= server.delivered).named(at),
+                told(entry),
+            );
+        }
     }
     for key in glance.keys().to_vec() {
         if let Answer::Value(value) = server.machine.read(&Operation { key, call: Call::Read }) {

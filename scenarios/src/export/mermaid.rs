@@ -8,6 +8,7 @@ use sim_core::record::Record;
 use sim_core::trace::Line;
 
 use super::Run;
+use crate::label_messages;
 use crate::past::past;
 use crate::run::RunOptions;
 
@@ -23,6 +24,7 @@ pub(super) fn write(run: &mut Run<'_>, out: &mut dyn Write) -> io::Result<Record
             first.push(line);
         }
     });
+    label_messages(run.loaded, run.seed, &mut first);
     let fits = |lines: &[Line]| diagram(&record, lines).chars().count() <= ROOM;
     if fits(&first) {
         out.write_all(diagram(&record, &first).as_bytes())?;
@@ -89,6 +91,7 @@ fn causal_past(run: &Run<'_>, last: u64) -> Vec<Line> {
     }
     let mut lines = Vec::new();
     run.lines(|line| lines.extend(wanted.contains(&line.id).then_some(line)));
+    label_messages(run.loaded, run.seed, &mut lines);
     lines
 }
 

@@ -7,10 +7,9 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
-use models::model::{Cluster, Delays, Held, Model, Moment, Replicas, Stored, Words};
+use models::model::{Cluster, Delays, Held, Model, Replicas, StateView, Words};
 use models::spans::SpanKind;
 use models::survivors::Survivors;
-use serde_json::Value;
 use sim_core::any::{AnyConfig, AnyNode};
 use sim_core::client::ClientConfig;
 use sim_core::client::level::Level;
@@ -19,7 +18,7 @@ use sim_core::network::NetworkConfig;
 use sim_core::observer::Watcher;
 use sim_core::peer::Peer;
 use sim_core::record::{Record, TraceSpan};
-use sim_core::recording::Glance;
+use sim_core::terminology::Terminology;
 use sim_core::time::{Span, Time};
 use sim_core::value::Call;
 use sim_core::world::limits::Pulse;
@@ -76,14 +75,12 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn cost(&self, states: States<'_, AnyNode>, at: Time) -> Option<f64>;
     /// See [`Model::survivors`].
     fn survivors(&self, states: States<'_, AnyNode>, at: Time) -> Option<Survivors>;
-    /// See [`Model::view`].
-    fn view(&self, node: &AnyNode, moment: &Moment) -> String;
-    /// See [`Model::view_json`].
-    fn view_json(&self, node: &AnyNode, moment: &Moment) -> Option<Value>;
-    /// See [`Model::glance`].
-    fn glance(&self, node: &AnyNode, glance: &mut Glance);
-    /// See [`Model::stored`].
-    fn stored(&self, disk: &Disk) -> Option<Stored>;
+    /// See [`Model::terminology`].
+    fn terminology(&self) -> Terminology;
+    /// [`Model::inspect`] for a node that is up.
+    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>);
+    /// [`Model::inspect`] for a node that is down.
+    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>);
     /// Runs the scenario in a world that is compiled for the model's nodes; `None` where the model does not promise speed.
     fn run_fast(&self, scenario: &Scenario, seed: u64, pulse: Option<&Arc<Pulse>>) -> Option<Record>;
 }

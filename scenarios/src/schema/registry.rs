@@ -32,6 +32,7 @@ use models::transaction::Transactions;
 use models::zab::Zab;
 use sim_core::describe::{Member, Shape};
 use sim_core::lists::CollectVec as _;
+use sim_core::terminology::Terminology;
 use sim_core::world::World;
 
 use super::CheckSpec;
@@ -93,6 +94,8 @@ pub(crate) struct Entry {
     pub(crate) settings: &'static str,
     /// The words of a model's nodes, if they are known beforehand.
     pub(crate) words: Option<Words>,
+    /// See [`Model::terminology`].
+    pub(crate) terminology: fn() -> Terminology,
 }
 
 impl Entry {
@@ -172,13 +175,27 @@ where
 
 fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
     let (settings, words) = (type_name::<M>(), M::WORDS);
-    let entry = Entry { name: M::NAME, summary: M::SUMMARY, shape: M::SHAPE, settings, words };
+    let entry = Entry {
+        name: M::NAME,
+        summary: M::SUMMARY,
+        shape: M::SHAPE,
+        settings,
+        words,
+        terminology: M::terminology,
+    };
     (entry, |text| read_variant::<M>(&text.with_brackets(), M::NAME).map(ModelSpec::new))
 }
 
 fn check<C: Check>() -> (Entry, Reader<OwnCheck>) {
     let (settings, words) = (type_name::<C>(), None);
-    let entry = Entry { name: C::NAME, summary: C::SUMMARY, shape: C::SHAPE, settings, words };
+    let entry = Entry {
+        name: C::NAME,
+        summary: C::SUMMARY,
+        shape: C::SHAPE,
+        settings,
+        words,
+        terminology: Terminology::new,
+    };
     (entry, |text| read_variant::<C>(&text.with_brackets(), C::NAME).map(OwnCheck::new))
 }
 

@@ -19,6 +19,10 @@ pub(super) struct Change {
     pub(super) after: String,
     /// Whether the field is worth a stop.
     pub(super) is_headline: bool,
+    /// Whether `after` is a committed log entry.
+    pub(super) is_committed: bool,
+    /// Whether the only change is that the entry became committed.
+    pub(super) is_commit: bool,
     /// Whether the node had just booted: what it lost was not on its disk.
     pub(super) is_boot: bool,
 }

@@ -1,12 +1,12 @@
 //! What the lines of a trace say, as data: their texts are for people.
 
-use checks::metrics::leads;
 use sim_core::any::{AnyMessage, AnyNode, AnyTimer};
 use sim_core::carried::Carried;
 use sim_core::machine::Machine;
 use sim_core::network::Drop;
 use sim_core::node::{Effect, Status};
 use sim_core::sorted::SortedMap;
+use sim_core::terminology::{RoleClass, Terminology};
 use sim_core::value::Value;
 use sim_core::words::in_words;
 
@@ -35,11 +35,12 @@ pub(super) struct Facts {
     /// The values that matter; empty for all.
     sought: Vec<Value>,
     all: SortedMap<u64, Fact>,
+    pub(super) terminology: Terminology,
 }
 
 impl Facts {
-    pub(super) fn seeking(sought: Vec<Value>) -> Facts {
-        Facts { sought, all: SortedMap::new() }
+    pub(super) fn seeking(sought: Vec<Value>, terminology: Terminology) -> Facts {
+        Facts { sought, all: SortedMap::new(), terminology }
     }
 
     pub(super) fn message(&mut self, line: u64, message: &AnyMessage) {
@@ -120,9 +121,14 @@ impl Facts {
         if let Some(Fact::Status(status)) = self.all.get(&line) { Some(*status) } else { None }
     }
 
+    /// The class of the role that a node takes in a line.
+    pub(super) fn class(&self, line: u64) -> Option<RoleClass> {
+        self.status(line).map(|status| self.terminology.class_of(status.role))
+    }
+
     /// Whether a node begins to lead in a line.
     pub(super) fn is_leading(&self, line: u64) -> bool {
-        self.status(line).is_some_and(|status| leads(status.role))
+        self.class(line).is_some_and(RoleClass::leads)
     }
 
     /// Whether a node measures this in a line.

@@ -3,6 +3,7 @@
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::node::Status;
 use sim_core::sorted::SortedMap;
+use sim_core::terminology::RoleClass;
 use sim_core::time::{Span, Time};
 use sim_core::trace::Line;
 
@@ -71,7 +72,9 @@ impl Teller<'_> {
         if lines.iter().any(|line| facts.is_leading(line.id)) {
             return;
         }
-        let wants = |line: &&Line| facts.status(line.id).is_some_and(|own| own.role.contains("candidate"));
+        let wants = |line: &&Line| {
+            matches!(facts.class(line.id), Some(RoleClass::PreCandidate | RoleClass::Candidate))
+        };
         let all: Vec<&Line> = lines.iter().filter(wants).collect_vec();
         let mut nodes: Vec<&str> = all.iter().map(|line| line.who.as_str()).collect_vec();
         nodes.order();
@@ -97,7 +100,8 @@ impl Teller<'_> {
         let mut candidates: SortedMap<&str, u64> = SortedMap::new();
         for line in &statuses {
             let Some(Status { role, epoch: term }) = seen.facts.status(line.id) else { continue };
-            if role == "candidate" {
+            let class = seen.facts.terminology.class_of(role);
+            if class == RoleClass::Candidate {
                 *candidates.entry(line.who.as_str()).or_default() += 1;
             }
             if won >= ELECTIONS_MAX {
@@ -106,8 +110,8 @@ impl Teller<'_> {
             }
             let led = statuses.iter().rev().find(|own| own.id < line.id && own.who == line.who);
             let reason = line.cause.map_or(String::new(), |cause| seen.reason(cause));
-            let text = match role {
-                "candidate" => format!("{} stands for election in term {term} {reason}", line.who),
+            let text = match class {
+                RoleClass::Candidate => format!("{} stands for election in term {term} {reason}", line.who),
                 _ if is_leading(line) => format!("{} becomes {role} of term {term}", line.who),
                 _ if led.is_some_and(|own| is_leading(own)) => format!("{} steps down {reason}", line.who),
                 _ => continue,

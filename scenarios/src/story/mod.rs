@@ -16,6 +16,7 @@ mod teller;
 mod ways;
 
 use serde::Serialize;
+use sim_core::recording::Field;
 use sim_core::time::Time;
 use sim_core::trace::Line;
 
@@ -52,8 +53,8 @@ pub struct Step {
 /// The story of a check that failed in a run.
 #[must_use]
 pub fn story(loaded: &Loaded, seed: u64, outcome: &Outcome, failed: &CheckResult) -> Story {
-    let subject = Subject::of(&loaded.scenario, &outcome.record, failed);
-    let wanted = |name: &str, item: &str| subject.is_about(name, item);
+    let subject = Subject::of(loaded, outcome, failed);
+    let wanted = |field: &Field| subject.is_about(field);
     let values = subject.values(&outcome.record.history.entries);
     let seen = Seen::of(loaded, seed, (&subject.keys, &subject.entries, values), &wanted);
     let mut teller = Teller::new(&seen, &outcome.record);

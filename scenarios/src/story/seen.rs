@@ -3,13 +3,14 @@
 use std::cell::RefCell;
 use std::ops::ControlFlow;
 
+use models::model::StateView;
 use sim_core::any::AnyNode;
 use sim_core::fingerprint::Fingerprint;
 use sim_core::lists::CollectVec as _;
 use sim_core::node::Work;
 use sim_core::observer::{Happening, Observer, Step};
 use sim_core::record::Violation;
-use sim_core::recording::Glance;
+use sim_core::recording::{Field, Glance};
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 use sim_core::trace::{Line, Trace};
@@ -38,8 +39,8 @@ pub(super) struct Seen {
     operations: SortedMap<u64, (u64, u64)>,
 }
 
-/// Which fields are remembered: name and item.
-pub(super) type Wanted<'a> = &'a dyn Fn(&str, &str) -> bool;
+/// Which fields are remembered.
+pub(super) type Wanted<'a> = &'a dyn Fn(&Field) -> bool;
 
 impl Seen {
     /// Runs a scenario. `keys` are the objects and `entries` the entries of logs that nodes show, and `values` are followed from
@@ -55,11 +56,11 @@ impl Seen {
         let trace = Trace::new(names(scenario, model), Time::ZERO, |line| lines.borrow_mut().push(line));
         let look = |node: &AnyNode| {
             let mut glance = Glance::new(keys.to_vec()).detailed(entries.to_vec());
-            model.glance(node, &mut glance);
+            model.inspect_node(node, &mut StateView::brief(&mut glance));
             glance
         };
         let (shown, changes, beliefs) = (SortedMap::new(), Vec::new(), Vec::new());
-        let facts = Facts::seeking(values);
+        let facts = Facts::seeking(values, model.terminology());
         let memory = Memory { look, wanted, lines: &lines, facts, event: None, shown, changes, beliefs };
         let mut both = (trace, memory);
         drive_until_panic(scenario, model, seed, Time::NEVER, Some(&mut both));
@@ -112,7 +113,7 @@ impl Seen {
             (&own.node, &own.field, &own.after) == (&change.node, &change.field, &change.after)
         };
         let mut earlier = self.changes.iter().take_while(|own| own.line < change.line);
-        change.after.ends_with('✓') && earlier.any(same)
+        change.is_committed && earlier.any(same)
     }
 
     /// What called the handler of an event, in words.
@@ -141,8 +142,8 @@ impl Seen {
     }
 }
 
-/// What a node shows: by name and item, the value and whether it is worth a stop.
-type Fields = SortedMap<(&'static str, String), (String, bool)>;
+/// What a node shows: its fields by name and item.
+type Fields = SortedMap<(&'static str, String), Field>;
 
 /// The observer that compares what nodes show.
 struct Memory<'a, L> {
@@ -187,16 +188,10 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
             return ControlFlow::Continue(());
         };
         let glance = (self.look)(state);
-        let headlines: Vec<&str> = glance.headlines().collect_vec();
         // Numbers that change all the time, such as a queue's length, say nothing of one failure.
-        let own = glance.fields().filter(|(name, item, _)| {
-            (!item.is_empty() || headlines.contains(name)) && (self.wanted)(name, item)
-        });
-        let mut now: Fields = own
-            .map(|(name, item, value)| {
-                ((name, item.to_string()), (value.to_string(), headlines.contains(&name)))
-            })
-            .collect();
+        let matters = |field: &&Field| (!field.item.is_empty() || field.is_headline) && (self.wanted)(field);
+        let own = glance.as_slice().iter().filter(matters);
+        let mut now: Fields = own.map(|field| ((field.name, field.item.clone()), field.clone())).collect();
         let name = || self.lines.borrow()[line as usize - 1].who.clone();
         let (node, before) = self.shown.entry(step.node.index()).or_insert_with(|| (name(), now.clone()));
         let belief: Vec<String> =
@@ -207,25 +202,34 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
         if last.unwrap_or_default() != belief {
             self.beliefs.push((line, node.clone(), belief));
         }
-        for (field, (value, is_headline)) in &*before {
-            if !now.contains_key(field) && is_out_of_sight(&glance, field) {
-                now.insert(field.clone(), (value.clone(), *is_headline));
+        for (key, field) in &*before {
+            if !now.contains_key(key) && is_out_of_sight(&glance, field) {
+                now.insert(key.clone(), field.clone());
             }
         }
-        let mut change = |field: &(&'static str, String), before: &str, after: &str, is_headline| {
-            let (node, field, before, after) = (node.clone(), field.clone(), before.into(), after.into());
-            self.changes.push(Change { line, at: step.at, node, field, before, after, is_headline, is_boot });
-        };
-        for (field, (value, is_headline)) in &now {
-            let old = before.get(field).map_or("", |(value, _)| value.as_str());
+        let nothing = Field::default();
+        let present = now.iter().map(|(key, new)| (key, before.get(key).unwrap_or(&nothing), new));
+        let gone =
+            before.iter().filter(|(key, _)| !now.contains_key(*key)).map(|(key, old)| (key, old, &nothing));
+        for (key, old, new) in present.chain(gone) {
+            let is_same_content = old.content() == new.content();
             // How far a log is committed, nodes learn anew after each start.
-            let is_known = is_boot && old.strip_suffix(" ✓") == Some(value);
-            if old != value && !is_known {
-                change(field, old, value, *is_headline);
+            let is_known = is_boot && old.is_committed;
+            if is_same_content && (old.is_committed == new.is_committed || is_known) {
+                continue;
             }
-        }
-        for (field, (value, is_headline)) in before.iter().filter(|(field, _)| !now.contains_key(*field)) {
-            change(field, value, "", *is_headline);
+            self.changes.push(Change {
+                line,
+                at: step.at,
+                node: node.clone(),
+                field: key.clone(),
+                before: old.value.clone(),
+                after: new.value.clone(),
+                is_headline: old.is_headline || new.is_headline,
+                is_committed: new.is_committed,
+                is_commit: is_same_content && new.is_committed,
+                is_boot,
+            });
         }
         *before = now;
         ControlFlow::Continue(())
@@ -233,8 +237,7 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
 }
 
 /// Whether an entry is no longer shown because later ones are: nodes show the end of a log.
-fn is_out_of_sight(glance: &Glance, (name, item): &(&'static str, String)) -> bool {
-    let Ok(number) = item.parse::<u64>() else { return false };
-    let mut others = glance.fields().filter(|(own, ..)| own == name);
-    others.any(|(_, other, _)| other.parse::<u64>().is_ok_and(|other| other > number))
+fn is_out_of_sight(glance: &Glance, field: &Field) -> bool {
+    field.index.is_some()
+        && glance.as_slice().iter().any(|other| other.name == field.name && other.index > field.index)
 }

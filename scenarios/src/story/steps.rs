@@ -68,7 +68,7 @@ pub(super) fn remembers(nodes: &[&str], items: &[&str], change: &Change, reason:
         return format!("{who} restart{s} and no longer know{s}: {field}{is} {before}");
     } else if is_nothing(&change.after) {
         format!("{who} delete{s} {field}{is} {before}")
-    } else if change.after.strip_suffix(" ✓") == Some(change.before.as_str()) {
+    } else if change.is_commit {
         return format!("{who} commit{s} {field}{is} {before}");
     } else if is_nothing(&change.before) || change.field.1.is_empty() || nodes.len() > 1 || items.len() > 1 {
         format!("{who}: {field}{is} {after}")

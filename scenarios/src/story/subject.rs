@@ -3,13 +3,17 @@
 use checks::verdict::{Verdict, Witness};
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::peer::Peer;
 use sim_core::record::Record;
+use sim_core::recording::Field;
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Micro, Value};
 
+use crate::involved::involved;
 use crate::judge::CheckResult;
-use crate::panics;
-use crate::schema::{CheckSpec, Scenario};
+use crate::load::Loaded;
+use crate::schema::CheckSpec;
+use crate::{panics, run};
 
 /// The most operations that a story tells.
 const OPERATIONS_MAX: usize = 4;
@@ -51,21 +55,18 @@ pub(super) struct Subject {
 
 impl Subject {
     /// What a failed check is about.
-    pub(super) fn of(scenario: &Scenario, record: &Record, failed: &CheckResult) -> Subject {
+    pub(super) fn of(loaded: &Loaded, outcome: &run::Outcome, failed: &CheckResult) -> Subject {
+        let (scenario, record) = (&loaded.scenario, &outcome.record);
         let spec = scenario.judged().find(|spec| spec.name() == failed.name);
         let witness = match &failed.verdict {
             Verdict::Fail(witness) => (**witness).clone(),
             _ => Witness::default(),
         };
-        let nodes = record.nodes.iter().map(|node| &node.name);
-        // What follows the model's own sentence is the time.
-        let detail = record.violation.as_ref().map_or(failed.detail.as_str(), |own| own.detail.as_str());
-        let is_named = |name: &&String| words(detail).any(|word| word == name.as_str());
         let mut subject = Subject {
             kind: Kind::Answers,
             operations: Vec::new(),
             keys: Vec::new(),
-            nodes: nodes.filter(is_named).cloned().collect_vec(),
+            nodes: Vec::new(),
             entries: Vec::new(),
             measure: None,
         };
@@ -79,15 +80,14 @@ impl Subject {
             None if failed.name == panics::CHECK => subject.kind = Kind::Panic,
             Some(CheckSpec::Invariants) => {
                 subject.kind = Kind::Step;
-                subject.entries = numbered(detail);
+                let involved = involved(loaded, outcome);
+                subject.nodes = involved.nodes.iter().map(|node| record.name_of(*node)).collect();
+                subject.entries = involved.entries;
             }
             Some(CheckSpec::Steady(_)) => subject.kind = Kind::Leaders,
             Some(CheckSpec::Agrees(_)) => {
                 subject.kind = Kind::Replicas;
-                let text = witness.story.join(" ");
-                let names = record.nodes.iter().map(|node| node.name.clone());
-                subject.nodes =
-                    names.filter(|name| words(&text).any(|word| word == name)).take(1).collect_vec();
+                subject.nodes = first_behind(record).map(|node| record.name_of(node)).into_iter().collect();
             }
             Some(CheckSpec::Share { from, until, .. }) => {
                 subject.kind = Kind::Failures;
@@ -179,13 +179,22 @@ impl Subject {
         own.flat_map(|entry| brought(entry).into_iter().chain(told(entry))).cloned().collect_vec()
     }
 
-    /// Whether a field of a node matters: its name, and which of several.
-    pub(super) fn is_about(&self, name: &str, item: &str) -> bool {
+    /// Whether a field of a node matters.
+    pub(super) fn is_about(&self, field: &Field) -> bool {
         match self.kind {
-            Kind::Step => item.is_empty() || self.entries.iter().any(|own| own.to_string() == item),
-            _ => name == "value" || item.parse::<u64>().is_err(),
+            Kind::Step => {
+                field.item.is_empty() || field.index.is_some_and(|index| self.entries.contains(&index))
+            }
+            _ => field.index.is_none(),
         }
     }
+}
+
+/// The first replica that lacks something at the end of the run.
+fn first_behind(record: &Record) -> Option<Peer> {
+    let end = record.measures.get("replicas_unsettled")?.last()?.at;
+    let behind = record.measures.get("replica_behind")?.iter();
+    behind.filter(|measure| measure.at == end && measure.value > 0).map(|measure| measure.node).min()
 }
 
 /// The operations that tell the story of many: those that ended last, and of these the one that took longest.
@@ -227,25 +236,4 @@ pub(super) fn told(entry: &Entry) -> Option<&Value> {
         Outcome::Ok(Answer::Value(value)) => Some(value),
         _ => None,
     }
-}
-
-/// The words of a sentence, without its punctuation.
-fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !(c.is_alphanumeric() || c == '_' || c == '-')).filter(|word| !word.is_empty())
-}
-
-/// The numbers of the entries that a sentence names.
-fn numbered(text: &str) -> Vec<u64> {
-    let mut found: Vec<u64> = Vec::new();
-    let all: Vec<&str> = words(text).collect_vec();
-    for pair in all.windows(2) {
-        let names = ["entry", "at", "instance", "index", "position", "slot", "sequence", "applied"];
-        if let Ok(number) = pair[1].parse()
-            && names.contains(&pair[0])
-            && !found.contains(&number)
-        {
-            found.push(number);
-        }
-    }
-    found
 }

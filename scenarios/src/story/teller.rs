@@ -249,7 +249,7 @@ impl<'a> Teller<'a> {
             self.record.marks.get(mark).is_some_and(|count| count * SELDOM <= self.record.events)
         };
         // Elections are told by their results.
-        let is_known = |mark: &str| ["elect", "pre-vote", "promoted"].iter().any(|part| mark.contains(part));
+        let is_known = |mark: &str| self.seen.facts.terminology.is_election_mark(mark);
         let mut seen: SortedSet<(&str, &str)> = SortedSet::new();
         let lines = &self.seen.lines[*first as usize - 1..end as usize];
         let marks: Vec<&Line> = lines

@@ -2,11 +2,15 @@
 
 use std::fmt::{self, Display, Write};
 
+use crate::terminology::conventions;
 use crate::time::Time;
 use crate::value::Key;
 
 /// The most bytes of a value; what is longer is cut.
 const VALUE_MAX: usize = 160;
+
+/// The suffix that shows people a committed log entry.
+pub(crate) const COMMITTED: &str = " ✓";
 
 /// The fields of one node at one moment. Models fill it after each step, so what they put in should be small and cheap.
 #[derive(Clone, Debug, Default)]
@@ -16,17 +20,66 @@ pub struct Glance {
     entries: Vec<u64>,
     agreements: Vec<(&'static str, String)>,
     pub(super) now: Time,
-    pub(super) fields: Vec<Shown>,
+    pub(super) fields: Vec<Field>,
 }
 
-/// One field.
+/// One field of a [`Glance`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Field {
+    /// The field's name.
+    pub name: &'static str,
+    /// The item's name in a field with several items, else empty.
+    pub item: String,
+    /// The item's index, in a field with numbered items.
+    pub index: Option<u64>,
+    /// The value for people. A committed log entry ends with a check mark.
+    pub value: String,
+    /// The term of a log entry.
+    pub term: Option<u64>,
+    /// Whether it is a committed log entry.
+    pub is_committed: bool,
+    /// Whether the player stops at its changes.
+    pub is_headline: bool,
+    /// The length of `value` without the check mark.
+    content_bytes: usize,
+}
+
+/// The position and state of a log entry, for [`Glance::log_entry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Shown {
-    pub(super) name: &'static str,
-    /// Which of several; empty where there is one.
-    pub(super) item: String,
-    pub(super) value: String,
-    pub(super) is_headline: bool,
+pub struct LogEntry {
+    index: u64,
+    is_committed: bool,
+    term: Option<u64>,
+    name: Option<String>,
+}
+
+impl Field {
+    /// The value without the check mark, so that an entry is equal before and after its commit.
+    #[must_use]
+    pub fn content(&self) -> &str {
+        self.value.get(..self.content_bytes).unwrap_or(&self.value)
+    }
+}
+
+impl LogEntry {
+    /// The entry at an index.
+    #[must_use]
+    pub fn new(index: u64, is_committed: bool) -> LogEntry {
+        LogEntry { index, is_committed, term: None, name: None }
+    }
+
+    /// Sets the term, in a protocol with Raft's log matching property. The player infers earlier entries from it.
+    #[must_use]
+    pub fn term(self, term: u64) -> LogEntry {
+        LogEntry { term: Some(term), ..self }
+    }
+
+    /// Sets the name that people see in place of the index.
+    #[must_use]
+    pub fn named(self, name: impl Display) -> LogEntry {
+        LogEntry { name: Some(name.to_string()), ..self }
+    }
 }
 
 impl Glance {
@@ -83,9 +136,28 @@ impl Glance {
         &self.agreements
     }
 
-    /// One of several values of a field: entry 12 of `log`.
+    /// One of several values of a field: the state of `n2` among the `members`.
     pub fn item(&mut self, name: &'static str, item: impl Display, value: impl Display) {
-        self.add(name, item.to_string(), value, false);
+        let field = self.add(name, item.to_string(), value, false);
+        // Models that do not call `indexed` and `log_entry` put these facts into the text.
+        field.index = conventions::index_of(&field.item);
+        let (content, term) = conventions::log_entry(&field.value);
+        (field.content_bytes, field.term) = (content.len(), term);
+        field.is_committed = field.content_bytes < field.value.len();
+    }
+
+    /// One of several numbered values of a field: the `high watermark` of partition 2.
+    pub fn indexed(&mut self, name: &'static str, index: u64, value: impl Display) {
+        self.add(name, index.to_string(), value, false).index = Some(index);
+    }
+
+    /// An entry of the log `name`.
+    pub fn log_entry(&mut self, name: &'static str, entry: LogEntry, content: impl Display) {
+        let field = self.add(name, entry.name.unwrap_or_else(|| entry.index.to_string()), content, false);
+        (field.index, field.term, field.is_committed) = (Some(entry.index), entry.term, entry.is_committed);
+        if entry.is_committed {
+            field.value.push_str(COMMITTED);
+        }
     }
 
     /// The value of an object.
@@ -99,16 +171,30 @@ impl Glance {
         self.fields.iter().map(|field| (field.name, field.item.as_str(), field.value.as_str()))
     }
 
+    /// The fields in their order.
+    #[must_use]
+    pub fn as_slice(&self) -> &[Field] {
+        &self.fields
+    }
+
     /// The names of the fields whose changes are worth a stop, in the same order.
     pub fn headlines(&self) -> impl Iterator<Item = &'static str> {
         self.fields.iter().filter(|field| field.is_headline).map(|field| field.name)
     }
 
-    fn add(&mut self, name: &'static str, item: String, value: impl Display, is_headline: bool) {
+    fn add(
+        &mut self,
+        name: &'static str,
+        item: String,
+        value: impl Display,
+        is_headline: bool,
+    ) -> &mut Field {
         let mut text = Short(String::new());
         // An error only says that there is no more room.
         let _ = write!(text, "{value}");
-        self.fields.push(Shown { name, item, value: text.0, is_headline });
+        let (content_bytes, last) = (text.0.len(), self.fields.len());
+        self.fields.push(Field { name, item, value: text.0, is_headline, content_bytes, ..Field::default() });
+        &mut self.fields[last]
     }
 }
 
@@ -131,7 +217,26 @@ impl Write for Short {
 
 #[cfg(test)]
 mod tests {
-    use super::{Glance, VALUE_MAX};
+    use super::{Glance, LogEntry, VALUE_MAX};
+
+    #[test]
+    fn a_log_entry_is_committed_whatever_its_text() {
+        let mut glance = Glance::default();
+        glance.log_entry("log", LogEntry::new(7, false), "t9 done ✓");
+        glance.log_entry("log", LogEntry::new(8, true).term(2).named("2/8"), "é".repeat(VALUE_MAX));
+        let [open, committed] = glance.as_slice() else { panic!("two fields") };
+        assert_eq!((open.is_committed, open.term, open.content()), (false, None, "t9 done ✓"));
+        assert_eq!((committed.is_committed, committed.index, committed.term), (true, Some(8), Some(2)));
+        assert_eq!(committed.value, format!("{} ✓", committed.content()));
+    }
+
+    #[test]
+    fn an_item_in_the_conventional_form_is_a_log_entry() {
+        let (mut typed, mut conventional) = (Glance::default(), Glance::default());
+        typed.log_entry("log", LogEntry::new(7, true).term(2), "t2 empty");
+        conventional.item("log", 7, "t2 empty ✓");
+        assert_eq!(typed.as_slice(), conventional.as_slice());
+    }
 
     #[test]
     fn long_values_are_cut_at_a_character() {

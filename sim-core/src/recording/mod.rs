@@ -4,6 +4,7 @@
 //! that is small, and a page reads it without building objects. Nothing here judges or prints. A recording covers a
 //! [`Part`] of a run and says which, for a run may have millions of events.
 
+mod annotations;
 mod glance;
 mod recorder;
 mod tracks;
@@ -14,7 +15,9 @@ use serde::Serialize;
 use crate::peer::Peer;
 use crate::time::Time;
 
-pub use self::glance::Glance;
+pub use self::annotations::Annotations;
+pub(crate) use self::glance::COMMITTED;
+pub use self::glance::{Field, Glance, LogEntry};
 pub use self::recorder::Recorder;
 pub use self::tracks::Track;
 

@@ -5,16 +5,18 @@
 
 use std::ops::ControlFlow;
 
+use super::annotations::{Entries, Entry};
 use super::tracks::Tracks;
-use super::{Glance, Part, Recording, code};
+use super::{Annotations, Glance, Part, Recording, code};
 use crate::fingerprint::Fingerprint;
 use crate::history::Outcome;
 use crate::machine::Machine;
 use crate::node::{Effect, Reply, RequestId, Work};
-use crate::observer::{Happening, Link, Observer, Step};
+use crate::observer::{Happening, Involved, Link, Observer, Step};
 use crate::peer::Peer;
 use crate::record::{Injection, Violation};
 use crate::sorted::SortedMap;
+use crate::terminology::Terminology;
 use crate::time::Time;
 use crate::trace::links::Links;
 use crate::trace::{Head, life_word};
@@ -34,6 +36,7 @@ pub struct Recorder<L> {
     links: Links,
     made: Recording,
     nodes: Vec<Tracks>,
+    entries: Entries,
     now: Time,
     /// The last event's instant and line.
     last: (Time, u64),
@@ -76,6 +79,7 @@ impl<L> Recorder<L> {
             links: Links::default(),
             made,
             nodes: Vec::new(),
+            entries: Entries::new(),
             now: Time::ZERO,
             last: (Time::ZERO, 0),
             base: None,
@@ -113,6 +117,20 @@ impl<L> Recorder<L> {
         }
         made.nodes = self.nodes.into_iter().map(Tracks::finish).collect();
         made
+    }
+
+    /// The same as [`Recorder::finish`], with the meaning of the recorded texts.
+    #[must_use]
+    pub fn finish_annotated(
+        mut self,
+        ended: Time,
+        terminology: &Terminology,
+        involved: &Involved,
+    ) -> (Recording, Annotations) {
+        let entries = std::mem::take(&mut self.entries);
+        let recording = self.finish(ended);
+        let annotations = Annotations::new(&recording, entries, terminology, involved);
+        (recording, annotations)
     }
 
     fn text(&mut self, text: &str) -> u32 {
@@ -298,6 +316,11 @@ impl<L> Recorder<L> {
         }
         for field in &shown {
             let value = self.text(&field.value);
+            if field.is_committed || field.term.is_some() {
+                self.entries
+                    .entry(value)
+                    .or_insert_with(|| Entry { content: field.content().into(), term: field.term });
+            }
             if field.is_headline && !self.made.headlines.contains(field.name) {
                 self.made.headlines.insert(field.name.to_string());
             }

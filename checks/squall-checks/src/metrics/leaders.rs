@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use sim_core::peer::Peer;
 use sim_core::record::{Life, Record, StatusChange};
+use sim_core::terminology::{RoleClass, Roles};
 use sim_core::time::{Span, Time};
 
 use super::{About, Metrics};
@@ -24,19 +25,10 @@ pub(super) const METRICS: &[About] = &[
     About::less("leaderless_share", "share of the time without a live leader, after the first one"),
 ];
 
-/// Roles that lead the replicas of data. A chain of one server has a "single" in place of a head.
-const LEADERS: [&str; 4] = ["leader", "primary", "head", "single"];
-/// Other roles that lead. Beside one of the above they only manage it, as a chain's master does.
-const MANAGERS: [&str; 5] = ["master", "coordinator", "sequencer", "proposer", "active"];
-
-fn is_among(roles: &[&str], role: &str) -> bool {
-    roles.iter().any(|other| other.eq_ignore_ascii_case(role))
-}
-
-/// Whether a role, by its word, leads.
+/// Whether a role's conventional class leads. [`Roles::of`] also knows the classes that a run's model declares.
 #[must_use]
 pub fn leads(role: &str) -> bool {
-    is_among(&LEADERS, role) || is_among(&MANAGERS, role)
+    Roles::default().class_of(role).leads()
 }
 
 /// How often a node became leader. The first leaders of a run, one for each partition or database, count as one.
@@ -99,8 +91,10 @@ struct Leadership<'r> {
 
 impl<'r> Leadership<'r> {
     fn of(record: &'r Record) -> Leadership<'r> {
-        let has_leaders = record.statuses.iter().any(|status| is_among(&LEADERS, &status.role));
-        let roles: &[&str] = if has_leaders { &LEADERS } else { &MANAGERS };
+        let roles = Roles::of(record);
+        let has_leaders =
+            record.statuses.iter().any(|status| roles.class_of(&status.role) == RoleClass::Leader);
+        let leading = if has_leaders { RoleClass::Leader } else { RoleClass::Coordinator };
         let crashes =
             record.lives.iter().filter(|change| matches!(change.life, Life::Crashed | Life::Halted));
         let mut crashes = crashes.peekable();
@@ -112,7 +106,7 @@ impl<'r> Leadership<'r> {
             }) {
                 leadership.crash(crash.at, crash.node);
             }
-            if is_among(roles, &status.role) {
+            if roles.class_of(&status.role) == leading {
                 leadership.claim(record, status);
             } else {
                 leadership.step_down(status.at, status.node);

@@ -2,6 +2,7 @@
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::{Life, Record};
+use sim_core::terminology::Roles;
 
 use super::About;
 use crate::metrics::{IDENTITIES, Metrics};
@@ -48,7 +49,10 @@ pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
     let lives = |life: Life| record.lives.iter().filter(|change| change.life == life).count() as f64;
     put("crashes", lives(Life::Crashed));
     put("halts", lives(Life::Halted));
-    let quantities = record.measures.iter().filter(|(name, _)| !IDENTITIES.contains(&name.as_str()));
+    let quantities = record
+        .measures
+        .iter()
+        .filter(|(name, _)| !IDENTITIES.contains(&name.as_str()) && !Roles::is_declaration(name));
     for (name, list) in quantities {
         let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect_vec();
         values.sort_unstable();

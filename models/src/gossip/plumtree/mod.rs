@@ -17,13 +17,13 @@ pub mod views;
 
 use std::sync::Arc;
 
-use sim_core::recording::Glance;
+use sim_core::terminology::Terminology;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
 pub use self::config::{Plumtree, Tree};
 use self::node::{PlumtreeNode, Shared};
-use crate::model::{Cluster, Model, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
 impl Model for Plumtree {
     type Node = PlumtreeNode;
@@ -51,7 +51,18 @@ impl Model for Plumtree {
         cluster.alike(Arc::new(Shared { settings: self.clone() }))
     }
 
-    fn glance(node: &PlumtreeNode, glance: &mut Glance) {
-        node.glance(glance);
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .label("payload", "GOSSIP")
+            .label("ihave", "IHAVE")
+            .label("graft", "GRAFT")
+            .label("prune", "PRUNE")
     }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+    }
+
+    crate::frozen::views::deprecated_views!();
 }

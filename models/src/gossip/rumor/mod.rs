@@ -18,14 +18,13 @@ pub mod node;
 use std::sync::Arc;
 
 use sim_core::network::NetworkConfig;
-use sim_core::recording::Glance;
 use sim_core::time::Span;
 use sim_core::value::Call;
 use sim_core::world::NodeGroup;
 
 pub use self::config::{Exchange, Feedback, Interest, Pace, Rumor};
 use self::node::{RumorNode, Shared};
-use crate::model::{Cluster, Model, Words};
+use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
 impl Model for Rumor {
     type Node = RumorNode;
@@ -61,7 +60,10 @@ impl Model for Rumor {
         cluster.alike(Arc::new(Shared { settings: self.clone(), nodes: cluster.nodes, interval }))
     }
 
-    fn glance(node: &RumorNode, glance: &mut Glance) {
-        node.glance(glance);
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
     }
+
+    crate::frozen::views::deprecated_views!();
 }

@@ -10,7 +10,7 @@ mod prefix;
 
 use std::ops::ControlFlow;
 
-use sim_core::observer::{Observer, Step};
+use sim_core::observer::{Involved, Observer, Step};
 use sim_core::peer::Peer;
 use sim_core::record::Violation;
 use sim_core::sorted::SortedMap;
@@ -36,6 +36,8 @@ pub struct Invariants {
     applied: Prefix,
     /// The terms in which places were committed: each from this place on.
     commit_terms: Vec<(Index, Term)>,
+    /// The nodes and entries of the last violation.
+    involved: Option<Involved>,
 }
 
 /// What a step may change that concerns the properties: if all of it is as it was, they hold as they did.
@@ -129,6 +131,10 @@ impl Moment<'_> {
 impl Observer<RaftNode> for Invariants {
     const NODES_ONLY: bool = true;
 
+    fn involved(&self) -> Option<Involved> {
+        self.involved.clone()
+    }
+
     #[inline(always)]
     fn after(&mut self, step: &Step<'_, RaftNode>) -> Flow {
         let Some(state) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
@@ -210,6 +216,7 @@ impl Invariants {
         match self.leaders.insert(term, now.node) {
             Some(other) if other != now.node => {
                 let detail = format!("{} and {other} were both elected leader in term {term}", now.node);
+                self.involved = Some(Involved::new([now.node, other], []));
                 now.broken(0, detail)
             }
             _ => ControlFlow::Continue(()),
@@ -229,7 +236,7 @@ impl Invariants {
                 && let Some(position) = log.position(index)
                 && let Known::Differs(by) = self.held.hold(position, chain, now.node)
             {
-                return log_differs(now, position, by);
+                return log_differs(now, position, by, &mut self.involved);
             }
             chain = next;
         }
@@ -240,7 +247,7 @@ impl Invariants {
     #[cold]
     #[inline(never)]
     fn log_rewritten(
-        &self,
+        &mut self,
         now: &Moment<'_>,
         before: Glance,
         leading: bool,
@@ -263,6 +270,7 @@ impl Invariants {
                 same + 1,
                 before.last
             );
+            self.involved = Some(Involved::new([now.node], [same + 1]));
             now.broken(1, detail)?;
         }
         ControlFlow::Continue((same, chain))
@@ -277,7 +285,7 @@ impl Invariants {
         self.has_committed(now, end)
     }
 
-    fn has_committed(&self, now: &Moment<'_>, end: Index) -> Flow {
+    fn has_committed(&mut self, now: &Moment<'_>, end: Index) -> Flow {
         let log = now.state.log();
         if end <= log.base().index || log.chain_at(end) == self.committed.at(end) {
             return ControlFlow::Continue(());
@@ -292,6 +300,7 @@ impl Invariants {
             terms.map_or(0, |(_, term)| *term),
             if first > log.last_index() { "nothing".to_string() } else { now.entry(first) }
         );
+        self.involved = Some(Involved::new([now.node, by], [first]));
         now.broken(3, detail)
     }
 
@@ -336,10 +345,11 @@ impl Invariants {
     /// Up to here others have applied something else.
     #[cold]
     #[inline(never)]
-    fn applied_differs(&self, now: &Moment<'_>, end: Index) -> Flow {
+    fn applied_differs(&mut self, now: &Moment<'_>, end: Index) -> Flow {
         let first = self.applied.first_difference(now.state.log(), end);
         let by = self.applied.by(first);
         let detail = format!("{} applied {}, and {by} another entry at {first}", now.node, now.entry(first));
+        self.involved = Some(Involved::new([now.node, by], [first]));
         now.broken(4, detail)
     }
 }
@@ -347,7 +357,13 @@ impl Invariants {
 /// Another log holds, or held, something else of the same term at the same place.
 #[cold]
 #[inline(never)]
-fn log_differs(now: &Moment<'_>, Position { index, term, .. }: Position, by: Peer) -> Flow {
+fn log_differs(
+    now: &Moment<'_>,
+    Position { index, term, .. }: Position,
+    by: Peer,
+    involved: &mut Option<Involved>,
+) -> Flow {
+    *involved = Some(Involved::new([now.node, by], [index]));
     let whose = if by == now.node {
         format!("{by} had an entry of term {term} at {index} before and has one now")
     } else {

@@ -1,0 +1,3 @@
+//! Code that only keeps older public items working.
+
+pub(crate) mod views;
