@@ -56,8 +56,10 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, Trouble> {
     let again = format!("{} --why", command("replay", &args.scenario.scenario, &args.scenario.set, seed));
     let told = |failed: &CheckResult, story: &Story| {
         if !args.json {
+            let mut story = story.clone();
+            scenarios::label_messages(&loaded, seed, &mut story.lines);
             *trouble.lock().unwrap_or_else(PoisonError::into_inner) =
-                output::print(&beginning(failed, story, &again)).err();
+                output::print(&beginning(failed, &story, &again)).err();
         }
     };
     let found = match diagnose(&loaded, seed, args.check.as_deref(), &told, stop) {

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use reports::{
-    ComparedMetric, ComparedPolicy, Distributions, Failure, Finding, MetricOverSeeds, Played, Run, Source,
+    ComparedMetric, ComparedPolicy, Distributions, Failure, Finding, MetricOverSeeds, Played, Player, Run,
+    Source,
 };
 use scenarios::capsule::{CAPSULE, Capsule};
 use scenarios::checks::format::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
@@ -14,7 +15,7 @@ use scenarios::compare::{Comparison, MetricComparison};
 use scenarios::explore::Exploration;
 use scenarios::limits::CHECK;
 use scenarios::plain::{file_argument, quoted};
-use scenarios::recording::{self, Recording};
+use scenarios::recording::{self, Annotations, Recording};
 use scenarios::replay::command;
 use scenarios::run::{History, Outcome, Part, Record, RunOptions, run};
 use scenarios::sim_core::lists::CollectVec as _;
@@ -25,6 +26,8 @@ use serde::{Deserialize, Serialize};
 use crate::own::{self, HISTORY_EDN, HISTORY_JSON, RECORD};
 use crate::trouble::{Trouble, cannot};
 use crate::{atomic_write, service_csv};
+
+type Recorded = (Recording, Annotations);
 
 /// A run as it is kept: enough to show it again.
 #[derive(Serialize, Deserialize)]
@@ -55,7 +58,7 @@ pub fn write_run(
     from: Option<Time>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, Trouble> {
-    let recording = recording::record(loaded, &outcome, from);
+    let recording = recording::record_annotated(loaded, &outcome, from);
     write_recorded(loaded, outcome, recording.as_ref(), dir)
 }
 
@@ -68,7 +71,7 @@ pub fn write_part(part: Part, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
 fn write_recorded(
     loaded: &Loaded,
     outcome: Outcome,
-    recording: Option<&Recording>,
+    recording: Option<&Recorded>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, Trouble> {
     atomic_write::make_dir(dir)?;
@@ -163,7 +166,7 @@ pub fn show_again(dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
 }
 
 /// Records a run that was written before, if this build still gives the same one.
-fn record_again(kept: &Kept, dir: &Path) -> Option<(Recording, Loaded)> {
+fn record_again(kept: &Kept, dir: &Path) -> Option<(Recorded, Loaded)> {
     let text = files::read(&dir.join(CAPSULE)).ok()?;
     let capsule = Capsule::parse(&text, CAPSULE).ok()?;
     let outcome = run(&capsule.loaded, capsule.seed, &RunOptions::default());
@@ -171,7 +174,7 @@ fn record_again(kept: &Kept, dir: &Path) -> Option<(Recording, Loaded)> {
         say!("squall: this build runs the scenario differently; the page has no player");
         return None;
     }
-    let recording = recording::record(&capsule.loaded, &outcome, None)?;
+    let recording = recording::record_annotated(&capsule.loaded, &outcome, None)?;
     Some((recording, capsule.loaded))
 }
 
@@ -189,7 +192,7 @@ fn findings(checks: Vec<KeptCheck>) -> Vec<Finding> {
     checks.into_iter().map(finding).collect_vec()
 }
 
-fn show(kept: Kept, recorded: Option<(&Recording, &Loaded)>, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
+fn show(kept: Kept, recorded: Option<(&Recorded, &Loaded)>, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     let findings = findings(kept.checks);
     let run = Run {
         record: &kept.record,
@@ -201,7 +204,7 @@ fn show(kept: Kept, recorded: Option<(&Recording, &Loaded)>, dir: &Path) -> Resu
         is_slide: false,
     };
     let written = match recorded {
-        Some((recording, loaded)) => {
+        Some(((recording, annotations), loaded)) => {
             let played = Played {
                 recording,
                 notes: &loaded.opening().paragraphs("run", &loaded.name),
@@ -210,12 +213,10 @@ fn show(kept: Kept, recorded: Option<(&Recording, &Loaded)>, dir: &Path) -> Resu
             };
             let source =
                 Source { text: &loaded.text, overrides: &loaded.overrides, build: scenarios::build() };
+            let player = Player::new(played, annotations);
             // The engine in a page knows the built-in models only.
-            if registry::is_extended() {
-                reports::write_played(&run, &played, dir)
-            } else {
-                reports::write_live(&run, &played, &source, dir)
-            }
+            let player = if registry::is_extended() { player } else { player.live(&source) };
+            reports::write_player(&run, &player, dir)
         }
         None => reports::write_run(&run, dir),
     };

@@ -20,6 +20,7 @@ mod maelstrom;
 mod odd_values;
 mod other_builds;
 mod regressions;
+mod renamed_roles;
 mod studies;
 mod tidy;
 mod typos;

@@ -21,8 +21,8 @@ export function color(name) {
 const own = (name) => [...name].reduce((sum, letter) => (sum * 31 + letter.codePointAt(0)) % 9973, 7) % KINDS;
 
 /** The place of each kind of message among the colours. A reply has its question's, and frequent kinds do not share one. */
-export function shadesOf({ texts, flights }) {
-  const family = (kind) => texts[kind].replace(/ reply$/, '');
+export function shadesOf({ texts, flights, requestKinds }) {
+  const family = (kind) => requestKinds.get(texts[kind]) ?? texts[kind];
   const count = new Map();
   const kinds = new Set();
   for (const { kind } of flights.all) {

@@ -16,7 +16,7 @@ export function kindButtons(box, run, kinds, changed) {
     button.setAttribute('aria-pressed', 'true');
     const dot = button.appendChild(document.createElement('i'));
     dots.push(() => { dot.style.background = kindColor(shade); });
-    button.append(run.texts[kind] || 'requests');
+    button.append(run.label(kind) || 'requests');
     button.addEventListener('click', () => {
       const isHidden = !hidden.delete(kind);
       if (isHidden) hidden.add(kind);

@@ -8,29 +8,21 @@ import { after } from './time.js';
 /** What stands for an entry that the recording does not tell. */
 export const UNKNOWN = '…';
 
-/** An entry as servers show it: `t3 write x1 5 ✓`. */
-const ENTRY = /^t(\d+) (.*?)( ✓)?$/;
-
-const read = (text) => {
-  const [, term, content] = ENTRY.exec(text) ?? [];
-  return term === undefined ? null : { term: Number(term), text: `t${term} ${content}` };
+/** The entry that a field's value shows, if it has a term. */
+const read = (run, value) => {
+  const { term = null, content } = run.logEntries.get(value) ?? {};
+  return term === null ? null : { term, text: content };
 };
 
-/** Whether a field's value is an entry of a log. */
-export const isEntry = (value) => ENTRY.test(value);
-
-/** The places that violations name: `without the entry 388`, `another entry at 4`. */
-export function accusedEntries({ document }) {
-  const headlines = document.checks.filter(({ verdict }) => verdict === 'fail').map(({ headline }) => headline);
-  const named = headlines.map((text) => /\bentr(?:y|ies) (?:of term \d+ )?(?:at )?(\d+)/.exec(text)?.[1]);
-  return named.filter(Boolean).map(Number);
-}
+/** Whether a field's value is an entry of a log with terms. */
+export const isEntry = (run, value) => read(run, value) !== null;
 
 export class Logs {
   constructor(run) {
     /** By index and term: the entry's text, and the term of the entry before it; -1 where servers differ in it. */
     this.entries = new Map();
-    const known = run.texts.map(read);
+    this.run = run;
+    const known = run.texts.map((text) => read(run, text));
     const places = new Map(run.fields.map(([name, item], field) => [field, name === 'log' ? Number(item) : NaN]));
     for (const tracks of run.tracks) {
       const log = new Map(tracks.map((track) => [places.get(track.field), track]));
@@ -61,17 +53,17 @@ export class Logs {
 
   /**
    * What a server has at some places before the first entry that it shows, which is `text` at `first`. `committed` says how far it
-   * knows its log to be committed. Answers the texts by place, `UNKNOWN` where the recording does not tell.
+   * knows its log to be committed. Answers `value` and `content` by place, `UNKNOWN` where the recording does not tell.
    */
   before(first, text, committed, places) {
     const found = new Map();
     const least = Math.min(...places);
-    let term = read(text)?.term;
+    let term = read(this.run, text)?.term;
     for (let index = first - 1; index >= least; index -= 1) {
       term = this.entries.get(index + 1)?.get(term)?.before;
       if (!places.has(index)) continue;
       const known = this.entries.get(index)?.get(term)?.text ?? UNKNOWN;
-      found.set(index, known !== UNKNOWN && index <= committed ? `${known} ✓` : known);
+      found.set(index, { value: known !== UNKNOWN && index <= committed ? `${known} ✓` : known, content: known });
     }
     return found;
   }

@@ -2,7 +2,7 @@
 
 import { tell } from './about.js';
 import { address, missing, readAddress, recordedFrom } from './address.js';
-import { beatsOf, eventOf, instants } from './beats.js';
+import { eventOf, instants } from './beats.js';
 import { onTheme, readColors, shadesOf } from './colors.js';
 import { buttons, jumps, keys, kindButtons, nodeFilter, speeds } from './controls.js';
 import { resolved } from './commands.js';
@@ -67,7 +67,7 @@ class Page {
     [this.run, this.live] = [run, live];
     this.over = new AbortController();
     this.selected = null;
-    this.beats = beatsOf(run);
+    this.beats = run.document.steps;
     this.cursor = new Cursor(run, this.beats, () => this.changed());
     const kinds = shadesOf(run);
     const select = (thing) => this.select(thing);
@@ -127,7 +127,7 @@ class Page {
   /** Ends this page, and answers what the next one goes on with. */
   end() {
     const { cursor, selected, run } = this;
-    const hidden = [...this.filter.hidden].map((kind) => run.texts[kind]);
+    const hidden = [...this.filter.hidden].map((kind) => run.label(kind));
     const sent = selected?.flight === undefined ? null : run.events.line[run.flights.all[selected.flight].sent];
     const kept = {
       time: cursor.time, isPlaying: cursor.isPlaying, sent, selected: sent === null ? selected : null, hidden,

@@ -16,10 +16,9 @@ const CLIENT = 7;
 const fieldOf = ([name, item]) => `${name} ${item}`;
 
 /** The field with the object that a violation is about, such as `value x7` for a stale read of x7. */
-function accusedField({ document, fields, operationAt }) {
-  const places = document.checks.flatMap(({ operations }) => operations);
-  const words = new Set(places.flatMap((place) => operationAt.get(place)?.asked.split(/\W+/) ?? []));
-  const field = fields.find(([name, item]) => name === 'value' && words.has(item));
+function accusedField({ document, fields }) {
+  const objects = new Set(document.checks.flatMap((check) => check.objects));
+  const field = fields.find(([name, item]) => name === 'value' && objects.has(item));
   return field ? fieldOf(field) : null;
 }
 
@@ -110,7 +109,7 @@ export class Ring {
     if (isLost && gone >= 0.5) this.sheet.cross(x, y, size, paint);
     else this.sheet.circle(x, y, size, { fill: paint, stroke: flight.isLate ? color('late') : color('paper'), width: flight.isLate ? 3 : 1.5 });
     if (flight.fate === FATE.again) this.sheet.circle(x, y, size + 4, { stroke: paint, width: 2 });
-    const word = this.run.texts[flight.kind] || (flight.from < 0 ? 'request' : 'reply');
+    const word = this.run.label(flight.kind) || (flight.from < 0 ? 'request' : 'reply');
     if (isLabelled) {
       // On the side where the nearer end is not.
       const isRight = x >= (share < 0.5 ? from : to).x;

@@ -62,6 +62,11 @@ export class Run {
     this.nodes = document.node_count;
     const { recording, statuses, lives } = document;
     this.texts = recording.texts;
+    const { labels, requests, entries } = document.annotations;
+    this.kindLabels = new Map(Object.entries(labels));
+    this.requestKinds = new Map(Object.entries(requests));
+    /** The texts that are log entries, each with its `content` and `term`. */
+    this.logEntries = new Map(Object.entries(entries).map(([text, entry]) => [this.texts[text], entry]));
     this.from = recording.from;
     this.until = recording.until;
     this.events = eventsOf(recording);
@@ -115,6 +120,11 @@ export class Run {
     if (peer === 0) return '';
     const known = peer > 0 ? this.document.nodes[peer - 1]?.name : this.document.clients[-peer - 1];
     return known ?? (peer > 0 ? `n${peer - 1}` : `c${-peer - 1}`);
+  }
+
+  /** The name that people see for a kind of message, which is an index into `texts`. */
+  label(kind) {
+    return this.kindLabels.get(this.texts[kind]) ?? this.texts[kind];
   }
 
   /** The last event at an instant or before; -1 for none. */

@@ -1,6 +1,6 @@
 // The replicas side by side: a column for each node, a row for each field; what differs from the others stands out.
 
-import { accusedEntries, isEntry, Logs, UNKNOWN } from './logs.js';
+import { isEntry, Logs, UNKNOWN } from './logs.js';
 
 /** The most columns; of more nodes, those that take part are shown. */
 const COLUMNS_MAX = 12;
@@ -27,12 +27,10 @@ function usual(values) {
   return second && second[1] === first[1] ? null : first?.[0] ?? null;
 }
 
-const plain = (value) => value?.replace(/ ✓$/, '');
-
 export class States {
   constructor(box, run, select) {
     [this.box, this.run, this.select] = [box, run, select];
-    this.accused = accusedEntries(run);
+    this.accused = run.document.annotations.violated_entries;
     /** Made when it is needed, for it takes a while in a long run. */
     this.logs = null;
     this.known = '';
@@ -57,14 +55,14 @@ export class States {
       for (const [name, item, value, since] of this.run.shown(node, event)) {
         const key = JSON.stringify([name, item]);
         if (!rows.has(key)) rows.set(key, { name, item, cells: [] });
-        rows.get(key).cells[column] = { value, since };
+        rows.get(key).cells[column] = { value, content: this.run.logEntries.get(value)?.content ?? value, since };
       }
     });
     const groups = new Map();
     for (const row of rows.values()) groups.set(row.name, [...(groups.get(row.name) ?? []), row]);
     return [...groups.values()].flatMap((group) => {
       group.sort((a, b) => a.item.localeCompare(b.item, 'en', { numeric: true }));
-      const isLog = group[0].name === 'log' && group.some(({ cells }) => cells.some((cell) => cell && isEntry(cell.value)));
+      const isLog = group[0].name === 'log' && group.some(({ cells }) => cells.some((cell) => cell && isEntry(this.run, cell.value)));
       return isLog ? this.log(group, columns, rows.get(JSON.stringify(['committed', '']))) : group.slice(-ITEMS_MAX);
     });
   }
@@ -88,7 +86,7 @@ export class States {
       if (Math.min(...wanted) >= first) return;
       this.logs ??= new Logs(this.run);
       const found = this.logs.before(first, all.get(first)?.cells[column]?.value ?? '', reached, wanted);
-      found.forEach((value, index) => { all.get(index).cells[column] = { value, since: -1 }; });
+      found.forEach((cell, index) => { all.get(index).cells[column] = { ...cell, since: -1 }; });
     });
     return [...wanted].map((index) => ({ ...all.get(index), isSpare: others.has(index) }));
   }
@@ -164,7 +162,7 @@ export class States {
     // Only what should be alike is compared: objects, members, and entries at the same place of a log.
     const isShared = ['value', 'log', 'members'].includes(name);
     const isCompared = (cell) => isShared && cell && ![UNKNOWN, NOTHING].includes(cell.value);
-    const common = usual(cells.filter(isCompared).map(({ value }) => plain(value)));
+    const common = usual(cells.filter(isCompared).map(({ content }) => content));
     columns.forEach((_, column) => {
       const cell = row.insertCell();
       const own = cells[column];
@@ -173,7 +171,7 @@ export class States {
       if (!own) return;
       // Entries of a log may be cut.
       if (name === 'log') cell.title = own.value;
-      cell.classList.toggle('odd', isCompared(own) && plain(own.value) !== common);
+      cell.classList.toggle('odd', isCompared(own) && own.content !== common);
       cell.classList.toggle('fresh', own.since === view.step);
       cell.classList.toggle('away', lives[column] === 'down');
     });

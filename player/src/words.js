@@ -32,12 +32,12 @@ const asked = (run, place) => run.operationAt.get(place)?.asked ?? 'an operation
 
 const SAID = {
   [IS.boot]: (run, e) => `${e.who} starts`,
-  [IS.message]: (run, e) => `${e.who} receives ${e.word} from ${e.peer}`,
+  [IS.message]: (run, e) => `${e.who} receives ${e.label} from ${e.peer}`,
   [IS.timer]: (run, e) => `${e.who}: timer${e.text ? ` “${e.text}”` : ''}`,
   [IS.request]: (run, e) => `${e.who} receives “${asked(run, e.number)}” from ${e.peer}`,
   [IS.synced]: (run, e) => `${e.who}: disk write is ${e.text}`,
   [IS.faster]: (run, e) => `${e.who} is fast again`,
-  [IS.drop]: (run, e) => `${e.word} from ${e.peer} to ${e.who} is lost: ${e.text}`,
+  [IS.drop]: (run, e) => `${e.label} from ${e.peer} to ${e.who} is lost: ${e.text}`,
   [IS.invoke]: (run, e) => {
     const operation = run.operationAt.get(e.number);
     return operation ? `${run.name(operation.client) || `process ${operation.process}`} begins “${operation.asked}”` : 'an operation begins';
@@ -55,7 +55,7 @@ const SAID = {
   [IS.halted]: (run, e) => `${e.who} stops itself`,
   [IS.pause]: (run, e) => `${e.who} is paused`,
   [IS.resume]: (run, e) => `${e.who} goes on`,
-  [IS.send]: (run, e) => `${e.who} sends ${e.word} to ${e.peer}`,
+  [IS.send]: (run, e) => `${e.who} sends ${e.label} to ${e.peer}`,
   [IS.reply]: (run, e) => `${e.who} replies to ${e.peer}: ${e.text || e.word}`,
   [IS.mark]: (run, e) => `${e.who}: ${e.word}`,
   [IS.status]: (run, e) => status(run, e.who, { role: e.word, epoch: e.number }),
@@ -67,7 +67,7 @@ export function read(run, i) {
   const { events, texts } = run;
   return {
     what: events.what[i], who: run.name(events.who[i]), peer: run.name(events.peer[i]), word: texts[events.word[i]],
-    text: texts[events.text[i]], number: events.number[i],
+    label: run.label(events.word[i]), text: texts[events.text[i]], number: events.number[i],
   };
 }
 
@@ -100,7 +100,7 @@ export function effects(run, event) {
       if (run.headlines.has(name) && value) all.push(`${run.name(who[event])} ${name} ${item}${value}`);
     }
   }
-  for (const [kind, to] of sent) all.push(`sends ${run.texts[kind]} to ${listed(to)}`);
+  for (const [kind, to] of sent) all.push(`sends ${run.label(kind)} to ${listed(to)}`);
   return all;
 }
 

@@ -97,7 +97,7 @@ test('a word leaves only what mentions it', async () => {
   for (let i = 0; i < 5; i += 1) {
     await player.press('Shift+ArrowRight');
     const [said, hash] = [await player.said(), await player.page.evaluate(() => location.hash)];
-    assert.match(said, /x0|append/, `${hash}: ${said}`);
+    assert.match(said, /x0|AppendEntries/, `${hash}: ${said}`);
   }
   await player.end();
 });

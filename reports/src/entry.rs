@@ -7,12 +7,13 @@ use sim_core::lists::CollectVec as _;
 
 use crate::case::Case;
 use crate::comparison::Comparison;
+pub use crate::frozen::player::{write_live, write_played};
 use crate::input::{Distributions, Run};
-use crate::page::{Picture, exploration_page, live_page, played_page, run_page};
+use crate::page::{Picture, below, exploration_page, run_page};
 use crate::paint::dark;
 pub use crate::pictures::run_pictures;
 use crate::pictures::{WITNESSES_MAX, witness_file};
-use crate::play::{Played, Source};
+use crate::play::Player;
 use crate::plots::candidates::candidates;
 use crate::plots::distributions::distributions;
 use crate::plots::effect::effect;
@@ -80,21 +81,8 @@ pub fn write_run(run: &Run<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportErr
 ///
 /// # Errors
 /// As of [`write_run`].
-pub fn write_played(run: &Run<'_>, played: &Played<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
-    write(run, |pictures| played_page(run, played, pictures), folder)
-}
-
-/// The same with the run's scenario. If `player/build` compiled the engine, the page can change the run.
-///
-/// # Errors
-/// As of [`write_run`].
-pub fn write_live(
-    run: &Run<'_>,
-    played: &Played<'_>,
-    source: &Source<'_>,
-    folder: &Path,
-) -> Result<Vec<PathBuf>, ReportError> {
-    write(run, |pictures| live_page(run, played, source, pictures), folder)
+pub fn write_player(run: &Run<'_>, player: &Player<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    write(run, |pictures| below(&player.section(run), run, pictures), folder)
 }
 
 fn write(

@@ -3,12 +3,14 @@
 //! Lanes of thousands of changes are reduced to what a pixel can show, the more important role winning.
 
 use sim_core::lists::CollectVec as _;
+use sim_core::terminology::Roles;
 
 use crate::canvas::{Canvas, Fill, Hatch, Paint, Rect};
 use crate::chart::Chart;
+pub use crate::frozen::roles::pictures::{LanePaint, key, look};
 use crate::lanes::{Lane, Lanes, Running, Segment};
 use crate::number::{instant, whole};
-use crate::style::{ALARM, BLUE, INK, MUTED, ORANGE, PAPER, PAUSED, RoleStyle, SMALL, leads, rises};
+use crate::style::{ALARM, BLUE, INK, MUTED, ORANGE, PAPER, PAUSED, RoleStyle, SMALL};
 use crate::text::first_fit;
 
 /// Lanes of more segments than this are reduced to pixels.
@@ -20,9 +22,10 @@ const TIPS_MAX: usize = 200;
 const CRASHES_MAX: usize = 40;
 
 /// What painting a lane needs to know of the picture.
-pub struct LanePaint<'a> {
+pub(crate) struct LanePainter<'a> {
     /// All lanes, for the names of roles.
     pub lanes: &'a Lanes,
+    pub roles: &'a Roles,
     /// The time axis.
     pub chart: &'a Chart,
     /// `term`, `view` or `epoch`.
@@ -36,9 +39,8 @@ fn is_down(segment: &Segment) -> bool {
 }
 
 /// The look of a segment, and its rank where there is room for one only.
-#[must_use]
-pub fn look(lanes: &Lanes, segment: &Segment) -> RoleStyle {
-    let role = RoleStyle::of(lanes.role(segment), segment.role.saturating_sub(1));
+pub(crate) fn segment_style(lanes: &Lanes, roles: &Roles, segment: &Segment) -> RoleStyle {
+    let role = RoleStyle::of_role(roles, lanes.role(segment), segment.role.saturating_sub(1));
     match segment.running {
         Running::Up => role,
         Running::Paused => RoleStyle { fill: PAUSED, ink: INK, rank: 6, ..role },
@@ -46,7 +48,7 @@ pub fn look(lanes: &Lanes, segment: &Segment) -> RoleStyle {
     }
 }
 
-impl LanePaint<'_> {
+impl LanePainter<'_> {
     /// A lane's segments, as many as can be shown.
     #[must_use]
     pub fn segments(&self, lane: &Lane) -> Vec<Segment> {
@@ -67,7 +69,7 @@ impl LanePaint<'_> {
             let same = pair[0].role == pair[1].role && pair[0].running == pair[1].running;
             let (x, right) = self.span(&pair[1]);
             if same && pair[1].running == Running::Up && right - x > 3.0 {
-                let h = rect.h * look(self.lanes, &pair[1]).height;
+                let h = rect.h * segment_style(self.lanes, self.roles, &pair[1]).height;
                 let top = rect.y + (rect.h - h) / 2.0;
                 canvas.line((x, top), (x, top + h), &Paint::line(PAPER, 1.5));
             }
@@ -79,7 +81,7 @@ impl LanePaint<'_> {
     }
 
     fn segment(&self, canvas: &mut Canvas, segment: &Segment, rect: Rect) {
-        let look = look(self.lanes, segment);
+        let look = segment_style(self.lanes, self.roles, segment);
         let (x, right) = self.span(segment);
         let middle = rect.y + rect.h / 2.0;
         if is_down(segment) {
@@ -119,7 +121,7 @@ impl LanePaint<'_> {
             }
             let goes_on = before
                 .is_some_and(|before| before.role == segment.role && before.epoch == segment.epoch && !down);
-            if leads(self.lanes.role(segment)) && !down && !goes_on && x >= win_free {
+            if self.roles.class_of(self.lanes.role(segment)).leads() && !down && !goes_on && x >= win_free {
                 let top = rect.y + 1.0;
                 let flag = [(x - 5.0, top - 1.0), (x + 5.0, top - 1.0), (x, top + 7.0)];
                 canvas.polyline(&flag, &Paint::solid(BLUE).outlined(PAPER, 1.0));
@@ -145,7 +147,7 @@ impl LanePaint<'_> {
             }
             let crash_next = segments.get(i + 1).is_some_and(is_down);
             let right = if crash_next { right - 5.0 } else { right };
-            let look = look(self.lanes, segment);
+            let look = segment_style(self.lanes, self.roles, segment);
             let start = if is_down(segment) { x } else { x.max(crash_x + 4.0) };
             let (mut text_x, baseline) = (start + 6.0, rect.y + rect.h / 2.0 + 5.0);
             let role = self.lanes.role(segment);
@@ -165,7 +167,7 @@ impl LanePaint<'_> {
                 text = aside;
             }
             let hatched = matches!(look.fill, Fill::Hatched(..));
-            let strong = leads(role) && segment.running == Running::Up;
+            let strong = self.roles.class_of(role).leads() && segment.running == Running::Up;
             let type_ = if strong { type_ } else { SMALL };
             if hatched {
                 // Words on a hatch need a plate.
@@ -181,15 +183,16 @@ impl LanePaint<'_> {
     /// What to write on a segment, the first that fits.
     fn wordings(&self, segment: &Segment) -> Vec<String> {
         let role = self.lanes.role(segment);
+        let class = self.roles.class_of(role);
         let (word, epoch) = (self.word, whole(segment.epoch));
         match segment.running {
             Running::Down if segment.from == 0 => vec!["not started".into()],
             Running::Down => vec!["down".into()],
             Running::Halted => vec!["stopped itself".into(), "halted".into()],
             Running::Paused => vec!["paused".into()],
-            Running::Up if segment.epoch == 0 && leads(role) => vec![role.into()],
+            Running::Up if segment.epoch == 0 && class.leads() => vec![role.into()],
             Running::Up if segment.epoch == 0 => Vec::new(),
-            Running::Up if leads(role) || rises(role) => {
+            Running::Up if class.leads() || class.is_in_election() => {
                 vec![format!("{role}, {word} {epoch}"), format!("{word} {epoch}"), epoch]
             }
             Running::Up => vec![format!("{word} {epoch}"), epoch],
@@ -216,12 +219,12 @@ impl LanePaint<'_> {
         let mut reduced: Vec<Segment> = Vec::new();
         for segment in segments {
             let (first, last) = (segment.from / ns, (segment.to - 1) / ns);
-            let rank = look(self.lanes, segment).rank;
+            let rank = segment_style(self.lanes, self.roles, segment).rank;
             let whole =
                 Segment { from: first * ns, to: ((last + 1) * ns).min(self.lanes.end_ns), ..*segment };
             match reduced.last_mut() {
                 Some(before) if before.to > whole.from => {
-                    let outranked = rank > look(self.lanes, before).rank;
+                    let outranked = rank > segment_style(self.lanes, self.roles, before).rank;
                     if outranked && before.from >= whole.from {
                         *before = whole;
                     } else if outranked {
@@ -241,9 +244,8 @@ impl LanePaint<'_> {
 }
 
 /// The key of a role's bar.
-#[must_use]
-pub fn key(role: &str, place: usize) -> Paint {
-    Paint::filled(RoleStyle::of(role, place).fill)
+pub(crate) fn role_key(roles: &Roles, role: &str, place: usize) -> Paint {
+    Paint::filled(RoleStyle::of_role(roles, role, place).fill)
 }
 
 /// The key of a pause.

@@ -3,6 +3,7 @@
 use sim_core::history::{Entry, History, Outcome, Reason};
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::{Life, Record};
+use sim_core::terminology::Roles;
 use sim_core::time::Time;
 
 use crate::news::statuses;
@@ -132,13 +133,12 @@ impl Lanes {
     }
 
     /// The times at which a node took a leading role, with the lane and the segment, in order of time.
-    #[must_use]
-    pub fn elections(&self) -> Vec<(usize, Segment)> {
+    pub(crate) fn elections_won(&self, roles: &Roles) -> Vec<(usize, Segment)> {
         let mut won: Vec<(usize, Segment)> = Vec::new();
         for (i, lane) in self.lanes.iter().enumerate() {
             let mut before: Option<&Segment> = None;
             for segment in &lane.segments {
-                let leads = |s: &Segment| crate::style::leads(self.role(s)) && s.running != Running::Down;
+                let leads = |s: &Segment| roles.class_of(self.role(s)).leads() && s.running != Running::Down;
                 let goes_on = before.is_some_and(|b| leads(b) && b.epoch == segment.epoch);
                 if leads(segment) && !goes_on {
                     won.push((i, *segment));

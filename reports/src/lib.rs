@@ -11,7 +11,7 @@
 //! The feature `pictures` (default) is all that draws charts. The engine in a page has the player's document only.
 //!
 //! Not covered: PNG (its fonts would change the SVGs' bytes too), anything fetched from elsewhere,
-//! and any knowledge of a protocol beyond the words that roles are usually given.
+//! and any knowledge of a protocol beyond the classes of its roles.
 
 pub mod arrow;
 #[cfg(feature = "pictures")]
@@ -30,6 +30,7 @@ pub mod evidence;
 pub mod faults;
 #[cfg(feature = "pictures")]
 pub mod fleet;
+mod frozen;
 pub mod heading;
 pub mod input;
 pub mod labels;
@@ -67,12 +68,12 @@ pub use crate::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 #[cfg(feature = "pictures")]
 pub use crate::entry::{
     is_picture, run_pictures, write_comparison, write_comparison_slides, write_exploration, write_live,
-    write_played, write_run, write_slides, write_stability, write_sweep, write_violation,
+    write_played, write_player, write_run, write_slides, write_stability, write_sweep, write_violation,
 };
 #[cfg(feature = "pictures")]
 pub use crate::fleet::{Fleet, FleetFailure, fleet_page};
 pub use crate::input::{Distributions, Failure, Finding, MetricOverSeeds, Run};
-pub use crate::play::{Played, Source};
+pub use crate::play::{Played, Player, Source};
 #[cfg(feature = "pictures")]
 pub use crate::stability::{LoadPoint, Stability, Tipping};
 #[cfg(feature = "pictures")]

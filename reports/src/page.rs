@@ -61,7 +61,7 @@ pub fn live_page(run: &Run<'_>, played: &Played<'_>, source: &Source<'_>, pictur
     below(&play::live_section(run, played, source), run, pictures)
 }
 
-fn below(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
+pub(crate) fn below(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
     let body = format!("<div id=\"report\">\n{}</div>\n", report(run, pictures));
     whole(&run_name(run.record), &play::head(), player, &body)
 }

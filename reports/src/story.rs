@@ -1,23 +1,27 @@
-//! A run in one sentence and a few timed moments, for a page and for a terminal.
+//! The key moments of a run: one sentence, a few timed moments, and the steps of the player.
 //!
-//! Both are made of what the record holds as data.
+//! Pages, the terminal and the player display this selection and make none of their own.
 
+mod decisions;
 mod memory;
 mod moments;
 mod sentence;
+mod steps;
 
 use serde::Serialize;
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Record};
 use sim_core::recording::Recording;
+use sim_core::terminology::Roles;
 use sim_core::time::Time;
 
 use crate::cuts::cut_off;
 use crate::input::Run;
 use crate::lanes::end_ns;
-use crate::style::leads;
 use crate::text::words;
+
+pub(crate) use self::steps::{Step, outcome_words, peer_code, steps, violated_at};
 
 /// What happened in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -64,16 +68,11 @@ fn listed(peers: &[Peer], name: impl Fn(&Peer) -> String) -> String {
     }
 }
 
-/// Whether only one node has this role at a time, so that the role says who is meant.
-fn is_office(role: &str) -> bool {
-    leads(role) || ["tail", "holder"].contains(&role)
-}
-
 /// The office that a node holds at an instant.
 fn office(record: &Record, node: Peer, at: Time) -> Option<&str> {
     let before = record.statuses.iter().take_while(|change| change.at <= at);
     let role = before.filter(|change| change.node == node).last()?.role.as_str();
-    is_office(role).then_some(role)
+    Roles::of(record).class_of(role).is_exclusive().then_some(role)
 }
 
 /// What a fault does, in words: `the leader n4 is cut off`, `n1 crashes`.

@@ -4,8 +4,11 @@
 //! shape or a label, so that a grey print loses nothing. Not covered: themes. A picture is ink on white
 //! paper, wherever it is shown.
 
+use sim_core::terminology::{RoleClass, Roles};
+
 use crate::paint::{Fill, Hatch, Paint, Type};
 
+pub use crate::frozen::roles::{epoch_word, leads, rises};
 pub use crate::paint::{Color, FONTS, INK, PAPER};
 
 /// Every picture's width in pixels.
@@ -65,22 +68,6 @@ pub struct RoleStyle {
     pub rank: u8,
 }
 
-/// Roles of those who want to lead, or agree on who does.
-const RISING: [&str; 8] = [
-    "candidate",
-    "pre-candidate",
-    "precandidate",
-    "pre_candidate",
-    "view-change",
-    "electing",
-    "looking",
-    "preparing",
-];
-/// Roles that follow.
-const FOLLOWING: [&str; 9] =
-    ["follower", "backup", "secondary", "replica", "acceptor", "slave", "standby", "middle", "serving"];
-/// Roles of machines and controllers that have nothing to do.
-const RESTING: [&str; 2] = ["empty", "idle"];
 /// The looks of other roles, in the order in which they appear.
 const OTHERS: [Fill; 5] = [
     Fill::Solid(Color(0xa9dcc9)),
@@ -91,67 +78,27 @@ const OTHERS: [Fill; 5] = [
 ];
 
 impl RoleStyle {
-    /// The look of a role; `place` is its place among all roles in order of appearance.
-    #[must_use]
-    pub fn of(role: &str, place: usize) -> RoleStyle {
-        let lower = role.to_lowercase();
-        let is = |names: &[&str]| names.contains(&lower.as_str());
-        if leads(role) {
-            RoleStyle { fill: Fill::Solid(BLUE), ink: PAPER, height: 0.82, rank: 9 }
-        } else if is(&["pre-candidate"]) {
-            // It only asks: no term has begun.
-            let fill = Fill::Hatched(Hatch::Dots, VERMILLION, Color(0xfdf3dd));
-            RoleStyle { fill, ink: INK, height: 0.62, rank: 6 }
-        } else if is(&RISING) {
-            let fill = Fill::Hatched(Hatch::Rising, VERMILLION, Color(0xfbe3b4));
-            RoleStyle { fill, ink: INK, height: 0.82, rank: 7 }
-        } else if is(&FOLLOWING) {
-            RoleStyle { fill: Fill::Solid(Color(0xc7ddee)), ink: INK, height: 0.5, rank: 2 }
-        } else if is(&RESTING) {
-            RoleStyle { fill: Fill::Solid(Color(0xd9dee4)), ink: INK, height: 0.1, rank: 0 }
-        } else if is(&["starting"]) {
-            let fill = Fill::Hatched(Hatch::Rising, GREEN, Color(0xe4f4ee));
-            RoleStyle { fill, ink: INK, height: 0.5, rank: 4 }
-        } else if is(&["leaving"]) {
-            let fill = Fill::Hatched(Hatch::Falling, PLUM, Color(0xf3dbe8));
-            RoleStyle { fill, ink: INK, height: 0.5, rank: 4 }
-        } else if role.is_empty() {
-            RoleStyle { fill: Fill::Solid(Color(0xd9dee4)), ink: INK, height: 0.5, rank: 1 }
-        } else {
-            RoleStyle { fill: OTHERS[place % OTHERS.len()], ink: INK, height: 0.62, rank: 3 }
+    /// The style of a role. `index` is its position among all roles, in order of appearance.
+    pub(crate) fn of_role(roles: &Roles, role: &str, index: usize) -> RoleStyle {
+        let style = |fill, height, rank| RoleStyle { fill, ink: INK, height, rank };
+        match roles.class_of(role) {
+            RoleClass::Leader | RoleClass::Coordinator => {
+                RoleStyle { ink: PAPER, ..style(Fill::Solid(BLUE), 0.82, 9) }
+            }
+            RoleClass::PreCandidate => {
+                style(Fill::Hatched(Hatch::Dots, VERMILLION, Color(0xfdf3dd)), 0.62, 6)
+            }
+            RoleClass::Candidate | RoleClass::Electing => {
+                style(Fill::Hatched(Hatch::Rising, VERMILLION, Color(0xfbe3b4)), 0.82, 7)
+            }
+            RoleClass::Follower => style(Fill::Solid(Color(0xc7ddee)), 0.5, 2),
+            RoleClass::Idle => style(Fill::Solid(Color(0xd9dee4)), 0.1, 0),
+            RoleClass::Starting => style(Fill::Hatched(Hatch::Rising, GREEN, Color(0xe4f4ee)), 0.5, 4),
+            RoleClass::Leaving => style(Fill::Hatched(Hatch::Falling, PLUM, Color(0xf3dbe8)), 0.5, 4),
+            _ if role.is_empty() => style(Fill::Solid(Color(0xd9dee4)), 0.5, 1),
+            _ => style(OTHERS[index % OTHERS.len()], 0.62, 3),
         }
     }
-}
-
-/// Whether a role, by its word, leads.
-#[must_use]
-pub fn leads(role: &str) -> bool {
-    checks::metrics::leads(role)
-}
-
-/// Whether a role, by its word, is that of someone who wants to lead.
-#[must_use]
-pub fn rises(role: &str) -> bool {
-    RISING.contains(&role.to_lowercase().as_str())
-}
-
-/// What a protocol with these roles calls its epochs.
-#[must_use]
-pub fn epoch_word<'a>(roles: impl Iterator<Item = &'a str>) -> &'static str {
-    let mut word = None;
-    for role in roles {
-        let own = match role {
-            // The leaders of a partitioned log and of Zab have epochs.
-            "controller" | "looking" => return "epoch",
-            "leader" | "candidate" | "pre-candidate" | "follower" => "term",
-            "acceptor" => "ballot",
-            "primary" | "backup" => "view",
-            "holder" => "token",
-            _ => continue,
-        };
-        word = word.or(Some(own));
-    }
-    word.unwrap_or("epoch")
 }
 
 /// An epoch as the end of a sentence: ` in term 3`, ` with token 72`. Nothing for 0.
@@ -211,16 +158,64 @@ impl End {
 /// The fill of a fault's bar, by what the fault falls on: network, processes, or clocks and disks.
 #[must_use]
 pub fn fault_fill(fault: &str) -> Fill {
-    let has = |words: &[&str]| words.iter().any(|word| fault.contains(word));
-    if has(&["Crash", "Restart", "Pause", "Slow", "Steal", "Kill"]) && !fault.contains("Disk") {
-        Fill::Solid(Color(0xf6c9a6))
-    } else if has(&["Clock", "Disk", "Sync", "BitFlips", "Truncate", "Misdirect", "Stale"]) {
-        Fill::Solid(Color(0xe6c6d9))
-    } else {
-        Fill::Solid(Color(0xf3e58a))
-    }
+    let listed = FAULT_COLORS.iter().find(|(_, faults)| faults.contains(&fault));
+    Fill::Solid(listed.map_or(NETWORK_FAULT, |(color, _)| *color))
 }
+
+/// The colour of network faults, and of interventions by hand.
+const NETWORK_FAULT: Color = Color(0xf3e58a);
+/// The colour of each fault, by the name that records give it.
+const FAULT_COLORS: [(Color, &[&str]); 3] = [
+    (Color(0xf6c9a6), &["Crash", "Restart", "Pause", "Slow"]),
+    (
+        Color(0xe6c6d9),
+        &[
+            "ClockForward",
+            "ClockBack",
+            "ClockDrift",
+            "SlowDisk",
+            "SyncFails",
+            "SyncLies",
+            "BitFlips",
+            "Truncate",
+            "Misdirect",
+            "Stale",
+        ],
+    ),
+    (
+        NETWORK_FAULT,
+        &[
+            "Partition",
+            "Loss",
+            "Delay",
+            "Duplicate",
+            "Reorder",
+            "Bandwidth",
+            "BurstLoss",
+            "Corrupt",
+            "Mtu",
+            "HotKey",
+            "Unusual",
+            "Lie",
+        ],
+    ),
+];
 
 /// Lines of series that share a chart: colour and dashes, by place.
 pub const SERIES: [(Color, &str); 6] =
     [(BLUE, ""), (VERMILLION, "10 4"), (GREEN, "3 3"), (PLUM, "12 3 3 3"), (ORANGE, "6 2"), (INK, "2 4")];
+
+#[cfg(test)]
+mod tests {
+    use sim_core::fault::Fault;
+
+    use super::{FAULT_COLORS, fault_fill};
+
+    #[test]
+    fn every_fault_has_a_colour_by_its_whole_name() {
+        for (name, _) in Fault::CATALOGUE {
+            assert!(FAULT_COLORS.iter().any(|(_, faults)| faults.contains(name)), "{name}");
+        }
+        assert_ne!(fault_fill("SlowLink"), fault_fill("Slow"));
+    }
+}

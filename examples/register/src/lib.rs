@@ -62,7 +62,9 @@ impl Model for Register {
         cluster.alike((cluster.nodes, self.delay))
     }
 
-    fn view(node: &Replica, _: &Moment) -> String {
-        format!("value: {:?}", node.value)
+    fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
+        if let NodeState::Up(node) = state {
+            view.put("value", &node.value);
+        }
     }
 }

@@ -202,4 +202,8 @@ impl Model for Store {
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Store>> {
         cluster.alike(self.clone())
     }
+
+    fn terminology() -> Terminology {
+        Terminology::new().role("primary", RoleClass::Leader).role("backup", RoleClass::Follower)
+    }
 }

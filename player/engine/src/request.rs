@@ -1,6 +1,6 @@
 //! Requests of a page, and their replies.
 
-use reports::{Finding, Played};
+use reports::{Finding, Played, Player};
 use scenarios::capsule::Capsule;
 use scenarios::explore::SeedSummary;
 use scenarios::one_request::one_request;
@@ -131,7 +131,7 @@ impl World {
 /// Runs a scenario and records it: what the page shows, and how to run the same on the command line.
 fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String> {
     let outcome = run(loaded, seed, &RunOptions::default());
-    let recording = recording::record(loaded, &outcome, from)
+    let (recording, annotations) = recording::record_annotated(loaded, &outcome, from)
         .ok_or("the player shows runs of at most 1,000 nodes with at least one event")?;
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();
     let Outcome { record, checks, metrics, as_expected } = outcome;
@@ -164,7 +164,7 @@ fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String
         fault_lines: &fault_lines,
         duration: loaded.scenario.run.duration,
     };
-    let document = reports::play::document(&run, &played);
+    let document = Player::new(played, &annotations).document(&run);
     // The document is written once: it may have many megabytes.
     Ok(format!("{{\"about\":{},\"document\":{document}}}", Value::to_string(&about)))
 }

@@ -2,25 +2,24 @@
 //!
 //! Peers are numbers as in [`sim_core::recording::Events`]. Lists that may be long are columns.
 
+use std::collections::BTreeSet;
+
 use checks::verdict::Verdict;
 use serde::Serialize;
-use sim_core::history::{Answer, Outcome};
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life, NodeInfo, Record};
-use sim_core::recording::Recording;
+use sim_core::recording::{Annotations, Recording};
+use sim_core::terminology::Roles;
 use sim_core::time::Time;
-use sim_core::words::in_few_words;
+use sim_core::value::{Call, Micro, Operation};
 
-use super::Played;
+use super::Player;
 use crate::cuts::cut_off;
 use crate::input::Run;
 use crate::lanes::end_ns;
-use crate::story::{Story, story};
-use crate::style::{epoch_word, leads, rises};
+use crate::story::{Step, Story, outcome_words, peer_code as code, steps, story, violated_at};
 
-/// The most characters of an answer.
-const ANSWER_MAX: usize = 120;
 /// The most changes of roles.
 const STATUSES_MAX: usize = 50_000;
 /// The number of parts in which the timeline counts operations.
@@ -43,6 +42,7 @@ pub(super) struct Document<'a> {
     /// What the protocol calls its epochs.
     epoch: &'static str,
     story: Story,
+    steps: Vec<Step>,
     notes: &'a [String],
     faults: Vec<FaultRow<'a>>,
     fault_lines: &'a [u32],
@@ -55,6 +55,7 @@ pub(super) struct Document<'a> {
     checks: Vec<Check<'a>>,
     operations: Operations,
     recording: &'a Recording,
+    annotations: &'a Annotations,
 }
 
 #[derive(Serialize)]
@@ -101,6 +102,8 @@ struct Check<'a> {
     story: &'a [String],
     /// The operations that it is about, by their places in the history, from 1.
     operations: Vec<usize>,
+    /// The objects of these operations, named as nodes show them.
+    objects: BTreeSet<String>,
     /// When it was violated.
     at: Option<Time>,
 }
@@ -121,15 +124,11 @@ struct Operations {
     by: Vec<i64>,
 }
 
-/// A peer as recordings number it.
-fn code(peer: Peer) -> i64 {
-    let number = peer.index() as i64 + 1;
-    if peer.is_client() { -number } else { number }
-}
-
 impl<'a> Document<'a> {
-    pub(super) fn of(run: &Run<'a>, played: &Played<'a>) -> Document<'a> {
-        let record = run.record;
+    pub(super) fn of(run: &Run<'a>, player: &Player<'a>) -> Document<'a> {
+        let (record, played) = (run.record, &player.played);
+        let roles = Roles::of(record);
+        let story = story(run, Some(played.recording));
         Document {
             schema: 1,
             scenario: &record.scenario,
@@ -143,18 +142,20 @@ impl<'a> Document<'a> {
             node_count: record.node_count,
             nodes: &record.nodes,
             clients: &record.clients,
-            epoch: epoch_word(record.statuses.iter().map(|change| change.role.as_str())),
-            story: story(run, Some(played.recording)),
+            epoch: roles.epoch().word(),
+            steps: steps(run, played.recording, &story.moments),
+            story,
             notes: played.notes,
             faults: faults(record, played.fault_lines),
             fault_lines: played.fault_lines,
             heals: Time::ZERO + played.duration,
             outcomes: outcomes(record),
-            statuses: statuses(record),
+            statuses: statuses(record, &roles),
             lives: lives(record),
             checks: checks(run),
             operations: operations(run, played.recording),
             recording: played.recording,
+            annotations: player.annotations,
         }
     }
 }
@@ -193,13 +194,14 @@ fn outcomes(record: &Record) -> Vec<[u32; 2]> {
     parts
 }
 
-fn statuses(record: &Record) -> Statuses<'_> {
+fn statuses<'r>(record: &'r Record, roles: &Roles) -> Statuses<'r> {
     let mut all = Statuses::default();
     for change in record.statuses.iter().take(STATUSES_MAX) {
         all.at.push(change.at.0);
         all.node.push(change.node.raw());
         all.role.push(&change.role);
-        all.rank.push(if leads(&change.role) { 2 } else { u8::from(rises(&change.role)) });
+        let class = roles.class_of(&change.role);
+        all.rank.push(if class.leads() { 2 } else { u8::from(class.is_in_election()) });
         all.epoch.push(change.epoch);
     }
     all
@@ -230,21 +232,32 @@ fn checks<'a>(run: &Run<'a>) -> Vec<Check<'a>> {
             headline: "",
             story: &[],
             operations: Vec::new(),
+            objects: BTreeSet::new(),
             at: None,
         };
         if let Verdict::Fail(witness) = &finding.verdict {
-            let last = witness.entries.last().and_then(|place| record.history.entries.get(*place));
-            let ended = last
-                .map(|entry| if entry.completed == Time::NEVER { entry.invoked } else { entry.completed });
             check.anomaly = &witness.anomaly;
             check.headline = &witness.headline;
             check.story = &witness.story;
             check.operations = witness.entries.iter().map(|place| place + 1).collect_vec();
-            check.at = ended.or(record.violation.as_ref().map(|violation| violation.at));
+            check.at = violated_at(record, witness);
+            let entries = witness.entries.iter().filter_map(|place| record.history.entries.get(*place));
+            check.objects = entries.flat_map(|entry| objects(&entry.operation)).collect();
         }
         check
     };
     run.findings.iter().map(check).collect_vec()
+}
+
+fn objects(operation: &Operation) -> Vec<String> {
+    let keys = match &operation.call {
+        Call::Txn(steps) => steps
+            .iter()
+            .map(|(Micro::Append(key, _) | Micro::Write(key, _) | Micro::Read(key, _))| *key)
+            .collect(),
+        _ => Vec::from_iter(operation.key),
+    };
+    keys.iter().map(|key| format!("x{key}")).collect()
 }
 
 fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
@@ -256,12 +269,7 @@ fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
         if !is_recorded && !accused.contains(&place) {
             continue;
         }
-        let (end, answer) = match &entry.outcome {
-            Outcome::Ok(Answer::Value(value)) => ("ok", in_few_words(value, ANSWER_MAX)),
-            Outcome::Ok(answer) => ("ok", in_few_words(answer, ANSWER_MAX)),
-            Outcome::Failed(why) => ("failed", in_few_words(why, ANSWER_MAX)),
-            Outcome::Unknown(why) => ("unknown", in_few_words(why, ANSWER_MAX)),
-        };
+        let (end, answer) = outcome_words(entry);
         all.place.push(place + 1);
         all.process.push(entry.process);
         all.asked.push(entry.operation.to_string());

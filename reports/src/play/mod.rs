@@ -7,13 +7,14 @@ mod page;
 mod scripts;
 mod source;
 
-use sim_core::recording::Recording;
+use sim_core::recording::{Annotations, Recording};
 use sim_core::time::Span;
 
 use self::document::Document;
 use crate::input::Run;
 
-pub use page::{head, live_section, section};
+pub use crate::frozen::player::{document, live_section, section};
+pub use page::head;
 pub use source::Source;
 
 /// What the player shows besides the run's record.
@@ -29,9 +30,37 @@ pub struct Played<'a> {
     pub duration: Span,
 }
 
-/// The document that the player shows, as JSON.
-#[must_use]
-pub fn document(run: &Run<'_>, played: &Played<'_>) -> String {
-    // All keys are strings, and writing to memory does not fail.
-    serde_json::to_string(&Document::of(run, played)).unwrap_or_default()
+/// The player of a recorded run.
+#[derive(Clone, Copy, Debug)]
+pub struct Player<'a> {
+    played: Played<'a>,
+    annotations: &'a Annotations,
+    source: Option<&'a Source<'a>>,
+}
+
+impl<'a> Player<'a> {
+    /// A player that steps through a recording.
+    #[must_use]
+    pub fn new(played: Played<'a>, annotations: &'a Annotations) -> Player<'a> {
+        Player { played, annotations, source: None }
+    }
+
+    /// Adds the run's scenario. If `player/build` compiled the engine, the page can then change the run.
+    #[must_use]
+    pub fn live(self, source: &'a Source<'a>) -> Player<'a> {
+        Player { source: Some(source), ..self }
+    }
+
+    /// The document that the player shows, as JSON.
+    #[must_use]
+    pub fn document(&self, run: &Run<'_>) -> String {
+        // All keys are strings or numbers, and writing to memory does not fail.
+        serde_json::to_string(&Document::of(run, self)).unwrap_or_default()
+    }
+
+    /// The player as a section of a page.
+    #[must_use]
+    pub fn section(&self, run: &Run<'_>) -> String {
+        page::section(run, self)
+    }
 }

@@ -1,12 +1,13 @@
 //! How many nodes were what: a stacked chart for clusters too large for a lane each.
 
 use sim_core::lists::CollectVec as _;
+use sim_core::terminology::Roles;
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
 use crate::faults::CutOff;
-use crate::lane_paint::{key, paused_key};
+use crate::lane_paint::{paused_key, role_key};
 use crate::lanes::{Lanes, Running};
 use crate::style::{CUT_OFF, Color, INK, LABEL, MUTED, PAPER, SMALL, UNDER_FAULT};
 use crate::text::fit;
@@ -17,7 +18,7 @@ const COLUMN: f64 = 2.0;
 /// Draws it into `rect`, its heading above; `above` says which nodes have lanes there.
 pub fn crowd(
     canvas: &mut Canvas,
-    lanes: &Lanes,
+    (lanes, roles): (&Lanes, &Roles),
     (faults, cuts): (&[(u64, u64)], &[CutOff]),
     rect: Rect,
     above: &str,
@@ -54,7 +55,7 @@ pub fn crowd(
         }
         lower.reverse();
         upper.extend(lower);
-        canvas.polyline(&upper, &look(lanes, category));
+        canvas.polyline(&upper, &look(lanes, roles, category));
     }
     let mut labels: Vec<(f64, f64)> = Vec::new();
     for cut in cuts.iter().filter(|cut| !cut.nodes.is_empty()) {
@@ -123,9 +124,9 @@ fn stacks(lanes: &Lanes, columns: usize) -> Vec<Vec<i64>> {
     changes.into_iter().map(sum).collect_vec()
 }
 
-fn look(lanes: &Lanes, category: usize) -> Paint {
+fn look(lanes: &Lanes, roles: &Roles, category: usize) -> Paint {
     match category.checked_sub(lanes.roles.len()) {
-        None => key(&lanes.roles[category], category.saturating_sub(1)),
+        None => role_key(roles, &lanes.roles[category], category.saturating_sub(1)),
         Some(0) => paused_key(),
         Some(_) => down_key(),
     }

@@ -4,19 +4,20 @@
 
 use checks::in_flight::outcomes;
 use sim_core::lists::{CollectVec as _, Order as _};
+use sim_core::terminology::Roles;
 
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::chart::Chart;
 use crate::faults::{CutOff, Strip, cut_off, until};
 use crate::heading::{Key, heading, keys, run_name};
 use crate::input::Run;
-use crate::lane_paint::{LanePaint, cut_off_key, key, paused_key};
+use crate::lane_paint::{LanePainter, cut_off_key, paused_key, role_key};
 use crate::lanes::{Lane, Lanes, Running, Segment, end_ns};
 use crate::number::whole;
 use crate::plots::crowd::crowd;
 use crate::plots::operation_strip::operation_strip;
 use crate::plots::violations::{Notice, draw_labels, draw_lines, notices};
-use crate::style::{CUT_OFF, GROUND, LABEL, MARGIN, MUTED, SMALL, UNDER_FAULT, epoch_word, leads};
+use crate::style::{CUT_OFF, GROUND, LABEL, MARGIN, MUTED, SMALL, UNDER_FAULT};
 use crate::text::{count, fit, fit_node};
 
 /// Up to this many nodes, each has a lane.
@@ -30,12 +31,12 @@ const LEFT: f64 = 156.0;
 #[must_use]
 pub fn timeline(run: &Run<'_>) -> String {
     let record = run.record;
-    let lanes = Lanes::of(record);
+    let (lanes, roles) = (Lanes::of(record), Roles::of(record));
     let mut canvas = Canvas::new("timeline", run.width());
-    let told = story(run, &lanes);
+    let told = story(run, &lanes, &roles);
     let said = if run.is_slide { crate::story::story(run, None).sentence } else { told.clone() };
     let mut y = heading(&mut canvas, "timeline", &run_name(record), &said);
-    y = keys(&mut canvas, MARGIN, y, &legend(run, &lanes)) + 4.0;
+    y = keys(&mut canvas, MARGIN, y, &legend(run, &lanes, &roles)) + 4.0;
     let mut chart = Chart {
         rect: Rect::new(LEFT, y, canvas.width() - LEFT - MARGIN, 0.0),
         x: crate::axis::Axis::time(lanes.end_ns, 10),
@@ -49,7 +50,7 @@ pub fn timeline(run: &Run<'_>) -> String {
     let strip_top = y;
     y += strip.height() + if strip.height() > 0.0 { 6.0 } else { 0.0 };
     let lanes_top = y;
-    let (shown, above) = chosen(&lanes);
+    let (shown, above) = chosen(&lanes, &roles);
     let lane_h = lane_height(shown.len());
     y += shown.len() as f64 * lane_h + 6.0;
     let crowded = lanes.lanes.len() > LANES_MAX;
@@ -58,7 +59,8 @@ pub fn timeline(run: &Run<'_>) -> String {
     let operations_top = y + 6.0;
     chart.rect = Rect::new(LEFT, strip_top, chart.rect.w, operations_top - strip_top);
     let avoid = notices.iter().map(Notice::x).collect_vec();
-    let paint = LanePaint { lanes: &lanes, chart: &chart, word: word(&lanes), avoid };
+    let paint =
+        LanePainter { lanes: &lanes, roles: &roles, chart: &chart, word: roles.epoch().word(), avoid };
     let placed: Vec<(&Lane, Rect)> = shown
         .iter()
         .enumerate()
@@ -69,7 +71,7 @@ pub fn timeline(run: &Run<'_>) -> String {
         })
         .collect_vec();
     if crowded {
-        crowd(&mut canvas, &lanes, (&strip.spans(), &cuts), crowd_rect, above);
+        crowd(&mut canvas, (&lanes, &roles), (&strip.spans(), &cuts), crowd_rect, above);
     }
     // Where there are no clients nobody asks, and there are no answers to show.
     let asked = !record.clients.is_empty() || !record.history.entries.is_empty();
@@ -85,10 +87,6 @@ pub fn timeline(run: &Run<'_>) -> String {
     canvas.finish(y + 14.0, &format!("Timeline of {}", run_name(record)), &told)
 }
 
-fn word(lanes: &Lanes) -> &'static str {
-    epoch_word(lanes.roles.iter().map(String::as_str))
-}
-
 fn lane_height(lanes: usize) -> f64 {
     match lanes {
         0..=9 => 46.0,
@@ -99,12 +97,12 @@ fn lane_height(lanes: usize) -> f64 {
 
 /// The nodes that get a lane, and in words which of a crowd: all, or those that led or changed most. Where all were as
 /// busy, the first; where nothing happened to any, none.
-fn chosen(lanes: &Lanes) -> (Vec<usize>, &'static str) {
+fn chosen(lanes: &Lanes, roles: &Roles) -> (Vec<usize>, &'static str) {
     let mut order: Vec<usize> = (0..lanes.lanes.len()).collect_vec();
     if order.len() > LANES_MAX {
         let mut changes: Vec<(bool, usize)> =
             lanes.lanes.iter().map(|lane| (false, lane.segments.len())).collect_vec();
-        for (node, _) in lanes.elections() {
+        for (node, _) in lanes.elections_won(roles) {
             changes[node].0 = true;
         }
         let busiest = changes.iter().max().copied().unwrap_or_default();
@@ -123,7 +121,7 @@ fn chosen(lanes: &Lanes) -> (Vec<usize>, &'static str) {
 /// Bars first, then lines across all of them, then marks and labels, so that no line strikes a label out.
 fn paint_lanes(
     canvas: &mut Canvas,
-    paint: &LanePaint<'_>,
+    paint: &LanePainter<'_>,
     placed: &[(&Lane, Rect)],
     across: impl FnOnce(&mut Canvas),
 ) {
@@ -142,7 +140,7 @@ fn paint_lanes(
 fn ground(
     canvas: &mut Canvas,
     run: &Run<'_>,
-    paint: &LanePaint<'_>,
+    paint: &LanePainter<'_>,
     cuts: &[CutOff],
     index: usize,
     rect: Rect,
@@ -194,7 +192,7 @@ fn edges(canvas: &mut Canvas, run: &Run<'_>, chart: &Chart, top: f64, bottom: f6
     }
 }
 
-fn legend(run: &Run<'_>, lanes: &Lanes) -> Vec<Key> {
+fn legend(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> Vec<Key> {
     let used = |wanted: &dyn Fn(&crate::lanes::Segment) -> bool| {
         lanes.lanes.iter().any(|lane| lane.segments.iter().any(wanted))
     };
@@ -208,7 +206,7 @@ fn legend(run: &Run<'_>, lanes: &Lanes) -> Vec<Key> {
         })
         .map(|(place, role)| {
             let word = if role.is_empty() { "up".to_string() } else { role.clone() };
-            Key { paint: key(role, place.saturating_sub(1)), word }
+            Key { paint: role_key(roles, role, place.saturating_sub(1)), word }
         })
         .take(10)
         .collect_vec();
@@ -229,7 +227,7 @@ fn legend(run: &Run<'_>, lanes: &Lanes) -> Vec<Key> {
 }
 
 /// What is seen, in a sentence: the subtitle, and the description for who cannot see it.
-fn story(run: &Run<'_>, lanes: &Lanes) -> String {
+fn story(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> String {
     let record = run.record;
     let (ok, failed, unknown) = outcomes(record);
     let asked = record.history.entries.len() as u64;
@@ -238,8 +236,8 @@ fn story(run: &Run<'_>, lanes: &Lanes) -> String {
         count(lanes.lanes.len() as u64, "node"),
         crate::number::duration(end_ns(run.record) as f64)
     )];
-    if lanes.roles.iter().any(|role| leads(role)) {
-        let won = lanes.elections().len() as u64;
+    if lanes.roles.iter().any(|role| roles.class_of(role).leads()) {
+        let won = lanes.elections_won(roles).len() as u64;
         parts.push(format!("{} won", count(won, "election")));
     }
     parts.push(if record.faults.is_empty() {

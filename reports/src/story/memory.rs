@@ -5,14 +5,17 @@ use sim_core::peer::Peer;
 use sim_core::record::Record;
 use sim_core::recording::{Recording, Track};
 use sim_core::sorted::SortedSet;
+use sim_core::terminology::Roles;
 use sim_core::time::Time;
-
-use crate::style::leads;
 
 /// Before a violation, a node that was for one leader of the last epoch is for another after its restart: when, and in words.
 pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time, String)> {
     let violation = record.violation.as_ref()?;
-    let elected = record.statuses.iter().filter(|change| leads(&change.role) && change.at <= violation.at);
+    let roles = Roles::of(record);
+    let elected = record
+        .statuses
+        .iter()
+        .filter(|change| roles.class_of(&change.role).leads() && change.at <= violation.at);
     let epoch = elected.clone().next_back()?.epoch;
     let rivals = elected.filter(|change| change.epoch == epoch);
     let leaders: SortedSet<String> = rivals.map(|change| record.name_of(change.node)).collect();

@@ -10,16 +10,17 @@ use sim_core::peer::Peer;
 use sim_core::record::{Injection, Life, LifeChange, Record, StatusChange};
 use sim_core::recording::Recording;
 use sim_core::sorted::SortedMap;
+use sim_core::terminology::{RoleClass, Roles};
 use sim_core::time::{Span, Time};
 use sim_core::value::Value;
 
 use super::memory::forgotten;
-use super::{Moment, ended, is_office, struck};
+use super::{Moment, ended, struck};
 use crate::case::Case;
 use crate::evidence::words;
 use crate::input::Run;
 use crate::number::{duration, whole};
-use crate::style::{epoch_word, in_epoch, rises};
+use crate::style::in_epoch;
 
 /// The most moments.
 const MOMENTS_MAX: usize = 6;
@@ -132,7 +133,9 @@ fn faults(record: &Record, all: &mut Candidates) {
 }
 
 fn leaders(record: &Record, all: &mut Candidates) {
-    let word = epoch_word(record.statuses.iter().map(|change| change.role.as_str()));
+    let classes = Roles::of(record);
+    let word = classes.epoch().word();
+    let is_office = |role: &str| classes.class_of(role).is_exclusive();
     let fault = record.effective_faults().next().map(|fault| fault.at);
     let mut after_fault = false;
     let mut roles: SortedMap<Peer, &str> = SortedMap::new();
@@ -145,7 +148,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
             new.push(change);
         }
         // Whoever has a lock soon gives it back.
-        let office = before.filter(|role| is_office(role) && *role != "holder");
+        let office = before.filter(|role| is_office(role) && classes.class_of(role) != RoleClass::LockHolder);
         if let Some(office) = office.filter(|_| !is_office(&change.role) && !change.role.is_empty()) {
             stepped_down = stepped_down.or(Some((change, office)));
         }
@@ -345,7 +348,9 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
 
 /// What every run has, for a story of few moments: its start, the first node that stands for election, its end.
 fn outline(record: &Record, all: &mut Candidates) {
-    if let Some(change) = record.statuses.iter().find(|change| rises(&change.role)) {
+    let roles = Roles::of(record);
+    if let Some(change) = record.statuses.iter().find(|change| roles.class_of(&change.role).is_in_election())
+    {
         all.add(20, "leader", change.at, format!("{} becomes {}", record.name_of(change.node), change.role));
     }
     if record.ended > Time::ZERO {

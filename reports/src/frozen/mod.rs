@@ -1,0 +1,4 @@
+//! Code that only keeps older public items working.
+
+pub(crate) mod player;
+pub(crate) mod roles;

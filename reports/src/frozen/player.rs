@@ -1,0 +1,63 @@
+//! Functions that show a recording without annotations, and so use the conventional meaning of its texts.
+
+#[cfg(feature = "pictures")]
+use std::path::{Path, PathBuf};
+
+use sim_core::recording::Annotations;
+
+use crate::input::Run;
+use crate::play::{Played, Player, Source};
+#[cfg(feature = "pictures")]
+use crate::{ReportError, entry::write_player};
+
+fn with_player<T>(
+    run: &Run<'_>,
+    played: &Played<'_>,
+    source: Option<&Source<'_>>,
+    show: impl FnOnce(&Player<'_>) -> T,
+) -> T {
+    let annotations = Annotations::conventional(run.record, played.recording);
+    let player = Player::new(*played, &annotations);
+    show(&source.map_or(player, |source| player.live(source)))
+}
+
+/// The document that the player shows, as JSON.
+#[must_use]
+pub fn document(run: &Run<'_>, played: &Played<'_>) -> String {
+    with_player(run, played, None, |player| player.document(run))
+}
+
+/// The player of a run, as a section of a page.
+#[must_use]
+pub fn section(run: &Run<'_>, played: &Played<'_>) -> String {
+    with_player(run, played, None, |player| player.section(run))
+}
+
+/// The same with the run's scenario, for a player that can change the run.
+#[must_use]
+pub fn live_section(run: &Run<'_>, played: &Played<'_>, source: &Source<'_>) -> String {
+    with_player(run, played, Some(source), |player| player.section(run))
+}
+
+/// Writes the pictures of a recorded run, and its page with the player.
+///
+/// # Errors
+/// As of [`write_player`].
+#[cfg(feature = "pictures")]
+pub fn write_played(run: &Run<'_>, played: &Played<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    with_player(run, played, None, |player| write_player(run, player, folder))
+}
+
+/// The same with a player that can change the run.
+///
+/// # Errors
+/// As of [`write_player`].
+#[cfg(feature = "pictures")]
+pub fn write_live(
+    run: &Run<'_>,
+    played: &Played<'_>,
+    source: &Source<'_>,
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
+    with_player(run, played, Some(source), |player| write_player(run, player, folder))
+}
