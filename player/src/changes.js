@@ -49,7 +49,7 @@ export function cures(run, node, time) {
 /** What can be done to a node: as above, from an instant on. `id` names the fault, so that it can be ended. */
 export function nodeChanges(name, isUp, id) {
   const line = (fault) => (length, at) => {
-    const lasts = length === Infinity ? '' : `, lasts: Fixed("${exact(length)}")`;
+    const lasts = length === Infinity ? '' : `, duration: Fixed("${exact(length)}")`;
     return `(id: ${id}, when: At("${exact(at)}"), target: Nodes([${quoted(name)}]), fault: ${typeof fault === 'string' ? fault : fault(length)}${lasts})`;
   };
   const stops = [

@@ -90,7 +90,7 @@ export class Details {
     }
     const latest = [...changes].sort((a, b) => b[0] - a[0]).slice(0, CHANGES_SHOWN);
     this.events('Changed last:', latest.map(([since, all]) => [since, all.slice(0, 3).join(', ')]));
-    if (!this.touch) this.change(`crash ${name} here`, 'faults', `(when: At("${exact(time)}"), target: Nodes(["${name}"]), fault: Crash(LoseUnsynced), lasts: Fixed("1s"))`);
+    if (!this.touch) this.change(`crash ${name} here`, 'faults', `(when: At("${exact(time)}"), target: Nodes(["${name}"]), fault: Crash(LoseUnsynced), duration: Fixed("1s"))`);
   }
 
   flight(flight) {

@@ -46,7 +46,7 @@ pub fn text(name: &str) -> Option<&'static str> {
 /// One sentence on a scenario or comparison of the library: its `description`.
 #[must_use]
 pub fn about(name: &str) -> Option<String> {
-    Document::parse(either(name)?, name, Shape::NOTHING, &[]).ok()?.field("about")?.read().ok()
+    Document::parse(either(name)?, name, Shape::NOTHING, &[]).ok()?.field("description")?.read().ok()
 }
 
 /// The tags of a scenario.

@@ -16,6 +16,7 @@ use sim_core::client::ClientConfig;
 use sim_core::client::policy::Guard;
 use sim_core::client::policy::breaker::BreakerConfig;
 use sim_core::client::retry::Backoff;
+use sim_core::describe::{Describe as _, Member};
 
 /// The enums of policies, with the sources that declare them.
 const ENUMS: &[(&str, &str)] = &[
@@ -43,10 +44,10 @@ const ENUMS: &[(&str, &str)] = &[
 /// What is a policy and no variant of an enum.
 const FIELDS: &[&str] = &[
     "Hedge.tied",
-    "Bulkhead.waiting",
+    "Bulkhead.max_queued",
     "Edge.optional",
-    "Edge.cancels",
-    "Edge.connect",
+    "Edge.propagate_cancel",
+    "Edge.connect_timeout",
     "Edge.ttl",
     "Edge.priority",
     "Balancer.zone_aware",
@@ -60,7 +61,7 @@ const FIELDS: &[&str] = &[
     "Balancer.breaker",
     "ConsistentHash.bound",
     "Cache.ttl",
-    "Cache.early",
+    "Cache.xfetch_beta",
     "Cache.jitter",
     "Cache.refresh_after",
     "Cache.negative_ttl",
@@ -81,7 +82,7 @@ const FIELDS: &[&str] = &[
     "Service.drains",
     "Rollout.rollback",
     "Rollout.version",
-    "Service.registered",
+    "Service.discovery",
     "Subscription.attempts",
 ];
 
@@ -138,7 +139,7 @@ impl Uses {
                 self.field("Hedge.tied", hedge.tied);
             }
             Layer::Breaker(breaker) => self.breaker(breaker),
-            Layer::Bulkhead(bulkhead) => self.field("Bulkhead.waiting", bulkhead.waiting > 0),
+            Layer::Bulkhead(bulkhead) => self.field("Bulkhead.max_queued", bulkhead.waiting > 0),
             Layer::Concurrency(limit) => self.variant("Rule", &limit.rule),
             Layer::ConcurrencyLimits(limit) => self.variant("ConcurrencyLimits", limit),
             _ => {}
@@ -163,8 +164,8 @@ impl Uses {
     fn edge(&mut self, edge: &Edge) {
         edge.policies.iter().for_each(|layer| self.layer(layer));
         self.field("Edge.optional", edge.optional);
-        self.field("Edge.cancels", edge.cancels);
-        self.field("Edge.connect", edge.connect.is_some());
+        self.field("Edge.propagate_cancel", edge.cancels);
+        self.field("Edge.connect_timeout", edge.connect.is_some());
         self.field("Edge.ttl", edge.ttl.is_some());
         self.field("Edge.priority", edge.priority.is_some());
         let balancer = &edge.balancer;
@@ -185,7 +186,7 @@ impl Uses {
     fn cache(&mut self, cache: &CacheConfig) {
         self.variant("Evict", &cache.evict);
         self.field("Cache.ttl", cache.ttl.is_some());
-        self.field("Cache.early", cache.early.is_some());
+        self.field("Cache.xfetch_beta", cache.early.is_some());
         self.field("Cache.jitter", cache.jitter.get() > 0.0);
         self.field("Cache.refresh_after", cache.refresh_after.is_some());
         self.field("Cache.negative_ttl", cache.negative_ttl.is_some());
@@ -250,7 +251,7 @@ impl Uses {
         }
         spec.disruption_budget.iter().for_each(|budget| self.variant("DisruptionBudget", budget));
         spec.autoscale.iter().for_each(|own| self.variant("ScaleRule", &own.rule));
-        self.field("Service.registered", !spec.registered.is_empty());
+        self.field("Service.discovery", !spec.registered.is_empty());
         self.steps(&spec.steps);
         spec.routes.values().for_each(|steps| self.steps(steps));
     }
@@ -301,12 +302,21 @@ fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
 /// At most so many scenarios are named for each.
 const NAMED: usize = 3;
 
+/// A policy under the name that files use: `Abandoned::Continue` for `Abandoned::GoesOn`.
+fn standard_name(policy: &str) -> String {
+    let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
+    let types = scenarios::catalogue::types_in(&[scenarios::Scenario::SHAPE]);
+    let member =
+        types.iter().filter(|own| own.name == of).find_map(|own| Member::find(&own.members, variant));
+    format!("{of}::{}", member.map_or(variant, |member| member.name))
+}
+
 fn table(all: &[String], used: &BTreeMap<String, Vec<&str>>) -> String {
     let mut text = String::from(
         "# Policies, and where they are used\n\nThis table lists the policies of callers, balancers, queues and caches, and up to three library scenarios for each.\n`squall explain NAME` describes a policy; for `Layer::Timeout`, NAME is `Timeout`. A test checks the table, and that at\nleast one scenario uses each policy.\n\n| policy | scenarios |\n|---|---|\n",
     );
     for policy in all {
-        let list = &used[policy];
+        let (list, policy) = (&used[policy], standard_name(policy));
         let link = |name: &&str| format!("[{name}](library/{name}.md)");
         let names: Vec<String> = list.iter().take(NAMED).map(link).collect();
         text.push_str(&format!("| `{policy}` | {} |\n", names.join(", ")));

@@ -22,7 +22,7 @@ impl Study {
             (
                 fails,
                 format!(
-                    "Lost writes are counted at {:.0} writes/s. An operator promotes a standby in {} (`promotion`).",
+                    "Lost writes are counted at {:.0} writes/s. An operator promotes a standby in {} (`promotion_time`).",
                     traffic.writes,
                     in_words(file.promotion)
                 ),

@@ -46,7 +46,7 @@ pub fn candidates(
     for source in sources {
         let fields: Vec<Vary> = source.vary.iter().chain(vary).cloned().collect_vec();
         let paths: Vec<&str> = fields.iter().map(|field| field.path.as_str()).collect_vec();
-        paths.iter().try_for_each(|path| refuse_idle(path))?;
+        validate_varied(&paths)?;
         let several = fields.iter().map(|field| field.values.len()).product::<usize>() + list.len();
         if several > CANDIDATES_MAX {
             return Err(ScenarioError::Comparison(format!(
@@ -126,10 +126,18 @@ fn equal(label: &str, other: &str) -> String {
     format!("\"{label}\" and \"{other}\" are the same candidate")
 }
 
-/// Refuses to vary what changes nothing: every candidate runs on the same seeds, whatever its file says.
-pub(crate) fn refuse_idle(path: &str) -> Result<(), ScenarioError> {
-    if path == "seed" || crate::paths::standard(path) == "description" {
-        let message = format!("varying {path} has no effect: all candidates run on the seeds of --seeds");
+/// Rejects a field that is varied twice, under any of its names, and a field that changes no run.
+pub(crate) fn validate_varied(paths: &[&str]) -> Result<(), ScenarioError> {
+    let standard: Vec<String> = paths.iter().map(|path| crate::paths::standard(path)).collect();
+    for (index, (path, field)) in paths.iter().zip(&standard).enumerate() {
+        let message = match standard[..index].iter().position(|earlier| earlier == field) {
+            Some(first) if paths[first] == *path => format!("--vary names {path} twice; remove one"),
+            Some(first) => format!("{} and {path} are two names of one field; remove one", paths[first]),
+            None if field == "seed" || field == "description" => {
+                format!("varying {path} has no effect: all candidates run on the seeds of --seeds")
+            }
+            None => continue,
+        };
         return Err(ScenarioError::Comparison(message));
     }
     Ok(())

@@ -10,7 +10,7 @@ use sim_core::random::Rng;
 
 use super::parameter::{Parameter, Values, quantity};
 use crate::campaign::Candidate;
-use crate::compare::grid::{CANDIDATES_MAX, refuse_idle, short};
+use crate::compare::grid::{CANDIDATES_MAX, short, validate_varied};
 use crate::error::ScenarioError;
 use crate::open::load;
 
@@ -116,10 +116,7 @@ pub fn candidates(
         return Err(ScenarioError::Comparison(message));
     }
     let paths: Vec<&str> = parameters.iter().map(|parameter| parameter.path.as_str()).collect_vec();
-    paths.iter().try_for_each(|path| refuse_idle(path))?;
-    if let Some(twice) = paths.iter().enumerate().find(|(i, path)| paths[..*i].contains(path)) {
-        return Err(ScenarioError::Comparison(format!("--vary names {} twice; remove one", twice.1)));
-    }
+    validate_varied(&paths)?;
     let (mut kept, mut list): (Vec<Point>, Vec<Candidate>) = (Vec::new(), Vec::new());
     for point in points {
         let mut all = overrides.to_vec();
