@@ -75,7 +75,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, Trouble> {
     say!(
         "squall: {}: {} from {} to {}; a run has recovered if {}",
         setup.scenario,
-        setup.duration_path,
+        scenarios::paths::standard(&setup.duration_path),
         setup.duration.text(setup.duration.low),
         setup.duration.text(setup.duration.high),
         setup.recovered.text

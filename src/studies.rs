@@ -97,7 +97,7 @@ pub fn write_metastable(setup: &Setup, found: &Map, dir: &Path) -> Result<(), Tr
         .map_or(String::new(), |(path, _)| format!(", size {path} (left to right in each column)"));
     let input = reports::Stability {
         title: setup.scenario.clone(),
-        trigger: format!("trigger {}{size}", setup.duration_path),
+        trigger: format!("trigger {}{size}", scenarios::paths::standard(&setup.duration_path)),
         recovered: setup.recovered.text.clone(),
         load: setup.load.as_ref().map_or("load unchanged".to_string(), |(path, _)| path.clone()),
         shortest_ns: setup.duration.low,

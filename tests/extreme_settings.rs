@@ -178,9 +178,11 @@ impl Cases {
                 let description = shape.description();
                 let is_enum = description.as_ref().is_some_and(|own| own.is_enum);
                 let name = description.map_or(owner, |own| own.name);
-                for member in shape.members().iter().filter(|own| !is_enum || entries.contains_key(own.name))
-                {
-                    let value = entries.get(member.name).unwrap_or(&Value::Null);
+                let entry = |member: &Member| {
+                    entries.iter().find(|(key, _)| member.is_named(key)).map(|(_, value)| value)
+                };
+                for member in shape.members().iter().filter(|own| !is_enum || entry(own).is_some()) {
+                    let value = entry(member).unwrap_or(&Value::Null);
                     self.walk(&field(path, member), member.shape, &field(name, member), value);
                 }
                 if is_enum {

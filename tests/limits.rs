@@ -119,7 +119,7 @@ fn a_reader_that_has_gone_changes_nothing() {
 fn names_command_neither_a_terminal_nor_a_shell() {
     let dir = folder("names");
     let text = String::from_utf8(squall(&["show", "solo/restart"]).stdout).expect("text");
-    let about = text.find("about:").expect("a field");
+    let about = text.find("description:").expect("a field");
     let quote = about + text[about..].find('"').expect("a text") + 1;
     let file = dir.join("-a \u{1b}[31m'b.ron");
     std::fs::write(&file, format!("{}\u{1b}]0;title\u{7}{}", &text[..quote], &text[quote..]))

@@ -18,7 +18,8 @@ use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit
 /// the smallest sufficient value.
 ///
 /// To rename a field or a variant in files, give it `#[serde(alias = "new_name")]` and `#[describe(prefer_alias)]`. Files accept
-/// both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON stay the same.
+/// both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON stay the same. A type
+/// has its Rust name; `#[serde(rename = "OldName")]` on the type makes `OldName` its alias.
 #[proc_macro_derive(Describe, attributes(serde, describe))]
 pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input)
@@ -28,7 +29,8 @@ pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 }
 
 fn implementation(input: &DeriveInput) -> Result<TokenStream> {
-    let own = Notes::of(&input.ident, &input.attrs)?;
+    let mut own = Notes::of(&input.ident, &input.attrs)?;
+    own.prefer_name(input.ident.unraw().to_string());
     let shape = match &input.data {
         Data::Struct(data) if matches!(data.fields, Fields::Unnamed(_)) => unnamed(&data.fields),
         Data::Struct(data) => named(&own, false, &fields(&data.fields, own.has_default)?),
@@ -136,11 +138,18 @@ impl Notes {
             std::mem::swap(&mut name, aliases.first_mut().ok_or_else(missing)?);
         }
         lines.retain(|line| !line.is_empty());
-        // `Member::aliases` reads this sentence.
-        lines.extend((!aliases.is_empty()).then(|| format!("Also accepted: `{}`.", aliases.join("`, `"))));
+        lines.extend((!aliases.is_empty()).then(|| also_accepted(&aliases)));
         // `Member::is_size` looks for this sentence.
         lines.extend(is_size.then(|| "Counts as a size in comparisons.".to_string()));
         Ok(Notes { name, text: lines.join(" "), has_default, is_skipped, is_remote })
+    }
+
+    /// Makes this the standard name, and the one that serde has an alias.
+    fn prefer_name(&mut self, name: String) {
+        if name != self.name {
+            let alias = std::mem::replace(&mut self.name, name);
+            self.text = format!("{} {}", self.text, also_accepted(&[alias])).trim_start().to_string();
+        }
     }
 
     fn member(&self, shape: &TokenStream, has_default: bool) -> Option<TokenStream> {
@@ -148,6 +157,11 @@ impl Notes {
         let member = quote!(sim_core::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
         (!self.is_skipped).then_some(member)
     }
+}
+
+/// The sentence that lists aliases in a comment. `sim_core::describe` reads them from it.
+fn also_accepted(aliases: &[String]) -> String {
+    format!("Also accepted: `{}`.", aliases.join("`, `"))
 }
 
 /// The text in `name = "text"`.

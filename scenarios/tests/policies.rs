@@ -344,7 +344,7 @@ fn every_policy_is_used_by_a_scenario_of_the_library() {
     // Scenarios come and go; what the table says must be true, and it must say something of every policy.
     let page = std::fs::read_to_string(&path).unwrap_or_default();
     for policy in &all {
-        let head = format!("| `{policy}` | ");
+        let head = format!("| `{}` | ", standard_name(policy));
         let row = page.lines().find_map(|line| line.strip_prefix(&head));
         let row = row.unwrap_or_else(|| panic!("book/src/policies.md has no row for {policy}"));
         let named: Vec<&str> = row.split('[').skip(1).filter_map(|part| part.split(']').next()).collect();

@@ -88,6 +88,12 @@ impl Description {
         Description { name, text, is_enum, members: Cow::Borrowed(members) }
     }
 
+    /// The name that serde has for the type, if it is not `name`.
+    #[must_use]
+    pub fn alias(&self) -> Option<&'static str> {
+        aliases_in(self.text).next()
+    }
+
     /// Whether both describe one type. The name alone does not tell: several models have a type `Reads`.
     #[must_use]
     pub fn is_same(&self, other: &Description) -> bool {
@@ -105,10 +111,9 @@ impl Member {
         members.iter().find(|member| member.name == name).or_else(by_alias).copied()
     }
 
-    /// Further names that files accept for it. The last sentences of `text` list them, because `Member` cannot gain a field.
+    /// Further names that files accept for it.
     pub fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let list = self.text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
-        list.into_iter().flat_map(|(list, _)| list.split("`, `"))
+        aliases_in(self.text)
     }
 
     /// Whether this is its standard name or one of its aliases.
@@ -128,6 +133,13 @@ impl Member {
     pub fn is_size(&self) -> bool {
         self.text.ends_with("Counts as a size in comparisons.")
     }
+}
+
+/// The aliases that the derive macro lists at the end of a comment. They have no field, because other crates build [`Member`]
+/// and [`Description`] by literals.
+fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
+    let list = text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
+    list.into_iter().flat_map(|(list, _)| list.split("`, `"))
 }
 
 impl Shape {

@@ -43,7 +43,7 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     }
     typed.extend(variants_called(&types, name));
     if models().iter().all(|model| model.name != name) {
-        typed.extend(types.iter().filter(|own| own.name == name).map(describe));
+        typed.extend(types.iter().filter(|own| own.name == name || own.alias() == Some(name)).map(describe));
     }
     said.extend(if typed.is_empty() { fields_called(&types, name) } else { typed });
     // A type may be reached by its own name and by that of a variant.

@@ -173,7 +173,11 @@ impl<'a, 'b> Search<'a, 'b> {
             }
         }
         if let Some(duration) = duration {
-            overrides.push(format!("{}={}", self.setup.duration_path, self.setup.duration.text(duration)));
+            overrides.push(format!(
+                "{}={}",
+                crate::paths::standard(&self.setup.duration_path),
+                self.setup.duration.text(duration)
+            ));
         }
         let loaded = load(&self.setup.scenario, &overrides)?;
         if duration.is_some() {

@@ -102,7 +102,7 @@ impl Setup {
                     "the trigger starts at {at} and all faults heal at {}, so it lasts at most {}; raise run.duration or shorten {}",
                     own.run.duration,
                     Span::from_ns_f64(room),
-                    duration.path
+                    crate::paths::standard(&duration.path)
                 ));
             }
         }

@@ -277,6 +277,30 @@ fn errors_use_standard_names() {
 }
 
 #[test]
+fn a_renamed_type_has_both_names() {
+    #[derive(Debug, PartialEq, serde::Deserialize, sim_core::describe::Describe)]
+    #[serde(rename = "Mix")]
+    struct Workload {
+        kind: Option<Operation>,
+    }
+    #[derive(Debug, PartialEq, serde::Deserialize, sim_core::describe::Describe)]
+    #[serde(rename = "Ask")]
+    enum Operation {
+        Read,
+    }
+    let read = |text| Document::parse(text, "test", Workload::SHAPE, &[])?.read::<Workload>();
+    for text in ["Mix(kind: Read)", "Workload(kind: Read)", "(kind: Read)"] {
+        assert_eq!(read(text), Ok(Workload { kind: Some(Operation::Read) }), "{text}");
+    }
+    assert_eq!(read("Workload()"), Ok(Workload { kind: None }));
+    assert_eq!(read("(kind: Reed)").expect_err("a typo").message, "unknown operation `Reed`");
+    assert_eq!(
+        Workload::SHAPE.description().map(|of| (of.name, of.alias())),
+        Some(("Workload", Some("Mix")))
+    );
+}
+
+#[test]
 fn a_comparison_cannot_vary_one_field_under_both_names() {
     let vary = ["run.settle=1s,2s", "run.recovery=3s,4s"].map(|text| text.parse().expect("values"));
     let sources = [compare::grid::Source::named("raft/healthy")];

@@ -3,7 +3,7 @@
 //! Each function follows the [`Shape`] of the value, because an alias belongs to one type: `least` stands for `min` in a
 //! concurrency limit, and for `minimum_calls` in a circuit breaker.
 
-use sim_core::describe::{Member, Shape};
+use sim_core::describe::{Description, Member, Shape};
 
 use crate::text::path::{self, Segment, Step};
 use crate::text::problem::Problem;
@@ -86,6 +86,13 @@ fn content(node: &Node) -> Option<&Node> {
     }
 }
 
+/// Replaces the optional name before a struct's brackets by the only one that serde accepts.
+fn name_for_serde(name: Option<&mut Name>, of: &Description) {
+    if let (Some(name), Some(alias)) = (name.filter(|name| name.text == of.name), of.alias()) {
+        name.text = alias.to_string();
+    }
+}
+
 /// A text in which each range (start, end, replacement) is replaced. The ranges are in ascending order.
 fn splice<'a>(text: &str, replacements: impl Iterator<Item = (usize, usize, &'a str)>) -> String {
     let (mut spliced, mut copied) = (String::with_capacity(text.len()), 0);
@@ -123,7 +130,14 @@ impl Renamer {
             (Shape::Fields(members), Kind::Record(_, fields)) => self.fields(fields, members),
             (Shape::Named(describe), kind) => match (describe(), kind) {
                 (description, _) if description.is_enum => self.variant(node, &description.members),
-                (description, Kind::Record(_, fields)) => self.fields(fields, &description.members),
+                (description, Kind::Record(name, fields)) => {
+                    name_for_serde(name.as_mut(), &description);
+                    self.fields(fields, &description.members)
+                }
+                (description, Kind::Tuple(name, _)) => {
+                    name_for_serde(name.as_mut(), &description);
+                    Ok(())
+                }
                 _ => Ok(()),
             },
             _ => Ok(()),
@@ -163,9 +177,10 @@ impl Renamer {
         self.rename(name, place, &variant);
         let renamed = match &mut node.kind {
             Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),
-            // A variant lends its brackets to a struct or a tuple, but not to another variant.
-            _ if variant.shape.description().is_some_and(|content| content.is_enum) => Ok(()),
-            _ => self.value(node, variant.shape),
+            // A struct or a tuple may stand in the variant's own brackets.
+            Kind::Record(_, fields) => self.fields(fields, &variant.shape.members()),
+            _ if matches!(variant.shape, Shape::Tuple(_)) => self.value(node, variant.shape),
+            _ => Ok(()),
         };
         renamed.map_err(|problem| problem.within(variant.name))
     }

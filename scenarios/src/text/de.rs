@@ -11,7 +11,7 @@ use serde::de::{
     Visitor,
 };
 
-use crate::text::problem::{Mention, Problem};
+use crate::text::problem::{Mention, Problem, kind_of};
 use crate::text::tree::{Kind, Name, Node, Place};
 
 /// Reads a value of this type from a tree.
@@ -210,9 +210,9 @@ impl<'a> De<'a> {
                 return Err(problem.help(format!("it stands without quotes: {text}")));
             }
             _ => {
-                let what = kind_of(enum_name);
-                let problem = Problem::new(format!("expected a {what}, found {}", node.describe()));
-                return Err(problem.at(node.head()).expecting_one_of(variants));
+                return Err(
+                    Problem::no_variant(&kind_of(enum_name), node.describe(), variants).at(node.head())
+                );
             }
         };
         if !variants.contains(&name) {
@@ -409,11 +409,6 @@ impl<'a> Deserializer<'a> for De<'a> {
     fn deserialize_ignored_any<V: Visitor<'a>>(self, visitor: V) -> Read<V::Value> {
         visitor.visit_unit()
     }
-}
-
-/// The kind of thing an enum's variants are, in a word: `CheckSpec` is a check.
-fn kind_of(enum_name: &str) -> String {
-    enum_name.trim_end_matches("Spec").to_lowercase()
 }
 
 /// A whole number, as serde takes it.

@@ -28,12 +28,36 @@ pub(crate) struct Details {
 /// Fields or variants that a problem names. serde supplies the names, and does not know which of them are standard.
 #[derive(Clone, Debug)]
 pub(super) enum Mention {
-    /// The valid names, and the unknown one that the text has in their place.
-    Choices { valid: Vec<String>, unknown: Option<String> },
+    /// The valid names, and what the text has in their place.
+    Choices { valid: Vec<String>, found: Found },
     /// A required field that is absent.
     Missing(&'static str),
     /// A variant without its fields.
     FieldsOf(String),
+}
+
+/// What a text has in place of a valid name.
+#[derive(Clone, Debug)]
+pub(super) enum Found {
+    /// An unknown name.
+    Name(String),
+    /// The description of a value that is no name.
+    Value(String),
+}
+
+impl Found {
+    /// The message where a name of this kind is expected.
+    fn message(&self, what: &str) -> String {
+        match self {
+            Found::Name(name) => format!("unknown {what} `{name}`"),
+            Found::Value(value) => format!("expected a {what}, found {value}"),
+        }
+    }
+}
+
+/// The kind of thing an enum's variants are, in a word: `CheckSpec` is a check.
+pub(super) fn kind_of(enum_name: &str) -> String {
+    enum_name.trim_end_matches("Spec").to_lowercase()
 }
 
 thread_local! {
@@ -88,34 +112,39 @@ impl Problem {
 
     /// A name that is none of those possible.
     pub(crate) fn unknown(what: &str, name: &str, known: &[&str]) -> Problem {
-        let problem = Problem::new(format!("unknown {what} `{name}`"));
+        let found = Found::Name(name.to_string());
+        let problem = Problem::new(found.message(what));
         if known.is_empty() {
             return problem.expecting(format!("no {what} at all"));
         }
-        problem.offering(known, Some(name), Shape::NOTHING)
+        problem.offering(known, found, Shape::NOTHING)
     }
 
-    /// With the names that are valid here.
-    pub(super) fn expecting_one_of(self, valid: &[&str]) -> Problem {
-        self.offering(valid, None, Shape::NOTHING)
+    /// A value that stands in place of one of these variants. `found` describes it.
+    pub(super) fn no_variant(what: &str, found: String, variants: &[&str]) -> Problem {
+        let found = Found::Value(found);
+        Problem::new(found.message(what)).offering(variants, found, Shape::NOTHING)
     }
 
-    /// Lists the valid names and suggests the one nearest to `unknown`. `shape` turns aliases into standard names.
-    fn offering(self, valid: &[&str], unknown: Option<&str>, shape: Shape) -> Problem {
+    /// Lists the valid names and suggests the nearest one. `shape` turns aliases into standard names.
+    fn offering(mut self, valid: &[&str], found: Found, shape: Shape) -> Problem {
+        if let Some(renamed) = shape.description().filter(|of| of.is_enum && of.alias().is_some()) {
+            self.0.message = found.message(&kind_of(renamed.name));
+        }
         let standard = |name: &str| format!("`{}`", shape.member(name).map_or(name, |member| member.name));
         let mut listed: Vec<String> = valid.iter().map(|name| standard(name)).collect();
         // serde lists the names of one member in a row.
         listed.dedup();
-        let problem = match listed.as_slice() {
+        self = match listed.as_slice() {
             [only] => self.expecting(only),
             _ => self.expecting(format!("one of {}", listed.join(", "))),
         };
-        let problem = match unknown.and_then(|name| nearest(name, valid.iter().copied())) {
-            Some(near) => problem.help(format!("did you mean {}?", standard(near))),
-            None => problem,
-        };
-        let valid = valid.iter().map(ToString::to_string).collect();
-        problem.mentioning(Mention::Choices { valid, unknown: unknown.map(str::to_string) })
+        if let Found::Name(name) = &found
+            && let Some(near) = nearest(name, valid.iter().copied())
+        {
+            self = self.help(format!("did you mean {}?", standard(near)));
+        }
+        self.mentioning(Mention::Choices { valid: valid.iter().map(ToString::to_string).collect(), found })
     }
 
     pub(super) fn mentioning(mut self, mention: Mention) -> Problem {
@@ -132,9 +161,9 @@ impl Problem {
     /// The same problem in standard names. `shape` is that of the value at its path.
     pub(super) fn with_standard_names(mut self, shape: Shape) -> Problem {
         match self.0.mention.take() {
-            Some(Mention::Choices { valid, unknown }) => {
+            Some(Mention::Choices { valid, found }) => {
                 let valid: Vec<&str> = valid.iter().map(String::as_str).collect();
-                self.offering(&valid, unknown.as_deref(), shape)
+                self.offering(&valid, found, shape)
             }
             Some(Mention::Missing(field)) => {
                 self.missing(shape.member(field).map_or(field, |field| field.name))
