@@ -14,7 +14,7 @@ use sim_core::fingerprint::Fingerprint;
 use sim_core::lists::CollectVec as _;
 use sim_core::machine::Machine;
 use sim_core::node::Effect;
-use sim_core::observer::{Erased, Happening, Observer, Step, Watcher};
+use sim_core::observer::{self, Erased, Happening, Observer, Step, Watcher};
 use sim_core::peer::Peer;
 use sim_core::record::{Record, Violation};
 use sim_core::time::Time;
@@ -238,20 +238,15 @@ fn record<N: Machine>(scenario: &Scenario, world: World<N>, looks: Looks, last: 
         );
         lost::keep(&mut record, acknowledged.into_iter().filter(|(write, ..)| !writes.contains(write)));
     }
-    if record.violation.as_ref().is_some_and(|violation| violation.property == STOP) {
-        record.violation = None;
-    }
     record
 }
-
-/// The name of what is no violation, but ends a run as one does.
-const STOP: &str = "squall: stop";
 
 /// Ends the run at the next event after what was waited for, so that it is in the record.
 struct StopAt<'a> {
     stop: &'a Stop,
     /// How many times more it must happen.
     left: u64,
+    has_stopped: bool,
 }
 
 impl StopAt<'_> {
@@ -261,7 +256,7 @@ impl StopAt<'_> {
             Stop::All(_) => u64::from(nodes),
             Stop::Mark(_) | Stop::Becomes(_) => 1,
         };
-        StopAt { stop, left }
+        StopAt { stop, left, has_stopped: false }
     }
 }
 
@@ -270,8 +265,12 @@ impl Observer<AnyNode> for StopAt<'_> {
         if self.left > 0 {
             return ControlFlow::Continue(());
         }
-        let (property, detail) = (STOP.to_string(), String::new());
-        ControlFlow::Break(Violation { at, node: Peer::node(0), property, detail })
+        self.has_stopped = true;
+        observer::stop(at)
+    }
+
+    fn has_stopped(&self) -> bool {
+        self.has_stopped
     }
 
     fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {

@@ -403,6 +403,10 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for Typed<N, O> {
         self.0.involved()
     }
 
+    fn has_stopped(&self) -> bool {
+        self.0.has_stopped()
+    }
+
     fn link(&mut self, link: Link) {
         self.0.link(link);
     }

@@ -125,6 +125,17 @@ pub trait Observer<N: Machine> {
     fn involved(&self) -> Option<Involved> {
         None
     }
+
+    /// Whether this observer has returned [`stop`]. The run then ends normally, and its record holds no violation.
+    fn has_stopped(&self) -> bool {
+        false
+    }
+}
+
+/// The value that an observer returns to end a run without a violation. Its [`Observer::has_stopped`] must return true from
+/// then on. The `Violation` inside is an empty placeholder.
+pub fn stop(at: Time) -> ControlFlow<Violation> {
+    ControlFlow::Break(Violation { at, node: Peer::ENGINE, property: String::new(), detail: String::new() })
 }
 
 /// The nodes and log entries that a violation is about.
@@ -169,6 +180,10 @@ pub trait Watcher<N: Machine> {
     fn see_involved(&self) -> Option<Involved> {
         None
     }
+    /// See [`Observer::has_stopped`].
+    fn see_has_stopped(&self) -> bool {
+        false
+    }
 }
 
 impl<N: Machine, O: Observer<N>> Watcher<N> for O {
@@ -188,6 +203,9 @@ impl<N: Machine, O: Observer<N>> Watcher<N> for O {
     }
     fn see_involved(&self) -> Option<Involved> {
         self.involved()
+    }
+    fn see_has_stopped(&self) -> bool {
+        self.has_stopped()
     }
 }
 
@@ -213,6 +231,9 @@ impl<N: Machine> Observer<N> for Erased<'_, N> {
     }
     fn involved(&self) -> Option<Involved> {
         self.0.see_involved()
+    }
+    fn has_stopped(&self) -> bool {
+        self.0.see_has_stopped()
     }
 }
 
@@ -245,6 +266,9 @@ impl<N: Machine, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
     fn involved(&self) -> Option<Involved> {
         self.0.involved().or_else(|| self.1.involved())
     }
+    fn has_stopped(&self) -> bool {
+        self.0.has_stopped() || self.1.has_stopped()
+    }
 }
 
 impl<N: Machine, A: Observer<N>> Observer<N> for Option<A> {
@@ -272,6 +296,9 @@ impl<N: Machine, A: Observer<N>> Observer<N> for Option<A> {
     fn involved(&self) -> Option<Involved> {
         self.as_ref()?.involved()
     }
+    fn has_stopped(&self) -> bool {
+        self.as_ref().is_some_and(A::has_stopped)
+    }
 }
 
 impl<N: Machine, A: Observer<N>> Observer<N> for &mut A {
@@ -295,5 +322,8 @@ impl<N: Machine, A: Observer<N>> Observer<N> for &mut A {
     }
     fn involved(&self) -> Option<Involved> {
         (**self).involved()
+    }
+    fn has_stopped(&self) -> bool {
+        (**self).has_stopped()
     }
 }

@@ -1,11 +1,14 @@
-//! Facts that a record states about its run: node groups and cost.
+//! Facts that a record states about its run: node groups, cost, and whether it ended in a violation.
 
+use std::ops::ControlFlow;
+
+use sim_core::observer::{self, Erased, Observer, Step};
 use sim_core::peer::Peer;
-use sim_core::record::{Measure, Record};
+use sim_core::record::{Measure, Record, Violation};
 use sim_core::time::{Span, Time};
-use sim_core::world::NodeGroup;
+use sim_core::world::{NodeGroup, World};
 
-use crate::common::{config, record};
+use crate::common::{Beater, at, config, record};
 
 fn run(groups: &[(&str, u32)]) -> Record {
     let mut config = config(groups.iter().map(|(_, count)| count).sum(), Span::ZERO);
@@ -57,4 +60,44 @@ fn a_stored_record_with_the_cost_at_node_0_keeps_it() {
     let stored = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
     record.measures.insert("cost_billionths".into(), vec![stored]);
     assert_eq!(record.cost(), Some(2.5));
+}
+
+/// Ends the run after one second, normally or with a violation.
+struct EndsRun {
+    is_normal: bool,
+    has_stopped: bool,
+}
+
+impl Observer<Beater> for EndsRun {
+    fn after(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
+        if step.at < at(1) {
+            return ControlFlow::Continue(());
+        }
+        self.has_stopped = self.is_normal;
+        if self.is_normal {
+            return observer::stop(step.at);
+        }
+        ControlFlow::Break(Violation {
+            at: step.at,
+            node: step.node,
+            property: "stop".into(),
+            detail: String::new(),
+        })
+    }
+
+    fn has_stopped(&self) -> bool {
+        self.has_stopped
+    }
+}
+
+#[test]
+fn a_normal_stop_ends_the_run_without_a_violation() {
+    for is_normal in [true, false] {
+        let mut world: World<Beater> = World::new(config(3, Span::ms(100))).expect("a sound configuration");
+        let mut ends_run = EndsRun { is_normal, has_stopped: false };
+        assert!(world.run(at(5), &mut ((), Some(Erased(&mut ends_run)))).is_break());
+        assert!(world.run(at(5), &mut ()).is_break(), "the run stays over");
+        let record = world.finish();
+        assert_eq!((record.ended, record.violation.is_none()), (at(1), is_normal));
+    }
 }

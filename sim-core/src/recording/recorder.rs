@@ -12,7 +12,7 @@ use crate::fingerprint::Fingerprint;
 use crate::history::Outcome;
 use crate::machine::Machine;
 use crate::node::{Effect, Reply, RequestId, Work};
-use crate::observer::{Happening, Involved, Link, Observer, Step};
+use crate::observer::{self, Happening, Involved, Link, Observer, Step};
 use crate::peer::Peer;
 use crate::record::{Injection, Violation};
 use crate::sorted::SortedMap;
@@ -24,9 +24,6 @@ use crate::words::in_few_words;
 
 /// The most characters of a message's content.
 const TEXT_MAX: usize = 240;
-
-/// What a recorder stops a run with once it has what it wants.
-const ENOUGH: &str = "squall: recorded";
 
 /// Records a part of a run. `look` puts into a [`Glance`] what a node shows.
 pub struct Recorder<L> {
@@ -334,11 +331,14 @@ impl<L> Recorder<L> {
 }
 
 impl<N: Machine, L: FnMut(&N, &mut Glance)> Observer<N> for Recorder<L> {
+    fn has_stopped(&self) -> bool {
+        self.made.is_cut
+    }
+
     fn before(&mut self, at: Time, _: Fingerprint, happening: &Happening<'_, N>) -> ControlFlow<Violation> {
         if self.made.events.len() >= self.part.events && at > self.last.0 {
             (self.made.until, self.made.is_cut) = (self.last.0, true);
-            let (node, property, detail) = (Peer::node(0), ENOUGH.to_string(), String::new());
-            return ControlFlow::Break(Violation { at, node, property, detail });
+            return observer::stop(at);
         }
         self.now = at;
         let head = self.links.happening(happening);

@@ -75,6 +75,7 @@ impl<N: Machine> World<N> {
             replies: Slab::default(),
             tasks: Slab::default(),
             tells_links: false,
+            is_stopped: false,
             fetches_ahead: slots.len() >= ahead::LARGE,
             slots,
             rests,

@@ -39,7 +39,7 @@ use crate::fingerprint::Fingerprint;
 use crate::machine::{Machine, Manner};
 use crate::network::Network;
 use crate::node::{Effect, Reply, Request, RequestId};
-use crate::observer::{Happening, Link, Observer};
+use crate::observer::{self, Happening, Link, Observer};
 use crate::peer::Peer;
 use crate::processor::{Brought, Processor, ProcessorConfig};
 use crate::queue::Queue;
@@ -79,6 +79,8 @@ pub struct World<N: Machine> {
     fetches_ahead: bool,
     /// Whether observers are told how what they are told hangs together.
     tells_links: bool,
+    /// An observer has ended the run without a violation.
+    is_stopped: bool,
     engine_seq: u32,
     record: Record,
     counts: Counts,
@@ -295,15 +297,19 @@ impl<N: Machine> World<N> {
     ///
     /// # Errors
     /// Breaks with the violation that an observer saw; the world stays as it was then, and the record will hold it.
+    /// After a normal [`observer::stop`] it breaks too, and the record holds no violation.
     pub fn run<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
         if let Some(violation) = &self.record.violation {
             return ControlFlow::Break(violation.clone());
         }
+        if self.is_stopped {
+            return observer::stop(self.now);
+        }
         let flow = self.run_inner(until, observer);
-        if let ControlFlow::Break(violation) = &flow {
-            self.record.violation = Some(violation.clone());
-        } else {
-            self.now = self.now.max(until);
+        match &flow {
+            ControlFlow::Break(_) if observer.has_stopped() => self.is_stopped = true,
+            ControlFlow::Break(violation) => self.record.violation = Some(violation.clone()),
+            ControlFlow::Continue(()) => self.now = self.now.max(until),
         }
         flow
     }
