@@ -1,5 +1,5 @@
 //! Multi-Paxos (Lamport, "The Part-Time Parliament", 1998; "Paxos Made Simple", 2001) under the key-value store of
-//! [`crate::raft`].
+//! [`crate::kit`].
 //!
 //! | section of "Paxos Made Simple" | in |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI'99) under the key-value store of [`crate::raft`].
+//! PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI'99) under the key-value store of [`crate::kit`].
 //!
 //! | section | in |
 //! |---|---|

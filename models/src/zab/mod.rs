@@ -1,5 +1,5 @@
 //! Zab (Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN'11), ZooKeeper's
-//! protocol, under the key-value store of [`crate::raft`].
+//! protocol, under the key-value store of [`crate::kit`].
 //!
 //! | part | in |
 //! |---|---|
