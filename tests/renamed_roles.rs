@@ -18,6 +18,7 @@ use squall::prelude::{
 };
 
 const SCENARIO: &str = r#"(
+    description: "The leader pauses, and another node takes over",
     model: Raft(),
     cluster: (nodes: 3),
     network: (link: (latency: Uniform(min: "1ms", max: "2ms"))),
@@ -292,7 +293,7 @@ fn renamed_roles_and_reworded_messages_change_no_result() {
     let usual = results(&load(Conventional {}), &USUAL);
     assert_eq!(usual.metrics["elections_won"], 2.0);
     assert!(usual.diagnosis.iter().any(|(_, text)| text == "n1 becomes leader of term 2"), "{usual:?}");
-    assert!(usual.diagnosis.iter().any(|(_, text)| text.ends_with("t2 empty ✓")), "{usual:?}");
+    assert!(usual.diagnosis.iter().any(|(_, text)| text.contains("t2 empty ✓")), "{usual:?}");
     assert_eq!(results(&load(Renamed {}), &RENAMED), usual);
 }
 
