@@ -17,6 +17,7 @@ mod kubernetes;
 mod library_seeds;
 mod limits;
 mod maelstrom;
+mod markdown;
 mod odd_values;
 mod other_builds;
 mod regressions;

@@ -14,6 +14,8 @@ mod fields;
 mod links;
 #[path = "../examples/book/page.rs"]
 mod page;
+#[path = "../examples/book/site.rs"]
+mod site;
 #[path = "../examples/book/vocabulary.rs"]
 mod vocabulary;
 
@@ -210,6 +212,22 @@ fn the_tables_of_the_format_come_from_the_types() {
 }
 
 #[test]
+fn links_to_repository_files_become_links_to_pages() {
+    for (source, text, expected) in [
+        ("book/src/a.md", "[x](../../scenarios/library/raft/healthy.ron)", "[x](library/raft/healthy.md)"),
+        ("book/src/a.md", "[x](../../scenarios/comparisons/cap/b.ron)", "[x](library/cap/b.md)"),
+        ("book/src/a.md", "[x](../notes/raft.md), [y](#top)", "[x](library/raft.md), [y](#top)"),
+        ("book/notes/raft/a.md", "[x](../../src/cap.md#top)", "[x](../../cap.md#top)"),
+        ("book/src/a.md", "[x](b.md) in [`lib.rs`](../../src/lib.rs).", "[x](b.md) in `lib.rs`."),
+        ("book/src/a.md", "`a\nb` [x](../notes/c.md) `[y](../z)`", "`a\nb` [x](library/c.md) `[y](../z)`"),
+        ("book/src/a.md", "```\n[x](../z)\n```\n", "```\n[x](../z)\n```\n"),
+        ("book/src/a.md", "<!-- site: [x](playground.html) -->\n", "[x](playground.html)\n"),
+    ] {
+        assert_eq!(site::convert(source, text), expected);
+    }
+}
+
+#[test]
 fn the_pages_of_the_library_have_no_broken_link() {
     let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book");
     let overview = fs::read_to_string(book.join("src/library.md")).expect("text");
@@ -227,7 +245,10 @@ fn the_pages_of_the_library_have_no_broken_link() {
         let path = entry.expect("a readable entry").path();
         if path.extension().is_some_and(|ending| ending == "md") {
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
-            pages.insert(name, fs::read_to_string(&path).expect("text"));
+            let source = fs::read_to_string(&path).expect("text");
+            let text = site::convert(&format!("book/src/{name}"), &source);
+            // The generated vocabulary replaces the chapter of that name.
+            pages.entry(name).or_insert(text);
         }
     }
     let made = |file: &str| {

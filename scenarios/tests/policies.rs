@@ -317,7 +317,7 @@ fn table(all: &[String], used: &BTreeMap<String, Vec<&str>>) -> String {
     );
     for policy in all {
         let (list, policy) = (&used[policy], standard_name(policy));
-        let link = |name: &&str| format!("[{name}](library/{name}.md)");
+        let link = |name: &&str| format!("[{name}](../../scenarios/library/{name}.ron)");
         let names: Vec<String> = list.iter().take(NAMED).map(link).collect();
         text.push_str(&format!("| `{policy}` | {} |\n", names.join(", ")));
     }

@@ -9,6 +9,7 @@ use scenarios::library;
 use scenarios::opening::Opening;
 
 use super::page::{Material, page};
+use super::site;
 use super::vocabulary::vocabulary;
 
 /// What is written.
@@ -33,25 +34,27 @@ pub fn library(
         groups.entry(name.split('/').next().unwrap_or(name)).or_default().push(name);
     }
     let mut groups: Vec<(&str, Vec<&str>)> = groups.into_iter().collect();
-    groups.sort_by_key(|(group, _)| place(overview, &format!("(library/{group}.md)")));
+    groups.sort_by_key(|(group, _)| place(overview, &format!("/notes/{group}.md)")));
 
     let mut written = Library { pages: BTreeMap::new(), summary: String::new() };
     let mut complaints = Vec::new();
     for (group, mut names) in groups {
         let introduction = note(group).unwrap_or_else(|| format!("# {group}\n"));
-        names.sort_by_key(|name| (place(&introduction, &format!("({name}.md)")), *name));
+        names.sort_by_key(|name| (place(&introduction, &format!("/{name}.ron)")), *name));
         let title = introduction.lines().next().unwrap_or(group).trim_start_matches("# ");
         written.summary += &format!("- [{title}](library/{group}.md)\n");
         let mut table = String::from("| file | content |\n|---|---|\n");
         for name in names {
             let comment = Opening::of_library(name);
             complaints.extend(comment.lacks().map(|why| format!("{name}: {why}")));
-            let text = page(name, &comment, note(name).as_deref(), &material(name));
+            let own_note = note(name).map(|text| site::convert(&format!("book/notes/{name}.md"), &text));
+            let text = page(name, &comment, own_note.as_deref(), &material(name));
             written.pages.insert(format!("library/{name}.md"), text);
             let short = name.split_once('/').map_or(name, |(_, short)| short);
             written.summary += &format!("  - [{short}](library/{name}.md)\n");
             table += &format!("| [{short}]({name}.md) | {} |\n", library::about(name).unwrap_or_default());
         }
+        let introduction = site::convert(&format!("book/notes/{group}.md"), &introduction);
         let text = format!("{}\n\n## All files\n\n{table}", introduction.trim_end());
         written.pages.insert(format!("library/{group}.md"), text);
     }

@@ -1,12 +1,15 @@
 //! Links between pages that lead to no page, no file or no heading.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// Complaints about the links of all pages, which are given by their path. `exists` answers for files that are no pages.
 pub fn broken(pages: &BTreeMap<String, String>, exists: &dyn Fn(&str) -> bool) -> Vec<String> {
     let mut complaints = Vec::new();
     for (path, text) in pages {
-        for target in targets(text).filter(|target| !target.contains("://")) {
+        for target in
+            targets(text).into_iter().map(|range| &text[range]).filter(|target| !target.contains("://"))
+        {
             let (file, heading) = target.split_once('#').unwrap_or((target, ""));
             let file = if file.is_empty() { path.clone() } else { resolve(path, file) };
             let good = match pages.get(&file) {
@@ -31,11 +34,35 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The targets of links and pictures, outside of code spans.
-fn targets(text: &str) -> impl Iterator<Item = &str> {
-    let outside_code = |line| str::split(line, '`').step_by(2);
-    let in_piece = |piece| str::split(piece, "](").skip(1).filter_map(|rest: &str| rest.split(')').next());
-    prose(text).flat_map(outside_code).flat_map(in_piece)
+/// The byte ranges of the targets of inline links and images. Skips code and lines that are HTML comments.
+pub fn targets(text: &str) -> Vec<Range<usize>> {
+    let mut found = Vec::new();
+    let (mut in_block, mut in_span) = (false, false);
+    let mut line_end = 0;
+    for line in text.split_inclusive('\n') {
+        let mut offset = line_end;
+        line_end += line.len();
+        let is_fence = line.trim_start().starts_with("```");
+        in_block ^= is_fence;
+        if in_block || is_fence || line.trim().is_empty() || line.starts_with("<!--") {
+            // A code span can continue on the next line, but not in the next paragraph.
+            in_span = false;
+            continue;
+        }
+        for piece in line.split_inclusive('`') {
+            if !in_span {
+                for (at, opening) in piece.match_indices("](") {
+                    let start = at + opening.len();
+                    if let Some(length) = piece[start..].find(')') {
+                        found.push(offset + start..offset + start + length);
+                    }
+                }
+            }
+            in_span ^= piece.ends_with('`');
+            offset += piece.len();
+        }
+    }
+    found
 }
 
 /// The anchors that mdBook gives to headings.
@@ -48,12 +75,12 @@ fn headings(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// A relative path, seen from a page.
-fn resolve(page: &str, target: &str) -> String {
+pub fn resolve(page: &str, target: &str) -> String {
     let mut parts: Vec<&str> = page.split('/').collect();
     parts.pop();
     for part in target.split('/') {
         match part {
-            ".." => _ = parts.pop(),
+            ".." if parts.last().is_some_and(|last| *last != "..") => _ = parts.pop(),
             "." => {}
             _ => parts.push(part),
         }

@@ -11,6 +11,7 @@ mod contents;
 mod fields;
 mod links;
 mod page;
+mod site;
 mod vocabulary;
 
 use std::collections::BTreeMap;
@@ -27,8 +28,14 @@ fn main() -> io::Result<()> {
         std::process::exit(2);
     };
     let pages = book.join("pages");
+    let sources = book.join("src");
+    let mut chapters = BTreeMap::new();
+    read_pages(&sources, &sources, &mut chapters)?;
+    for (name, text) in &chapters {
+        fs::write(pages.join(name), site::convert(&format!("book/src/{name}"), text))?;
+    }
     let written = contents::library(
-        &fs::read_to_string(pages.join("library.md"))?,
+        &fs::read_to_string(sources.join("library.md"))?,
         &|name| fs::read_to_string(book.join("notes").join(name).with_extension("md")).ok(),
         &|name| material(&pages.join("figures").join(name)),
     );
