@@ -97,7 +97,7 @@ export class Details {
     const { run } = this;
     const event = read(run, flight.sent);
     const content = event.text || event.word || run.operationAt.get(event.number)?.asked || '';
-    this.box.append(element('h2', `${event.word || 'request'}: ${event.who} → ${event.peer}`));
+    this.box.append(element('h2', `${event.label || 'request'}: ${event.who} → ${event.peer}`));
     this.line(content);
     const sent = `Sent at ${instant(flight.at, run.ended)}`;
     const took = flight.until - flight.at;

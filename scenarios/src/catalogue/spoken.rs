@@ -22,5 +22,17 @@ pub(super) fn said_by_nodes(name: &str) -> Vec<String> {
         about("mark", |own| own.marks, mark),
         about("message", |own| own.messages, message),
     ];
-    all.into_iter().flatten().collect_vec()
+    all.into_iter().flatten().chain(labels(name)).collect()
+}
+
+/// A sentence for each labelled message whose kind or label is `name`.
+fn labels(name: &str) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for model in models().iter() {
+        let terminology = (model.terminology)();
+        for (kind, label) in terminology.labels().filter(|(kind, label)| [*kind, *label].contains(&name)) {
+            sentences.push(format!("In {}, the message kind \"{kind}\" is {label}.", model.name));
+        }
+    }
+    sentences
 }
