@@ -130,6 +130,28 @@ impl Axis {
         Axis { scale: Scale::Nines, from: 0.0, to, ticks, title: title.to_string() }
     }
 
+    /// From 0 to `to`, without ticks.
+    pub(crate) fn unlabelled(to: f64) -> Axis {
+        Axis { scale: Scale::Linear, from: 0.0, to, ticks: Vec::new(), title: String::new() }
+    }
+
+    /// One unit for each category, with its label in the middle. Category n spans n to n + 1.
+    pub(crate) fn categories(labels: impl Iterator<Item = String>) -> Axis {
+        let ticks: Vec<(f64, String)> =
+            labels.enumerate().map(|(index, label)| (index as f64 + 0.5, label)).collect();
+        let axis = Axis::unlabelled(ticks.len().max(1) as f64);
+        Axis { ticks, ..axis }
+    }
+
+    /// Counts values in `bins` columns of equal width.
+    pub(crate) fn bin(&self, values: &[f64], bins: usize) -> Vec<usize> {
+        let mut counts = vec![0; bins];
+        for value in values {
+            counts[((self.position(*value) * bins as f64) as usize).min(bins - 1)] += 1;
+        }
+        counts
+    }
+
     /// The position of a value, from 0 at the beginning to 1 at the end.
     #[must_use]
     pub fn position(&self, value: f64) -> f64 {

@@ -1,14 +1,19 @@
-//! A chart's frame: a rectangle with two axes, grid and tick labels that never overlap, and series drawn by plotters.
+//! A chart's frame: a rectangle with two axes. plotters draws its grid, ticks, labels and titles; `series.rs` has the data.
 
-use plotters::coord::cartesian::Cartesian2d;
-use plotters::drawing::IntoDrawingArea;
-use plotters::element::{PathElement, Polygon};
-use plotters::style::{RGBColor, ShapeStyle};
+use plotters::chart::ChartBuilder;
+use plotters::drawing::{DrawingAreaErrorKind, IntoDrawingArea};
+use plotters::style::text_anchor::Pos;
+use plotters::style::{Color as _, FontDesc, FontFamily, FontStyle, RGBColor, TRANSPARENT, TextStyle};
 
 use crate::axis::Axis;
-use crate::canvas::{Canvas, Paint, Rect, Type};
+use crate::canvas::{Canvas, Rect, Type};
 use crate::pen::{Pen, UNITS};
 use crate::style::{Color, GRID, INK, LABEL, MUTED, SMALL};
+
+/// Height below a chart for tick labels and the axis title, in pixels.
+const X_AXIS_HEIGHT: f64 = 46.0;
+/// Width left of the tick labels for their margins and the axis title, in pixels.
+const Y_TITLE_WIDTH: f64 = 28.8;
 
 /// A rectangle of the canvas with coordinates.
 #[derive(Clone, Debug)]
@@ -32,10 +37,12 @@ pub struct Stroke {
     pub dash: &'static str,
 }
 
-fn shape(color: Color, width: f64, filled: bool) -> ShapeStyle {
-    let Color(rgb) = color;
-    let color = RGBColor((rgb >> 16) as u8, (rgb >> 8) as u8, rgb as u8).into();
-    ShapeStyle { color, filled, stroke_width: (width * UNITS).round() as u32 }
+/// The part of plotters' mesh that one call draws. The grid lies under the series, and the axes over them.
+#[derive(Clone, Copy, PartialEq)]
+enum MeshPart {
+    Grid,
+    XAxis,
+    YAxis,
 }
 
 impl Chart {
@@ -51,46 +58,9 @@ impl Chart {
         self.rect.bottom() - self.rect.h * self.y.position(value)
     }
 
-    fn coordinates(&self) -> Cartesian2d<Axis, Axis> {
-        let units = |pixels: f64| (pixels * UNITS).round() as i32;
-        let (left, right) = (units(self.rect.x), units(self.rect.right()));
-        let (top, bottom) = (units(self.rect.y), units(self.rect.bottom()));
-        Cartesian2d::new(self.x.clone(), self.y.clone(), (left..right, bottom..top))
-    }
-
     /// Grid lines at the ticks of both axes.
     pub fn grid(&self, canvas: &mut Canvas) {
-        let sheet = Pen::new(canvas, self.rect.bottom() + 1.0, "").into_drawing_area();
-        let area = sheet.apply_coord_spec(self.coordinates());
-        let style = shape(GRID, 1.0, false);
-        for (tick, _) in &self.x.ticks {
-            let ends = vec![(*tick, self.y.from), (*tick, self.y.to)];
-            drawn(area.draw(&PathElement::new(ends, style)));
-        }
-        for (tick, _) in &self.y.ticks {
-            let ends = vec![(self.x.from, *tick), (self.x.to, *tick)];
-            drawn(area.draw(&PathElement::new(ends, style)));
-        }
-    }
-
-    /// A line through points in the chart's coordinates.
-    pub fn series(&self, canvas: &mut Canvas, points: Vec<(f64, f64)>, stroke: Stroke) {
-        if points.len() < 2 {
-            return;
-        }
-        let sheet = Pen::new(canvas, self.rect.bottom() + 1.0, stroke.dash).into_drawing_area();
-        let area = sheet.apply_coord_spec(self.coordinates());
-        drawn(area.draw(&PathElement::new(points, shape(stroke.color, stroke.width, false))));
-    }
-
-    /// The area between points in the chart's coordinates.
-    pub fn area(&self, canvas: &mut Canvas, points: Vec<(f64, f64)>, color: Color) {
-        if points.len() < 3 {
-            return;
-        }
-        let sheet = Pen::new(canvas, self.rect.bottom() + 1.0, "").into_drawing_area();
-        let area = sheet.apply_coord_spec(self.coordinates());
-        drawn(area.draw(&Polygon::new(points, shape(color, 1.0, true))));
+        self.mesh(canvas, MeshPart::Grid);
     }
 
     /// The horizontal axis: a line, tick labels, its title below. Answers the lower edge of what it drew.
@@ -100,49 +70,78 @@ impl Chart {
 
     /// The same at another height.
     pub fn x_axis_at(&self, canvas: &mut Canvas, bottom: f64) -> f64 {
-        let line = Paint::line(INK, 1.2);
-        canvas.line((self.rect.x, bottom), (self.rect.right(), bottom), &line);
-        let look = SMALL.middle();
-        let mut free_from = f64::MIN;
-        for (tick, text) in &self.x.ticks {
-            let x = self.at_x(*tick);
-            canvas.line((x, bottom), (x, bottom + 5.0), &line);
-            let extent = look.extent(x, bottom + 20.0, text);
-            if extent.x >= free_from {
-                canvas.text(x, bottom + 20.0, text, &look);
-                free_from = extent.right() + 8.0;
-            }
-        }
-        if self.x.title.is_empty() {
-            return bottom + 26.0;
-        }
-        let middle = self.rect.x + self.rect.w / 2.0;
-        canvas.text(middle, bottom + 42.0, &self.x.title, &LABEL.middle().color(MUTED));
-        bottom + 48.0
+        let mut chart = Chart { rect: Rect { y: bottom, h: 0.0, ..self.rect }, ..self.clone() };
+        blank_overlapping(&mut chart.x, self.rect.w, |label| SMALL.width(label), 8.0);
+        chart.mesh(canvas, MeshPart::XAxis);
+        bottom + if self.x.title.is_empty() { 26.0 } else { 48.0 }
     }
 
     /// The vertical axis: tick labels left of the chart, its title upright beside them.
     pub fn y_axis(&self, canvas: &mut Canvas) {
-        let look = SMALL.end();
-        let mut free_to = f64::MAX;
-        let mut widest: f64 = 0.0;
-        for (tick, text) in &self.y.ticks {
-            let y = self.at_y(*tick);
-            if y + 5.0 <= free_to {
-                canvas.text(self.rect.x - 8.0, y + 5.0, text, &look);
-                free_to = y + 5.0 - look.size * 1.1;
-                widest = widest.max(look.width(text));
-            }
-        }
-        let middle = self.rect.y + self.rect.h / 2.0;
-        let title = Type { size: 15.0, ..LABEL.color(MUTED) };
-        canvas.text_upwards(self.rect.x - 18.0 - widest, middle, &self.y.title, &title);
+        let mut chart = self.clone();
+        blank_overlapping(&mut chart.y, self.rect.h, |_| SMALL.size * 1.1, 0.0);
+        chart.mesh(canvas, MeshPart::YAxis);
+    }
+
+    fn mesh(&self, canvas: &mut Canvas, part: MeshPart) {
+        let widest = self.y.ticks.iter().map(|(_, label)| SMALL.width(label)).fold(0.0, f64::max);
+        let (left, below, axis_color, title_size) = match part {
+            MeshPart::Grid => (0, 0, TRANSPARENT, 0.0),
+            MeshPart::XAxis => (0, units(X_AXIS_HEIGHT), rgb(INK).to_rgba(), LABEL.size),
+            MeshPart::YAxis => (units(widest + Y_TITLE_WIDTH), 0, TRANSPARENT, 15.0),
+        };
+        let grid_color = if part == MeshPart::Grid { rgb(GRID).to_rgba() } else { TRANSPARENT };
+        // plotters ends its coordinates one unit before the edge of an area.
+        let size = (left + units(self.rect.w) + 1, units(self.rect.h) + 1 + below);
+        let sheet = Pen::new(canvas, self.rect.bottom() + X_AXIS_HEIGHT, "").into_drawing_area();
+        let area = sheet.shrink((units(self.rect.x) - left, units(self.rect.y)), size);
+        let mut builder = ChartBuilder::on(&area);
+        builder.x_label_area_size(below).y_label_area_size(left);
+        drawn(builder.build_cartesian_2d(self.x.clone(), self.y.clone()).and_then(|mut chart| {
+            chart
+                .configure_mesh()
+                .light_line_style(TRANSPARENT)
+                .bold_line_style(grid_color.stroke_width(units(1.0) as u32))
+                .axis_style(axis_color.stroke_width(units(1.2) as u32))
+                .set_all_tick_mark_size(units(if part == MeshPart::XAxis { 5.0 } else { 4.0 }))
+                .label_style(text_style(SMALL))
+                .axis_desc_style(text_style(Type::new(title_size).color(MUTED)))
+                .x_desc(&self.x.title)
+                .y_desc(&self.y.title)
+                .draw()
+        }));
     }
 }
 
+/// Empties each tick label that would come closer than `gap` to the one before it. plotters prints every label.
+fn blank_overlapping(axis: &mut Axis, length: f64, extent: impl Fn(&str) -> f64, gap: f64) {
+    let mut free_from = f64::MIN;
+    for index in 0..axis.ticks.len() {
+        let middle = length * axis.position(axis.ticks[index].0);
+        let label = &mut axis.ticks[index].1;
+        if middle - extent(label) / 2.0 >= free_from {
+            free_from = middle + extent(label) / 2.0 + gap;
+        } else {
+            label.clear();
+        }
+    }
+}
+
+/// Pixels in plotters' units.
+pub(crate) fn units(pixels: f64) -> i32 {
+    (pixels * UNITS).round() as i32
+}
+
+fn rgb(Color(rgb): Color) -> RGBColor {
+    RGBColor((rgb >> 16) as u8, (rgb >> 8) as u8, rgb as u8)
+}
+
+fn text_style(look: Type) -> TextStyle<'static> {
+    let font = FontDesc::new(FontFamily::SansSerif, look.size * UNITS, FontStyle::Normal);
+    TextStyle { font, color: rgb(look.color).to_backend_color(), pos: Pos::default() }
+}
+
 /// What plotters answers, when all a drawing can fail of is impossible.
-fn drawn<E: std::error::Error + Send + Sync>(
-    outcome: Result<(), plotters::drawing::DrawingAreaErrorKind<E>>,
-) {
+pub(crate) fn drawn<E: std::error::Error + Send + Sync>(outcome: Result<(), DrawingAreaErrorKind<E>>) {
     assert!(outcome.is_ok(), "a canvas takes everything");
 }

@@ -1,10 +1,10 @@
 //! The page of a fleet: what jobs on a cluster have run, day by day and commit by commit, and what they found.
 
-use sim_core::lists::CollectVec as _;
+use maud::{Markup, html};
 
 use crate::number::whole as grouped;
 use crate::page::{page, table};
-use crate::text::{count, escape};
+use crate::text::count;
 
 /// What a fleet has done.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,32 +45,41 @@ pub fn fleet_page(fleet: &Fleet) -> String {
         causes => ("fail", count(causes, "cause") + " of failure"),
     };
     let title = "Fleet";
-    let mut body = format!("<h1>{title}</h1>\n<p class=\"verdict {class}\">{} runs on ", grouped(runs));
-    body.push_str(&format!("{}: {found}.</p>\n", count(fleet.days.len() as u64, "day")));
-    for failure in &fleet.failures {
-        let commits: Vec<String> =
-            failure.commits.iter().map(|commit| format!("<code>{}</code>", escape(commit))).collect_vec();
-        body.push_str(&format!(
-            "<section>\n<h2>{}</h2>\n<p>{}</p>\n<p>{}. <a href=\"{}\">Step through the fastest</a>, of {} events, or replay \
-             it: <code>{}</code></p>\n<p class=\"aside\">Commits: {}</p>\n</section>\n",
-            escape(&failure.cause),
-            escape(&failure.detail),
-            count(failure.runs, "run"),
-            escape(&failure.player),
-            grouped(failure.events),
-            escape(&failure.replay),
-            if commits.is_empty() { "none known".into() } else { commits.join(", ") }
-        ));
-    }
     let days =
         fleet.days.iter().map(|(day, runs, failed)| vec![day.clone(), grouped(*runs), grouped(*failed)]);
-    body.push_str(&table("Runs a day", &["day", "runs", "failed"], &days.collect_vec(), &[1, 2]));
     let commits = fleet.commits.iter().map(|(commit, jobs, runs, causes)| {
         vec![commit.clone(), grouped(*jobs), grouped(*runs), grouped(*causes)]
     });
     let head = ["commit", "jobs", "runs", "causes of failure"];
-    body.push_str(&table("Commits", &head, &commits.collect_vec(), &[1, 2, 3]));
-    page(title, &body)
+    let body = html! {
+        h1 { (title) }
+        p class={ "verdict " (class) } { (grouped(runs)) " runs on " (count(fleet.days.len() as u64, "day")) ": " (found) "." }
+        @for failure in &fleet.failures { (failure_section(failure)) }
+        (table("Runs a day", &["day", "runs", "failed"], &days.collect::<Vec<_>>(), &[1, 2]))
+        (table("Commits", &head, &commits.collect::<Vec<_>>(), &[1, 2, 3]))
+    };
+    page(title, body)
+}
+
+fn failure_section(failure: &FleetFailure) -> Markup {
+    html! {
+        section {
+            h2 { (failure.cause) }
+            p { (failure.detail) }
+            p {
+                (count(failure.runs, "run")) ". " a href=(failure.player) { "Step through the fastest" }
+                ", of " (grouped(failure.events)) " events, or replay it: " code { (failure.replay) }
+            }
+            p.aside {
+                "Commits: "
+                @if failure.commits.is_empty() { "none known" }
+                @for (index, commit) in failure.commits.iter().enumerate() {
+                    @if index > 0 { ", " }
+                    code { (commit) }
+                }
+            }
+        }
+    }
 }
 
 #[cfg(test)]

@@ -37,6 +37,8 @@ pub mod labels;
 #[cfg(feature = "pictures")]
 pub mod lane_paint;
 pub mod lanes;
+#[doc(hidden)]
+pub mod markup;
 pub mod news;
 pub mod number;
 pub mod operations;
@@ -49,6 +51,8 @@ mod pictures;
 pub mod play;
 #[cfg(feature = "pictures")]
 pub mod plots;
+#[cfg(feature = "pictures")]
+mod series;
 #[cfg(feature = "pictures")]
 pub mod stability;
 pub mod story;

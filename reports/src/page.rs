@@ -5,7 +5,8 @@
 //! recorded has the player above them ([`crate::play`]).
 
 use checks::in_flight::outcomes;
-use checks::verdict::Verdict;
+use checks::verdict::{Verdict, Witness};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::recording::NODES_MAX;
@@ -15,12 +16,13 @@ use crate::evidence::{circumstances, exhibits};
 use crate::heading::run_name;
 use crate::input::{Distributions, Run};
 use crate::lanes::end_ns;
+use crate::markup;
 use crate::number::{duration, instant, metric, unit_of, whole as grouped};
 pub use crate::pictures::Picture;
 use crate::pictures::run_pictures;
 use crate::play::{self, Played, Source};
 use crate::story::{Moment, story};
-use crate::text::{count, escape, words};
+use crate::text::{count, words};
 
 /// The look of a page: light or dark as the reader has it, white on paper.
 const STYLE: &str = include_str!("page.css");
@@ -30,23 +32,22 @@ const ROWS_MAX: usize = 200;
 /// The page of a run, with these pictures inside.
 #[must_use]
 pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
-    let mut body = told(run) + &report(run, pictures);
-    if run.record.node_count > NODES_MAX {
-        let most = grouped(u64::from(NODES_MAX));
-        let text = format!(
-            "<p class=\"aside\">The player shows runs of at most {most} nodes, so this page has none.</p>\n"
-        );
-        body.insert_str(0, &text);
-    }
-    page(&run_name(run.record), &body)
+    let body = html! {
+        @if run.record.node_count > NODES_MAX {
+            p.aside { "The player shows runs of at most " (grouped(u64::from(NODES_MAX))) " nodes, so this page has none." }
+        }
+        (told(run))
+        (report(run, pictures))
+    };
+    page(&run_name(run.record), body)
 }
 
 /// What a player would tell.
-fn told(run: &Run<'_>) -> String {
+fn told(run: &Run<'_>) -> Markup {
     let story = story(run, None);
     let moment = |moment: &Moment| vec![instant(moment.at.0, run.record.ended.0), moment.text.clone()];
     let moments: Vec<Vec<String>> = story.moments.iter().map(moment).collect_vec();
-    format!("<p>{}</p>\n{}", escape(&story.sentence), table("Moments", &["at", "what"], &moments, &[]))
+    html! { p { (story.sentence) } (table("Moments", &["at", "what"], &moments, &[])) }
 }
 
 /// The same with the player above the pictures.
@@ -62,36 +63,34 @@ pub fn live_page(run: &Run<'_>, played: &Played<'_>, source: &Source<'_>, pictur
 }
 
 pub(crate) fn below(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
-    let body = format!("<div id=\"report\">\n{}</div>\n", report(run, pictures));
-    whole(&run_name(run.record), &play::head(), player, &body)
+    // The player's part has no text of users: it holds the run as base64.
+    let (head, player) = (PreEscaped(play::head()), PreEscaped(player.to_string()));
+    whole(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
 }
 
 /// Verdict, pictures and tables.
-fn report(run: &Run<'_>, pictures: &[Picture]) -> String {
+fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
     let record = run.record;
-    let mut body = String::new();
     let verdict = run.verdict();
-    body.push_str(&format!("<h1>{}</h1>\n", escape(&run_name(record))));
-    if !run.about.is_empty() {
-        body.push_str(&format!("<p>{}</p>\n", escape(run.about)));
-    }
     let expected = match (run.as_expected, verdict) {
         (Some(true), "fail") => " This is what the scenario is made to show.",
         (Some(false), _) => " The scenario expects otherwise.",
         _ => "",
     };
-    let concluded = format!("{}{expected}", conclusion(run));
-    body.push_str(&format!("<p class=\"verdict {verdict}\">{}</p>\n", escape(&concluded)));
-    body.push_str(&identity(run));
     let (witnesses, plots): (Vec<&Picture>, Vec<&Picture>) =
         pictures.iter().partition(|(name, _)| name.starts_with("witness") || name.starts_with("cycle"));
-    body.push_str(&checks(run));
     let narrow = run_pictures(&Run { is_slide: true, ..*run });
-    body.push_str(&figures(witnesses.into_iter().chain(plots), &narrow));
-    body.push_str(&faults(record));
-    let numbers = metrics(run.metrics) + &marks(record) + &network(record);
-    body.push_str(&format!("<details>\n<summary>Metrics</summary>\n{numbers}</details>\n"));
-    body
+    html! {
+        h1 { (run_name(record)) }
+        @if !run.about.is_empty() { p { (run.about) } }
+        p class={ "verdict " (verdict) } { (conclusion(run)) (expected) }
+        (replay_command(run.replay))
+        (identity(record))
+        (checks(run))
+        (figures(witnesses.into_iter().chain(plots), &narrow))
+        (faults(record))
+        details { summary { "Metrics" } (metrics(run.metrics)) (marks(record)) (network(record)) }
+    }
 }
 
 /// The page of an exploration, with its picture inside.
@@ -99,20 +98,12 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> String {
 pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let title = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
-    let mut body = format!("<h1>{}</h1>\n", escape(&title));
     let failed = input.failures.len() as u64;
     let (class, text) = match (failed, input.seeds.is_empty()) {
         (_, true) => ("unknown", "No runs.".to_string()),
         (0, false) => ("pass", "Every check passed on every seed.".to_string()),
         _ => ("fail", format!("{}.", count(failed, "failure"))),
     };
-    body.push_str(&format!("<p class=\"verdict {class}\">{}</p>\n", escape(&text)));
-    if !input.replay.is_empty() {
-        body.push_str(&format!("<p>Again: <code>{}</code></p>\n", escape(&input.replay)));
-    }
-    for picture in pictures {
-        body.push_str(&figure(picture));
-    }
     let rows: Vec<Vec<String>> = input
         .failures
         .iter()
@@ -121,75 +112,86 @@ pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
             vec![seed, failure.check.clone(), failure.detail.clone(), failure.replay.clone()]
         })
         .collect_vec();
-    body.push_str(&table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]));
-    page(&title, &body)
+    let body = html! {
+        h1 { (title) }
+        p class={ "verdict " (class) } { (text) }
+        (replay_command(&input.replay))
+        @for svg in pictures { (figure(svg, None)) }
+        (table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]))
+    };
+    page(&title, body)
 }
 
-pub(crate) fn page(title: &str, body: &str) -> String {
-    whole(title, "", "", body)
+pub(crate) fn page(title: &str, body: Markup) -> String {
+    whole(title, Markup::default(), Markup::default(), body)
 }
 
 /// A page with more in its head, and something as wide as the window above its text.
-fn whole(title: &str, head: &str, above: &str, body: &str) -> String {
-    format!(
-        "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-         <meta name=\"color-scheme\" content=\"light dark\">\n<title>{} · Squall</title>\n\
-         <style>\n{STYLE}</style>\n{head}</head>\n<body>\n{above}<main>\n{body}</main>\n</body>\n</html>\n",
-        escape(title)
-    )
+fn whole(title: &str, head: Markup, above: Markup, body: Markup) -> String {
+    markup::finish(html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (title) " · Squall" }
+                style { (PreEscaped(STYLE)) }
+                (head)
+            }
+            body { (above) main { (body) } }
+        }
+        "\n"
+    })
+}
+
+/// The command that repeats a run or a campaign; nothing if `command` is empty.
+pub(crate) fn replay_command(command: &str) -> Markup {
+    html! { @if !command.is_empty() { p { "Again: " code { (command) } } } }
 }
 
 /// Pictures inside the page, each with its namesake for narrow screens if there is one.
-pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> String {
-    let both = |(name, svg): &Picture| {
-        let other = narrow.iter().find(|(own, _)| own == name);
-        other.map_or_else(|| figure(svg), |(_, other)| figure_of_both(svg, other))
-    };
-    pictures.into_iter().map(both).collect()
+pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Markup {
+    html! {
+        @for (name, svg) in pictures {
+            (figure(svg, narrow.iter().find(|(other, _)| other == name).map(|(_, svg)| svg.as_str())))
+        }
+    }
 }
 
-/// A picture inside the page; it carries its own title and description.
-fn figure(svg: &str) -> String {
-    // Inside a page the width is the page's; the view box keeps the shape.
-    format!("<figure>\n{svg}</figure>\n")
-}
-
-/// A picture, and the one for slides, which has larger texts, for narrow screens.
-fn figure_of_both(wide: &str, narrow: &str) -> String {
+/// A picture, and its variant with larger text for narrow screens. Both are finished SVG from a canvas.
+fn figure(wide: &str, narrow: Option<&str>) -> Markup {
+    let Some(narrow) = narrow else { return html! { figure { (PreEscaped(wide)) } } };
     // Names are unique in a page: `timeline-title` becomes `timeline-narrow-title`.
     let named = narrow.split_once("aria-labelledby=\"").and_then(|(_, rest)| rest.split_once("-title"));
     let narrow = named.map_or_else(String::new, |(stem, _)| {
         narrow.replace(&format!("{stem}-"), &format!("{stem}-narrow-"))
     });
-    format!("<figure>\n<div class=\"wide\">{wide}</div>\n<div class=\"narrow\">{narrow}</div>\n</figure>\n")
+    html! { figure { div.wide { (PreEscaped(wide)) } div.narrow { (PreEscaped(narrow)) } } }
 }
 
 /// A table with a heading; nothing if it has no rows. `numbers` are the columns of numbers.
-pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> String {
+pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> Markup {
     if rows.is_empty() {
-        return String::new();
+        return Markup::default();
     }
-    let class = |column: usize| if numbers.contains(&column) { " class=\"n\"" } else { "" };
-    let mut html = format!("<section>\n<h2>{}</h2>\n<table>\n<thead><tr>", escape(title));
-    for (column, name) in head.iter().enumerate() {
-        html.push_str(&format!("<th scope=\"col\"{}>{}</th>", class(column), escape(name)));
-    }
-    html.push_str("</tr></thead>\n<tbody>\n");
-    for row in rows.iter().take(ROWS_MAX) {
-        html.push_str("<tr>");
-        for (column, cell) in row.iter().enumerate() {
-            html.push_str(&format!("<td{}>{}</td>", class(column), escape(cell)));
+    let class = |column: usize| numbers.contains(&column).then_some("n");
+    html! {
+        section {
+            h2 { (title) }
+            table {
+                thead { tr { @for (column, name) in head.iter().enumerate() { th scope="col" class=[class(column)] { (name) } } } }
+                tbody {
+                    @for row in rows.iter().take(ROWS_MAX) {
+                        tr { @for (column, cell) in row.iter().enumerate() { td class=[class(column)] { (cell) } } }
+                    }
+                }
+            }
+            @if rows.len() > ROWS_MAX {
+                p.aside { "and " (grouped((rows.len() - ROWS_MAX) as u64)) " more in the record" }
+            }
         }
-        html.push_str("</tr>\n");
     }
-    html.push_str("</tbody>\n</table>\n");
-    if rows.len() > ROWS_MAX {
-        let more = grouped((rows.len() - ROWS_MAX) as u64);
-        html.push_str(&format!("<p class=\"aside\">and {more} more in the record</p>\n"));
-    }
-    html.push_str("</section>\n");
-    html
 }
 
 fn conclusion(run: &Run<'_>) -> String {
@@ -206,8 +208,7 @@ fn conclusion(run: &Run<'_>) -> String {
     }
 }
 
-fn identity(run: &Run<'_>) -> String {
-    let record = run.record;
+fn identity(record: &Record) -> Markup {
     let (ok, failed, unknown) = outcomes(record);
     let operations = format!("{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown));
     let mut rows = vec![
@@ -221,71 +222,56 @@ fn identity(run: &Run<'_>) -> String {
         ("operations", operations),
     ];
     rows.retain(|(_, value)| !value.is_empty());
-    let mut html = String::new();
-    if !run.replay.is_empty() {
-        html.push_str(&format!("<p>Again: <code>{}</code></p>\n", escape(run.replay)));
+    html! {
+        dl {
+            @for (name, value) in rows {
+                div {
+                    dt { (name) }
+                    dd { @if matches!(name, "fingerprint" | "scenario hash") { code { (value) } } @else { (value) } }
+                }
+            }
+        }
     }
-    html.push_str("<dl>\n");
-    for (name, value) in rows {
-        let code = matches!(name, "fingerprint" | "scenario hash");
-        let value = escape(&value);
-        let value = if code { format!("<code>{value}</code>") } else { value };
-        html.push_str(&format!("<div><dt>{name}</dt><dd>{value}</dd></div>\n"));
-    }
-    html.push_str("</dl>\n");
-    html
 }
 
 /// What each check said, violations with their story.
-fn checks(run: &Run<'_>) -> String {
+fn checks(run: &Run<'_>) -> Markup {
     let record = run.record;
-    let (end, case) = (end_ns(record), Case::of_run(record));
-    let mut html = String::new();
-    if let Some(violation) = &record.violation {
-        html.push_str(&format!(
-            "<li class=\"fail\"><strong>{}</strong> violated at {}, node {}: {}</li>\n",
-            escape(&violation.property),
-            instant(violation.at.0, end),
-            escape(&record.name_of(violation.node)),
-            escape(&violation.detail)
-        ));
+    if record.violation.is_none() && run.findings.is_empty() {
+        return Markup::default();
     }
-    for finding in run.findings {
-        let word = finding.verdict.word();
-        html.push_str(&format!("<li class=\"{word}\"><strong>{}</strong>: {word}", escape(&finding.check)));
-        match &finding.verdict {
-            Verdict::Fail(witness) => {
-                html.push_str(&format!(" · {}. {}", escape(&witness.anomaly), escape(&witness.headline)));
-                html.push_str("\n<ol class=\"story\">\n");
-                for step in &witness.story {
-                    html.push_str(&format!("<li>{}</li>\n", escape(step)));
-                }
-                html.push_str("</ol>\n");
-                let (exhibits, more) = exhibits(witness, &case);
-                for exhibit in &exhibits {
-                    let (what, how) = (&exhibit.words, circumstances(exhibit.entry, &case));
-                    html.push_str(&format!(
-                        "<p class=\"aside\"><code>{}</code> {}</p>\n",
-                        escape(what),
-                        escape(&how)
-                    ));
-                }
-                if more > 0 {
-                    html.push_str(&format!("<p class=\"aside\">and {more} more operations</p>\n"));
-                }
+    let case = Case::of_run(record);
+    let items = html! {
+        @if let Some(violation) = &record.violation {
+            li.fail {
+                strong { (violation.property) } " violated at " (instant(violation.at.0, end_ns(record)))
+                ", node " (record.name_of(violation.node)) ": " (violation.detail)
             }
-            Verdict::Unknown(why) => html.push_str(&format!(" · {}", escape(why))),
-            Verdict::Pass if !finding.detail.is_empty() => {
-                html.push_str(&format!(" · {}", escape(&finding.detail)));
-            }
-            Verdict::Pass => {}
         }
-        html.push_str("</li>\n");
-    }
-    if html.is_empty() {
-        html
-    } else {
-        format!("<section>\n<h2>Checks</h2>\n<ul>\n{html}</ul>\n</section>\n")
+        @for finding in run.findings {
+            li class=(finding.verdict.word()) {
+                strong { (finding.check) } ": " (finding.verdict.word())
+                @match &finding.verdict {
+                    Verdict::Fail(witness) => { " · " (witness_story(witness, &case)) }
+                    Verdict::Unknown(why) => { " · " (why) }
+                    Verdict::Pass => { @if !finding.detail.is_empty() { " · " (finding.detail) } }
+                }
+            }
+        }
+    };
+    html! { section { h2 { "Checks" } ul { (items) } } }
+}
+
+/// A violation's headline, its steps, and the operations that show it.
+fn witness_story(witness: &Witness, case: &Case<'_>) -> Markup {
+    let (exhibits, more) = exhibits(witness, case);
+    html! {
+        (witness.anomaly) ". " (witness.headline)
+        ol.story { @for step in &witness.story { li { (step) } } }
+        @for exhibit in &exhibits {
+            p.aside { code { (exhibit.words) } " " (circumstances(exhibit.entry, case)) }
+        }
+        @if more > 0 { p.aside { "and " (more) " more operations" } }
     }
 }
 
@@ -299,7 +285,7 @@ const METRIC_GROUPS: [(&str, &[&str]); 6] = [
     ("Other metrics", &[]),
 ];
 
-fn metrics(metrics: &[(String, f64)]) -> String {
+fn metrics(metrics: &[(String, f64)]) -> Markup {
     let group = |name: &str| {
         let word = name.split('_').next().unwrap_or(name);
         let named = METRIC_GROUPS.iter().position(|(_, words)| words.contains(&word));
@@ -310,10 +296,10 @@ fn metrics(metrics: &[(String, f64)]) -> String {
         let own = metrics.iter().filter(|(name, _)| group(name) == place);
         table(title, &["metric", "value"], &own.map(row).collect_vec(), &[1])
     };
-    METRIC_GROUPS.iter().enumerate().map(table_of).collect()
+    html! { @for table in METRIC_GROUPS.iter().enumerate().map(table_of) { (table) } }
 }
 
-fn faults(record: &Record) -> String {
+fn faults(record: &Record) -> Markup {
     let end = end_ns(record);
     let row = |fault: &sim_core::record::Injection| {
         let until = match fault.until {
@@ -327,13 +313,13 @@ fn faults(record: &Record) -> String {
     table("Faults", &["from", "until", "fault", "on"], &rows, &[0, 1])
 }
 
-fn marks(record: &Record) -> String {
+fn marks(record: &Record) -> Markup {
     let rows: Vec<Vec<String>> =
         record.marks.iter().map(|(name, count)| vec![name.clone(), grouped(*count)]).collect_vec();
     table("Marks", &["mark", "count"], &rows, &[1])
 }
 
-fn network(record: &Record) -> String {
+fn network(record: &Record) -> Markup {
     let counts = record.network;
     let all = [
         ("sent", counts.sent),

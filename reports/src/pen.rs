@@ -1,26 +1,33 @@
 //! plotters draws here: a drawing backend that puts its lines, areas and circles on a [`Canvas`].
 //!
-//! plotters counts in whole units; one unit is a tenth of a pixel, so that curves stay smooth. Texts are written by our
-//! own code, which can measure them, and never come through here.
+//! plotters counts in whole units; one unit is a tenth of a pixel, so that curves stay smooth.
 
 use std::convert::Infallible;
 
+use plotters_backend::text_anchor::{HPos, VPos};
 use plotters_backend::{
     BackendColor, BackendCoord, BackendStyle, BackendTextStyle, DrawingBackend, DrawingErrorKind,
+    FontTransform,
 };
 use sim_core::lists::CollectVec as _;
 
-use crate::canvas::{Canvas, Paint};
+use crate::canvas::{Anchor, Canvas, Paint, Type};
 use crate::style::Color;
 
 /// Units of plotters in a pixel.
 pub const UNITS: f64 = 10.0;
+
+/// Height of a capital letter, and depth of a descender, as shares of the font size.
+const CAP_HEIGHT: f64 = 0.72;
+const DESCENT: f64 = 0.25;
 
 /// A canvas lent to plotters, with the look of what it draws that plotters has no word for.
 pub struct Pen<'a> {
     canvas: &'a mut Canvas,
     height: f64,
     dash: &'static str,
+    /// Replaces plotters' styles, which have no hatches and cannot both fill and outline a shape.
+    paint: Option<Paint>,
 }
 
 type Drawn = Result<(), DrawingErrorKind<Infallible>>;
@@ -29,7 +36,29 @@ impl<'a> Pen<'a> {
     /// A pen for a canvas of this height.
     #[must_use]
     pub fn new(canvas: &'a mut Canvas, height: f64, dash: &'static str) -> Pen<'a> {
-        Pen { canvas, height, dash }
+        Pen { canvas, height, dash, paint: None }
+    }
+
+    /// The same pen, with one paint for every shape.
+    #[cfg(feature = "pictures")]
+    pub(crate) fn with_paint(self, paint: Paint) -> Pen<'a> {
+        Pen { paint: Some(paint), ..self }
+    }
+
+    /// Draws a shape, unless its style is transparent.
+    fn shape(
+        &mut self,
+        style: &impl BackendStyle,
+        is_filled: bool,
+        draw: impl FnOnce(&mut Canvas, &Paint),
+    ) -> Drawn {
+        let (ink, width) = (color(style.color()), f64::from(style.stroke_width()) / UNITS);
+        let styled = if is_filled { Paint::solid(ink) } else { Paint::line(ink, width).dashed(self.dash) };
+        let paint = self.paint.unwrap_or(styled.faded(style.color().alpha));
+        if paint.opacity > 0.0 {
+            draw(self.canvas, &paint);
+        }
+        Ok(())
     }
 }
 
@@ -40,15 +69,6 @@ fn pixels(point: BackendCoord) -> (f64, f64) {
 fn color(color: BackendColor) -> Color {
     let (r, g, b) = color.rgb;
     Color((u32::from(r) << 16) | (u32::from(g) << 8) | u32::from(b))
-}
-
-fn stroke<S: BackendStyle>(style: &S, dash: &'static str) -> Paint {
-    let paint = Paint::line(color(style.color()), f64::from(style.stroke_width()) / UNITS);
-    paint.dashed(dash).faded(style.color().alpha)
-}
-
-fn fill<S: BackendStyle>(style: &S) -> Paint {
-    Paint::solid(color(style.color())).faded(style.color().alpha)
 }
 
 impl DrawingBackend for Pen<'_> {
@@ -71,8 +91,7 @@ impl DrawingBackend for Pen<'_> {
     }
 
     fn draw_line<S: BackendStyle>(&mut self, from: BackendCoord, to: BackendCoord, style: &S) -> Drawn {
-        self.canvas.line(pixels(from), pixels(to), &stroke(style, self.dash));
-        Ok(())
+        self.shape(style, false, |canvas, paint| canvas.line(pixels(from), pixels(to), paint))
     }
 
     fn draw_rect<S: BackendStyle>(
@@ -84,8 +103,7 @@ impl DrawingBackend for Pen<'_> {
     ) -> Drawn {
         let ((x, y), (right, bottom)) = (pixels(upper_left), pixels(bottom_right));
         let rect = crate::canvas::Rect::new(x, y, right - x, bottom - y);
-        self.canvas.rect(rect, &if filled { fill(style) } else { stroke(style, self.dash) });
-        Ok(())
+        self.shape(style, filled, |canvas, paint| canvas.rect(rect, paint))
     }
 
     fn draw_path<S: BackendStyle, I: IntoIterator<Item = BackendCoord>>(
@@ -94,8 +112,7 @@ impl DrawingBackend for Pen<'_> {
         style: &S,
     ) -> Drawn {
         let points: Vec<(f64, f64)> = path.into_iter().map(pixels).collect_vec();
-        self.canvas.polyline(&points, &stroke(style, self.dash));
-        Ok(())
+        self.shape(style, false, |canvas, paint| canvas.polyline(&points, paint))
     }
 
     fn draw_circle<S: BackendStyle>(
@@ -105,9 +122,9 @@ impl DrawingBackend for Pen<'_> {
         style: &S,
         filled: bool,
     ) -> Drawn {
-        let paint = if filled { fill(style) } else { stroke(style, self.dash) };
-        self.canvas.circle(pixels(center), f64::from(radius) / UNITS, &paint);
-        Ok(())
+        self.shape(style, filled, |canvas, paint| {
+            canvas.circle(pixels(center), f64::from(radius) / UNITS, paint)
+        })
     }
 
     fn fill_polygon<S: BackendStyle, I: IntoIterator<Item = BackendCoord>>(
@@ -116,11 +133,26 @@ impl DrawingBackend for Pen<'_> {
         style: &S,
     ) -> Drawn {
         let points: Vec<(f64, f64)> = corners.into_iter().map(pixels).collect_vec();
-        self.canvas.polyline(&points, &fill(style));
-        Ok(())
+        self.shape(style, true, |canvas, paint| canvas.polyline(&points, paint))
     }
 
-    fn draw_text<T: BackendTextStyle>(&mut self, _text: &str, _style: &T, _at: BackendCoord) -> Drawn {
+    fn draw_text<T: BackendTextStyle>(&mut self, text: &str, style: &T, at: BackendCoord) -> Drawn {
+        let anchor = match style.anchor().h_pos {
+            HPos::Left => Anchor::Start,
+            HPos::Center => Anchor::Middle,
+            HPos::Right => Anchor::End,
+        };
+        let look = Type { anchor, ..Type::new(style.size() / UNITS).color(color(style.color())) };
+        let to_baseline = match style.anchor().v_pos {
+            VPos::Top => look.size * CAP_HEIGHT,
+            VPos::Center => look.size * CAP_HEIGHT / 2.0,
+            VPos::Bottom => -look.size * DESCENT,
+        };
+        let (x, y) = pixels(at);
+        match style.transform() {
+            FontTransform::Rotate270 => self.canvas.text_upwards(x + to_baseline, y, text, &look),
+            _ => self.canvas.text(x, y + to_baseline, text, &look),
+        }
         Ok(())
     }
 }

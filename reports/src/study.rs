@@ -3,12 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
-use sim_core::lists::CollectVec as _;
+use maud::html;
 
 use crate::page::Picture;
-use crate::page::{figures, page, table};
+use crate::page::{figures, page, replay_command, table};
 pub use crate::table::Table;
-use crate::text::escape;
 use crate::write::{PAGE, ReportError, make_folder, write_file};
 
 /// A study, ready to be shown.
@@ -34,27 +33,26 @@ const TABLES_OPEN: usize = 6;
 /// The page, with the pictures inside.
 #[must_use]
 pub fn study_page(study: &Study) -> String {
-    let mut body = format!("<h1>{}</h1>\n", escape(&study.title));
-    for (i, words) in study.words.iter().enumerate() {
-        let class = if i == 0 { " class=\"verdict\"" } else { "" };
-        body.push_str(&format!("<p{class}>{}</p>\n", escape(words)));
-    }
-    if !study.replay.is_empty() {
-        body.push_str(&format!("<p>Again: <code>{}</code></p>\n", escape(&study.replay)));
-    }
-    body.push_str(&figures(&study.pictures, &study.narrow));
-    let tables = study.tables.iter().map(|own| {
-        let head: Vec<&str> = own.head.iter().map(String::as_str).collect_vec();
-        table(&own.title, &head, &own.rows, &own.numbers)
-    });
-    let tables: String = tables.collect();
-    if study.tables.len() > TABLES_OPEN {
-        let count = study.tables.len();
-        body.push_str(&format!("<details><summary>All {count} tables</summary>\n{tables}</details>\n"));
-    } else {
-        body.push_str(&tables);
-    }
-    page(&study.title, &body)
+    let tables = html! {
+        @for own in &study.tables {
+            @let head: Vec<&str> = own.head.iter().map(String::as_str).collect();
+            (table(&own.title, &head, &own.rows, &own.numbers))
+        }
+    };
+    let body = html! {
+        h1 { (study.title) }
+        @for (index, paragraph) in study.words.iter().enumerate() {
+            p class=[(index == 0).then_some("verdict")] { (paragraph) }
+        }
+        (replay_command(&study.replay))
+        (figures(&study.pictures, &study.narrow))
+        @if study.tables.len() > TABLES_OPEN {
+            details { summary { "All " (study.tables.len()) " tables" } (tables) }
+        } @else {
+            (tables)
+        }
+    };
+    page(&study.title, body)
 }
 
 /// Writes `report.html` and the pictures of a study into a folder, which is made if it is not there; answers the

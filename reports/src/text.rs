@@ -1,9 +1,11 @@
-//! Text as pictures need it: escaped for XML and HTML, measured without a font, cut to a width, wrapped.
+//! Text as pictures need it: measured without a font, cut to a width, wrapped.
 //!
 //! Widths are those of DejaVu Sans, which is wider than the fonts most machines show, so what fits here fits there.
 //! Not covered: shaping, kerning, hyphenation, and the reading of font files.
 
 pub use sim_core::number::counted as count;
+
+pub use crate::frozen::escape::escape;
 
 /// Advance widths of the printable ASCII characters in thousandths of the font size, regular weight.
 const WIDTHS: [u16; 95] = [
@@ -16,28 +18,6 @@ const WIDTHS: [u16; 95] = [
 
 /// How much wider bold text is.
 const BOLD: f64 = 1.13;
-
-/// Text made safe for element content and for quoted attributes, in XML and in HTML. Characters that XML 1.0 does not
-/// allow become U+FFFD.
-#[must_use]
-pub fn escape(text: &str) -> String {
-    let mut safe = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => safe.push_str("&amp;"),
-            '<' => safe.push_str("&lt;"),
-            '>' => safe.push_str("&gt;"),
-            '"' => safe.push_str("&quot;"),
-            '\'' => safe.push_str("&#39;"),
-            '\t' | '\n' | '\r' => safe.push(' '),
-            '\u{0}'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}' => safe.push('\u{fffd}'),
-            // Marks that turn the direction of what follows would garble a label, and hide in it.
-            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => safe.push('\u{fffd}'),
-            c => safe.push(c),
-        }
-    }
-    safe
-}
 
 /// The width of one line of text at a font size, in the unit of the size.
 #[must_use]
@@ -139,13 +119,7 @@ pub fn words(camel: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{escape, fit, fit_node, width, words, wrap};
-
-    #[test]
-    fn nothing_breaks_out_of_an_attribute() {
-        assert_eq!(escape("<a href=\"x\" b='y'>&"), "&lt;a href=&quot;x&quot; b=&#39;y&#39;&gt;&amp;");
-        assert_eq!(escape("a\u{0}b\u{1b}[31m\u{202e}c"), "a\u{fffd}b\u{fffd}[31m\u{fffd}c");
-    }
+    use super::{fit, fit_node, width, words, wrap};
 
     #[test]
     fn what_is_cut_fits() {

@@ -1,6 +1,7 @@
 //! All tests of the crate from outside, in one binary.
 
 mod anything;
+mod hostile_text;
 mod made;
 mod pictures;
 mod played;

@@ -47,8 +47,7 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
         WIDTH - 2.0 * MARGIN - LABELS - NUMBERS,
         ROW * metric.policies.len() as f64,
     );
-    let flat = Axis { ticks: Vec::new(), ..Axis::from_zero(1.0, 1, "") };
-    let chart = Chart { rect, x: Axis::spanning(least / size, most / size, 6, ""), y: flat };
+    let chart = Chart { rect, x: Axis::spanning(least / size, most / size, 6, ""), y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
     let rows: Vec<Vec<f64>> = metric.policies.iter().map(|policy| sorted(&policy.values, size)).collect_vec();
     for (place, values) in rows.iter().enumerate() {
@@ -81,26 +80,16 @@ fn sorted(values: &[f64], size: f64) -> Vec<f64> {
 
 /// One candidate's columns, median and bracket.
 fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
-    let rect = chart.rect;
-    let mut bins = vec![0usize; BINS];
-    for value in values {
-        bins[((chart.x.position(*value) * BINS as f64) as usize).min(BINS - 1)] += 1;
-    }
-    let most = bins.iter().copied().max().unwrap_or(1).max(1);
-    let step = rect.w / BINS as f64;
-    for (i, count) in bins.iter().enumerate().filter(|(_, count)| **count > 0) {
-        let height = ((ROW - 16.0) * *count as f64 / most as f64).max(1.5);
-        let bar = Rect::new(rect.x + step * i as f64, bottom - height, step - 0.6, height);
-        canvas.rect(bar, &Paint::solid(Color(0xa9d2ef)));
-    }
-    canvas.line((rect.x, bottom), (rect.right(), bottom), &Paint::line(Color(0xb9c2cb), 1.0));
-    let at = |share: f64| chart.at_x(checks::statistics::summary::percentile(values, share).unwrap_or(0.0));
-    let (low, median, high, y) = (at(0.025), at(0.5), at(0.975), bottom - ROW + 9.0);
-    canvas.line((low, y), (high, y), &Paint::line(BLUE, 2.2));
-    for x in [low, high] {
-        canvas.line((x, y - 4.0), (x, y + 4.0), &Paint::line(BLUE, 2.2));
-    }
-    canvas.line((median, y - 5.0), (median, bottom), &Paint::line(INK, 2.0));
+    let bins = chart.x.bin(values, BINS);
+    let most = bins.iter().copied().max().unwrap_or(0).max(1);
+    let columns = chart.strip(bottom - (ROW - 16.0), ROW - 16.0, most as f64);
+    columns.histogram(canvas, &bins, Paint::solid(Color(0xa9d2ef)));
+    columns.horizontal_rule(canvas, 0.0, Paint::line(Color(0xb9c2cb), 1.0));
+    let quantiles = [0.025, 0.5, 0.975]
+        .map(|share| checks::statistics::summary::percentile(values, share).unwrap_or(0.0));
+    let bracket = chart.strip(bottom - (ROW - 9.0), ROW - 9.0, 1.0);
+    bracket.vertical_rule(canvas, quantiles[1], Paint::line(INK, 2.0));
+    bracket.x_error_bar(canvas, quantiles, 1.0, 6.0, Paint::solid(BLUE).outlined(BLUE, 2.2));
 }
 
 #[cfg(test)]

@@ -21,8 +21,6 @@ const COLUMNS: usize = 3;
 const PANEL: f64 = 252.0;
 /// The gap between panels.
 const GAP: f64 = 34.0;
-/// Columns of a histogram are no wider than this.
-const COLUMN_MAX: f64 = 44.0;
 /// At most this many metrics.
 const METRICS_MAX: usize = 30;
 
@@ -143,8 +141,8 @@ fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, s
         .map(|value| value / size)
         .collect_vec();
     let (axis, columns) = columns(&values);
-    let (bins, most) = histogram(&values, &axis, columns);
-    let (bad_bins, _) = histogram(&bad, &axis, columns);
+    let (bins, bad_bins) = (axis.bin(&values, columns), axis.bin(&bad, columns));
+    let most = bins.iter().copied().max().unwrap_or(0);
     let plot = Rect::new(rect.x + 54.0, rect.y + 60.0, rect.w - 62.0, rect.h - 94.0);
     let mut y = Axis::from_zero(most as f64, 2, "runs");
     y.to = most as f64 * 1.04;
@@ -153,18 +151,8 @@ fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, s
         *text = crate::number::fixed(*tick, 0);
     }
     let chart = Chart { rect: plot, x: axis, y };
-    let baseline = chart.at_y(0.0);
-    let step = plot.w / bins.len() as f64;
-    for (i, (all, bad)) in bins.iter().zip(&bad_bins).enumerate() {
-        let wide = (step - 1.0).min(COLUMN_MAX);
-        let x = plot.x + (i as f64 + 0.5) * step - wide / 2.0;
-        let bar = |n: usize| baseline - chart.at_y(n as f64);
-        let height = if *all > 0 { bar(*all).max(1.5) } else { 0.0 };
-        let all_bar = Rect::new(x, baseline - height, wide, height);
-        canvas.rect(all_bar, &Paint::solid(Color(0xa9d2ef)));
-        let height = if *bad > 0 { bar(*bad).max(2.5) } else { 0.0 };
-        canvas.rect(Rect::new(x, baseline - height, wide, height), &Paint::solid(VERMILLION));
-    }
+    chart.histogram(canvas, &bins, Paint::solid(Color(0xa9d2ef)));
+    chart.histogram(canvas, &bad_bins, Paint::solid(VERMILLION));
     marks(canvas, &chart, (low, median, high), &bad);
     chart.x_axis(canvas);
     chart.y_axis(canvas);
@@ -172,23 +160,15 @@ fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, s
 
 /// The median, the interval above the columns, and a tick below them for each failed run.
 fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64), bad: &[f64]) {
-    let rect = chart.rect;
-    let y = rect.y - 8.0;
-    let (from, to) = (chart.at_x(low), chart.at_x(high));
-    canvas.line((from, y), (to, y), &Paint::line(BLUE, 2.4));
-    for x in [from, to] {
-        canvas.line((x, y - 5.0), (x, y + 5.0), &Paint::line(BLUE, 2.4));
-    }
-    let x = chart.at_x(median);
-    canvas.line((x, y), (x, rect.bottom()), &Paint::line(INK, 2.0).dashed("5 3"));
-    canvas.circle((x, y), 5.0, &Paint::solid(BLUE).outlined(PAPER, 1.5));
-    let mut seen: Vec<f64> = bad.iter().map(|value| chart.at_x(*value)).collect_vec();
-    seen.order_by(f64::total_cmp);
-    seen.dedup_by(|a, b| (*a - *b).abs() < 3.0);
-    for x in seen {
-        let y = rect.bottom();
-        let head = [(x, y - 1.0), (x - 5.0, y + 8.0), (x + 5.0, y + 8.0)];
-        canvas.polyline(&head, &Paint::solid(ALARM).outlined(PAPER, 0.8));
+    chart.vertical_rule(canvas, median, Paint::line(INK, 2.0).dashed("5 3"));
+    let above = chart.strip(chart.rect.y - 8.0, 0.0, 1.0);
+    above.x_error_bar(canvas, [low, median, high], 0.0, 8.0, Paint::solid(BLUE).outlined(BLUE, 2.4));
+    let mut failed = bad.to_vec();
+    failed.sort_by(f64::total_cmp);
+    failed.dedup_by(|a, b| (*a - *b).abs() < 3.0 * chart.pixel_size().0);
+    let below = chart.strip(chart.rect.bottom() + 5.0, 0.0, 1.0);
+    for value in failed {
+        below.triangle(canvas, (value, 0.0), 6.0, Paint::solid(ALARM).outlined(PAPER, 0.8));
     }
 }
 
@@ -206,17 +186,6 @@ fn columns(values: &[f64]) -> (Axis, usize) {
     let tick = |i: usize| least + step * i as f64;
     axis.ticks = (0..=many).map(|i| (tick(i), crate::number::fixed(tick(i), 0))).collect_vec();
     (axis, (greatest - least) as usize + 1)
-}
-
-/// Counts in equal columns, and the greatest of them.
-fn histogram(values: &[f64], axis: &Axis, bins: usize) -> (Vec<usize>, usize) {
-    let mut counts = vec![0; bins];
-    for value in values {
-        let bin = (axis.position(*value) * bins as f64) as usize;
-        counts[bin.min(bins - 1)] += 1;
-    }
-    let most = counts.iter().copied().max().unwrap_or(0);
-    (counts, most)
 }
 
 fn story(input: &Distributions) -> String {

@@ -72,12 +72,10 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
     let mut axis = Axis::spanning(least / size, most / size, 5, "");
     axis.title =
         format!("difference{}", if unit.is_empty() { String::new() } else { format!(" ({})", unit.trim()) });
-    let flat = Axis { ticks: Vec::new(), ..Axis::from_zero(1.0, 1, "") };
-    let chart = Chart { rect, x: axis, y: flat };
+    let chart = Chart { rect, x: axis, y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
     direction(canvas, &chart, metric.better);
-    let zero = chart.at_x(0.0);
-    canvas.line((zero, rect.y - 4.0), (zero, rect.bottom()), &Paint::line(INK, 1.6));
+    chart.vertical_rule(canvas, 0.0, Paint::line(INK, 1.6));
     for (row, (place, policy)) in others.iter().enumerate() {
         let y = rect.y + ROW * (row as f64 + 0.5);
         let label = fit(&input.labels[*place], SMALL.size, false, LABELS - 12.0);
@@ -130,20 +128,10 @@ fn interval(
     policy: &ComparedPolicy,
     (y, size): (f64, f64),
 ) {
-    let at = |value: f64| chart.at_x(value / size);
-    let (from, to) = (at(policy.difference - policy.ci95), at(policy.difference + policy.ci95));
+    let values = [-policy.ci95, 0.0, policy.ci95].map(|offset| (policy.difference + offset) / size);
     let color = color(better, policy);
-    canvas.line((from, y), (to, y), &Paint::line(color, 2.6));
-    for x in [from, to] {
-        canvas.line((x, y - 6.0), (x, y + 6.0), &Paint::line(color, 2.0));
-    }
-    let clear = policy.p_adjusted < 0.05;
-    let paint = if clear {
-        Paint::solid(color).outlined(PAPER, 1.5)
-    } else {
-        Paint::solid(PAPER).outlined(color, 2.2)
-    };
-    canvas.circle((at(policy.difference), y), 6.0, &paint);
+    let paint = Paint::solid(if policy.p_adjusted < 0.05 { color } else { PAPER }).outlined(color, 2.2);
+    chart.strip(y, 0.0, 1.0).x_error_bar(canvas, values, 0.0, 10.0, paint);
 }
 
 /// Words at the chart's upper corner that say which way is better.
@@ -170,12 +158,12 @@ fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u6
         Better::More => (bad, good),
         Better::Unknown => (plain, plain),
     };
-    let wide = |count: u64| room * count as f64 / worlds.max(1) as f64;
+    let runs = worlds.max(1) as f64;
+    let chart = Chart { rect: bar, x: Axis::unlabelled(runs), y: Axis::unlabelled(1.0) };
     let tip = format!("less in {}, more in {} of {}", policy.smaller, policy.greater, worlds);
     canvas.told(&tip, |canvas| {
-        canvas.rect(Rect::new(bar.x, bar.y, wide(policy.smaller), bar.h), &Paint::filled(smaller));
-        let w = wide(policy.greater);
-        canvas.rect(Rect::new(bar.right() - w, bar.y, w, bar.h), &Paint::filled(greater));
+        chart.bar(canvas, [(0.0, 0.0), (policy.smaller as f64, 1.0)], Paint::filled(smaller));
+        chart.bar(canvas, [(runs - policy.greater as f64, 0.0), (runs, 1.0)], Paint::filled(greater));
     });
     let look = crate::canvas::Type { size: 14.0, ..SMALL.color(MUTED) };
     canvas.text(bar.x, y + 13.0, &format!("{} less", whole(policy.smaller)), &look);

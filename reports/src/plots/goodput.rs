@@ -16,7 +16,7 @@ use crate::heading::{heading, run_name};
 use crate::input::Run;
 use crate::labels::Taken;
 use crate::number::{instant, short};
-use crate::style::{Color, INK, MARGIN, MUTED, PAPER, SMALL};
+use crate::style::{Color, MARGIN, MUTED, PAPER, SMALL};
 
 /// Draws the picture; `None` without services or without operations.
 #[must_use]
@@ -51,7 +51,6 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
     chart.series(&mut canvas, way, Stroke { color: Color(0xb6c6d4), width: 1.2, dash: "" });
     let end = record.ended.0;
     for (place, load) in loads.iter().enumerate() {
-        let at = (chart.at_x(load.offered), chart.at_y(load.goodput));
         let tip = format!(
             "from {}: {}/s asked, {}/s ok",
             instant(load.from.0, end),
@@ -59,7 +58,7 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
             short(load.goodput)
         );
         let paint = Paint::solid(shade(place, loads.len())).outlined(PAPER, 0.8);
-        canvas.told(&tip, |canvas| canvas.circle(at, 5.5, &paint));
+        canvas.told(&tip, |canvas| chart.dot(canvas, (load.offered, load.goodput), 5.5, paint));
     }
     label(&mut canvas, &chart, edge);
     let bottom = chart.x_axis(&mut canvas);
@@ -79,11 +78,6 @@ fn label(canvas: &mut Canvas, chart: &Chart, edge: f64) {
     if let Some((x, y, look)) = Taken::default().place("all that is asked", &places, &chart.rect) {
         canvas.text(x, y, "all that is asked", &look);
     }
-    canvas.line(
-        (chart.rect.x, chart.rect.bottom()),
-        (chart.rect.right(), chart.rect.bottom()),
-        &Paint::line(INK, 1.2),
-    );
 }
 
 /// From pale blue to dark blue.

@@ -89,36 +89,35 @@ fn cells(canvas: &mut Canvas, input: &Sweep, place: usize, name: &str, top: f64)
     let (unit, size) = title(canvas, name, least.abs().max(most.abs()), top);
     let wide = ((WIDTH - 2.0 * MARGIN - LEFT) / columns.len().max(1) as f64).min(150.0);
     let (left, up) = (MARGIN + LEFT, top + 28.0);
+    let bottom = up + ROW * rows.len() as f64;
+    let axis = |levels: &[(f64, String)], room: f64| {
+        Axis::categories(levels.iter().map(|(_, level)| fit(level, SMALL.size, false, room)))
+    };
+    let rect = Rect::new(left, up, wide * columns.len() as f64, bottom - up);
+    let chart = Chart { rect, x: axis(&columns, wide - 9.0), y: axis(&rows, LEFT - 30.0) };
+    let (x_pixel, y_pixel) = chart.pixel_size();
     let best = input.best.map(|best| &input.points[best].values);
-    for (r, (_, row)) in rows.iter().rev().enumerate() {
-        let y = up + ROW * r as f64;
-        canvas.text(
-            left - 10.0,
-            y + ROW / 2.0 + 5.0,
-            &fit(row, SMALL.size, false, LEFT - 30.0),
-            &SMALL.end(),
-        );
+    for (r, (_, row)) in rows.iter().enumerate() {
         for (c, (_, column)) in columns.iter().enumerate() {
-            let value = table[rows.len() - 1 - r][c];
+            let (value, x, y) = (table[r][c], c as f64 + 0.5, r as f64 + 0.5);
+            let cell = |inset: f64| {
+                [-1.0, 1.0]
+                    .map(|side| (x + side * (0.5 - inset * x_pixel), y + side * (0.5 - inset * y_pixel)))
+            };
             let share = if most > least { (value - least) / (most - least) } else { 0.0 };
-            let rect = Rect::new(left + wide * c as f64, y, wide - 2.0, ROW - 2.0);
             let paint = if value.is_finite() { Paint::solid(shade(share)) } else { Paint::line(MUTED, 1.0) };
             canvas.told(&format!("{column}, {row}: {}{unit}", short(value / size)), |canvas| {
-                canvas.rect(rect, &paint)
+                chart.bar(canvas, cell(1.0), paint)
             });
             let text = fit(&short(value / size), SMALL.size, false, wide - 6.0);
-            canvas.text(rect.x + rect.w / 2.0, y + ROW / 2.0 + 5.0, &text, &SMALL.middle().color(ink(share)));
+            canvas.text(chart.at_x(x), chart.at_y(y) + 5.0, &text, &SMALL.middle().color(ink(share)));
             if best.is_some_and(|values| values[0] == *column && values[1] == *row) {
-                let inner = Rect::new(rect.x + 1.5, rect.y + 1.5, rect.w - 3.0, rect.h - 3.0);
-                canvas.rect(inner, &Paint::line(ORANGE, 3.5));
+                chart.bar(canvas, cell(2.5), Paint::line(ORANGE, 3.5));
             }
         }
     }
-    let bottom = up + ROW * rows.len() as f64;
-    for (c, (_, column)) in columns.iter().enumerate() {
-        let text = fit(column, SMALL.size, false, wide - 4.0);
-        canvas.text(left + wide * (c as f64 + 0.5) - 1.0, bottom + 18.0, &text, &SMALL.middle());
-    }
+    chart.x_axis(canvas);
+    chart.y_axis(canvas);
     names(canvas, input, (left, wide * columns.len() as f64), (up, bottom));
     bottom + 60.0
 }
@@ -177,12 +176,12 @@ fn dots(canvas: &mut Canvas, input: &Sweep, place: usize, name: &str, top: f64) 
             continue;
         }
         let share = if most > least { (value - least) / (most - least) } else { 0.0 };
-        let at = (chart.at_x(point.coordinates[0]), chart.at_y(point.coordinates[1]));
+        let at = (point.coordinates[0], point.coordinates[1]);
         canvas.told(&format!("{}: {}{unit}", point.label, short(value / size)), |canvas| {
             let edge = if input.best == Some(i) { (ORANGE, 4.0) } else { (INK, 1.0) };
-            canvas.circle(at, 9.0, &Paint::solid(shade(share)).outlined(edge.0, edge.1));
+            chart.dot(canvas, at, 9.0, Paint::solid(shade(share)).outlined(edge.0, edge.1));
         });
-        canvas.text(at.0, at.1 - 12.0, &short(value / size), &SMALL.middle().halo());
+        canvas.text(chart.at_x(at.0), chart.at_y(at.1) - 12.0, &short(value / size), &SMALL.middle().halo());
     }
     chart.x_axis(canvas);
     chart.y_axis(canvas);

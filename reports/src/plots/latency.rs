@@ -148,7 +148,7 @@ fn values(canvas: &mut Canvas, chart: &Chart, all: &Series, taken: &mut Taken) {
             places.push((x + 11.0 + away, y - 7.0, look));
             places.push((x, y - 14.0 - away, look.middle()));
         }
-        canvas.circle((x, y), 5.5, &Paint::solid(SERIES[0].0).outlined(PAPER, 1.5));
+        chart.dot(canvas, (took as f64, share), 5.5, Paint::solid(SERIES[0].0).outlined(PAPER, 1.5));
         if let Some((text_x, text_y, look)) = taken.place(&text, &places, &chart.rect) {
             if (text_x - x).abs() > 12.0 || (text_y - y).abs() > 18.0 {
                 let end =

@@ -81,17 +81,14 @@ fn marks(canvas: &mut Canvas, record: &Record, chart: &Chart, kind: End, rect: R
 }
 
 fn columns(canvas: &mut Canvas, chart: &Chart, bins: &Bins, kind: End, rect: Rect) {
-    let greatest = bins.greatest(kind).max(1);
-    let mut points = vec![(rect.x, rect.bottom())];
+    let strip = chart.strip(rect.y + 2.0, rect.h - 2.0, bins.greatest(kind).max(1) as f64);
+    let mut points = vec![(strip.x.from, 0.0)];
     for (i, counts) in bins.counts.iter().enumerate() {
-        let from = chart.at_x((i as u64 * bins.width_ns) as f64);
-        let to = chart.at_x(((i as u64 + 1).saturating_mul(bins.width_ns)) as f64);
-        let count = counts[kind as usize];
-        let height = (rect.h - 2.0) * count as f64 / greatest as f64;
+        let count = counts[kind as usize] as f64;
         // What is there at all is seen.
-        let y = rect.bottom() - if count > 0 { height.max(1.5) } else { 0.0 };
-        points.extend([(from, y), (to, y)]);
+        let y = if count > 0.0 { count.max(1.5 * strip.pixel_size().1) } else { 0.0 };
+        points.extend([i, i + 1].map(|edge| (edge as f64 * bins.width_ns as f64, y)));
     }
-    points.push((rect.right(), rect.bottom()));
-    canvas.polyline(&points, &kind.paint());
+    points.push((strip.x.to, 0.0));
+    strip.polygon(canvas, points, kind.paint());
 }

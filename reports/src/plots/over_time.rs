@@ -12,7 +12,7 @@ use crate::chart::{Chart, Stroke};
 use crate::faults::Strip;
 use crate::heading::{heading, run_name};
 use crate::lanes::end_ns;
-use crate::style::{INK, LABEL, MARGIN, MUTED, SERIES, SLIDE, SMALL, UNDER_FAULT};
+use crate::style::{LABEL, MARGIN, MUTED, SERIES, SLIDE, SMALL};
 use crate::text::fit;
 
 /// Where the time axis begins.
@@ -97,15 +97,10 @@ pub fn over_time_along(
     let greatest = shown.iter().map(|line| line.greatest()).fold(words.at_least, f64::max);
     let rect = Rect::new(LEFT, y + 8.0, width, 300.0);
     let chart = Chart { rect, x: Axis::time(end, 10), y: axis(greatest) };
-    for (from, to) in strip.spans() {
-        let x = chart.at_x(from as f64);
-        let w = (chart.at_x(to as f64) - x).max(1.0);
-        canvas.rect(Rect::new(x, rect.y, w, rect.h), &Paint::solid(UNDER_FAULT));
-    }
+    chart.shade_faults(&mut canvas, &strip.spans());
     chart.grid(&mut canvas);
     if let Some(level) = words.level {
-        let y = chart.at_y(level);
-        canvas.line((rect.x, y), (rect.right(), y), &Paint::line(MUTED, 1.4).dashed("2 3"));
+        chart.horizontal_rule(&mut canvas, level, Paint::line(MUTED, 1.4).dashed("2 3"));
     }
     for (place, line) in shown.iter().enumerate() {
         let (color, dash) = SERIES[place];
@@ -114,7 +109,6 @@ pub fn over_time_along(
         }
     }
     chart.y_axis(&mut canvas);
-    canvas.line((rect.x, rect.bottom()), (rect.right(), rect.bottom()), &Paint::line(INK, 1.2));
     strip.ground(&mut canvas, &chart, strip_top);
     strip.draw(&mut canvas, &chart, strip_top);
     let bottom = chart.x_axis(&mut canvas);

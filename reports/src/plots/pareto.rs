@@ -60,17 +60,18 @@ pub fn pareto(input: &Sweep) -> Option<String> {
         } else {
             MUTED
         };
-        let line = Paint::line(color, 1.2);
-        canvas.line((chart.at_x(x - dx), py), (chart.at_x(x + dx), py), &line);
-        canvas.line((px, chart.at_y(y - dy)), (px, chart.at_y(y + dy)), &line);
+        let cross = Paint::line(color, 1.2);
+        chart.x_error_bar(&mut canvas, [x - dx, x, x + dx], y, 6.0, cross);
+        chart.y_error_bar(&mut canvas, x, [y - dy, y, y + dy], 6.0, cross);
         let paint = if on_front {
             Paint::solid(BLUE).outlined(PAPER, 1.5)
         } else {
             Paint::solid(PAPER).outlined(color, 2.0)
         };
-        canvas.told(&point.label, |canvas| canvas.circle((px, py), if on_front { 7.0 } else { 5.0 }, &paint));
+        canvas
+            .told(&point.label, |canvas| chart.dot(canvas, (x, y), if on_front { 7.0 } else { 5.0 }, paint));
         if input.best == Some(place) {
-            canvas.circle((px, py), 11.0, &Paint::line(ORANGE, 3.0));
+            chart.dot(&mut canvas, (x, y), 11.0, Paint::line(ORANGE, 3.0));
         }
         taken.add(Rect::new(px - 8.0, py - 8.0, 16.0, 16.0));
     }

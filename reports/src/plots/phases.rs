@@ -6,7 +6,9 @@
 
 use sim_core::lists::CollectVec as _;
 
+use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
+use crate::chart::Chart;
 use crate::heading::{Key, heading, keys};
 use crate::number::{fixed, short};
 use crate::style::{
@@ -133,42 +135,37 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
         Unit::Share if greatest > 0.5 => 1.0,
         _ => greatest,
     };
-    let (phases, systems) = (table.phases.len().max(1) as f64, table.systems.len().max(1) as f64);
-    let group = rect.w / phases;
-    let bar = ((group - 24.0) / systems).min(90.0);
+    let x = Axis::categories(table.phases.iter().cloned());
+    let chart = Chart { rect: Rect { y: top, h: bottom - top, ..rect }, x, y: Axis::unlabelled(greatest) };
+    let ground = chart.strip(top - 18.0, chart.rect.h + 18.0, 1.0);
+    let (x_pixel, y_pixel) = chart.pixel_size();
+    let systems = table.systems.len().max(1) as f64;
+    let step = ((1.0 - 24.0 * x_pixel) / systems).min(90.0 * x_pixel);
     for (p, phase) in table.phases.iter().enumerate() {
-        let left = rect.x + group * p as f64;
-        canvas
-            .rect(Rect::new(left + 4.0, top - 18.0, group - 8.0, bottom - top + 18.0), &Paint::solid(GROUND));
-        canvas.text(left + group / 2.0, bottom + 18.0, phase, &SMALL.color(MUTED).middle());
-        let start = left + (group - bar * systems) / 2.0;
+        let (center, half) = (p as f64 + 0.5, 0.5 - 4.0 * x_pixel);
+        ground.bar(canvas, [(center - half, 0.0), (center + half, 1.0)], Paint::solid(GROUND));
         for (s, system) in table.systems.iter().enumerate() {
-            let x = start + bar * s as f64;
+            let x = center + step * (s as f64 + 0.5 - systems / 2.0);
             let value = measure.values.get(s).and_then(|own| own.get(p)).copied().flatten();
-            let Some(own) = value else {
-                canvas.text(x + bar / 2.0, bottom - 6.0, "–", &SMALL.color(MUTED).middle());
+            let Some(Mean { mean, ci95 }) = value else {
+                canvas.text(chart.at_x(x), bottom - 6.0, "–", &SMALL.color(MUTED).middle());
                 continue;
             };
-            let height = |value: f64| {
-                if greatest > 0.0 { (bottom - top) * (value / greatest).clamp(0.0, 1.0) } else { 0.0 }
-            };
-            let shown = measure.unit.show(own.mean);
-            let tip =
-                format!("{}, {phase}, {system}: {shown} ± {}", measure.name, measure.unit.show(own.ci95));
+            let shown = measure.unit.show(mean);
+            let tip = format!("{}, {phase}, {system}: {shown} ± {}", measure.name, measure.unit.show(ci95));
             canvas.told(&tip, |canvas| {
-                let up = height(own.mean);
-                canvas.rect(Rect::new(x + 3.0, bottom - up.max(1.0), bar - 6.0, up.max(1.0)), &paint(s));
-                let (high, low) = (height(own.mean + own.ci95), height((own.mean - own.ci95).max(0.0)));
-                if high - low > 3.0 {
-                    let middle = x + bar / 2.0;
-                    canvas.line((middle, bottom - high), (middle, bottom - low), &Paint::line(INK, 1.2));
+                let half = step / 2.0 - 3.0 * x_pixel;
+                chart.bar(canvas, [(x - half, 0.0), (x + half, mean.max(y_pixel))], paint(s));
+                if chart.at_y(mean - ci95) - chart.at_y(mean + ci95) > 3.0 {
+                    let whisker = Paint::solid(INK).outlined(INK, 1.2);
+                    chart.y_error_bar(canvas, x, [mean - ci95, mean, mean + ci95], 3.0, whisker);
                 }
-                let label = fit(&shown, SMALL.size, false, bar + 14.0);
-                canvas.text(x + bar / 2.0, bottom - high.max(up) - 5.0, &label, &SMALL.middle());
+                let label = fit(&shown, SMALL.size, false, step / x_pixel + 14.0);
+                canvas.text(chart.at_x(x), chart.at_y(mean + ci95) - 5.0, &label, &SMALL.middle());
             });
         }
-        canvas.line((left + 4.0, bottom), (left + group - 4.0, bottom), &Paint::line(INK, 1.0));
     }
+    chart.x_axis(canvas);
 }
 
 /// The table in words, for those who cannot see the picture.

@@ -51,16 +51,14 @@ fn panel(canvas: &mut Canvas, input: &Sweep, own: &Sensitivity, top: f64) -> f64
         WIDTH - 2.0 * MARGIN - LABELS - NUMBERS,
         ROW * own.parameters.len() as f64,
     );
-    let flat = Axis { ticks: Vec::new(), ..Axis::from_zero(1.0, 1, "") };
-    let chart = Chart { rect, x: Axis::spanning(-1.0, 1.0, 4, ""), y: flat };
+    let chart = Chart { rect, x: Axis::spanning(-1.0, 1.0, 4, ""), y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
-    let zero = chart.at_x(0.0);
     for (row, (parameter, (line, share))) in input.parameters.iter().zip(&own.parameters).enumerate() {
         let y = rect.y + ROW * (row as f64 + 0.5);
         canvas.text(MARGIN, y + 5.0, &tail(&parameter.path, LABELS - 12.0), &SMALL);
         if let Some(share) = share {
-            let bar = Rect::new(zero, y - 8.0, (chart.at_x(*share) - zero).max(1.5), 16.0);
-            canvas.rect(bar, &Paint::solid(Color(0xa9d2ef)));
+            let corners = [(0.0, 0.0), (share.max(1.5 * chart.pixel_size().0), 1.0)];
+            chart.strip(y - 8.0, 16.0, 1.0).bar(canvas, corners, Paint::solid(Color(0xa9d2ef)));
         }
         if let Some(line) = line {
             let x = chart.at_x(*line);
@@ -74,7 +72,7 @@ fn panel(canvas: &mut Canvas, input: &Sweep, own: &Sensitivity, top: f64) -> f64
         );
         canvas.text(rect.right() + 14.0, y + 5.0, &fit(&numbers, SMALL.size, false, NUMBERS - 14.0), &SMALL);
     }
-    canvas.line((zero, rect.y), (zero, rect.bottom()), &Paint::line(INK, 1.4));
+    chart.vertical_rule(canvas, 0.0, Paint::line(INK, 1.4));
     chart.x_axis(canvas) + 14.0
 }
 

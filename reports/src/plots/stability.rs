@@ -11,7 +11,7 @@ use crate::chart::Chart;
 use crate::heading::{Key, heading, keys};
 use crate::number::duration;
 use crate::stability::{Stability, Tipping};
-use crate::style::{BLUE, Color, GREEN, INK, MARGIN, MUTED, PAPER, SERIES, SMALL, VERMILLION, WIDTH};
+use crate::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SERIES, SMALL, VERMILLION, WIDTH};
 use crate::text::fit;
 
 const STABLE: Color = Color(0xd3ece3);
@@ -38,20 +38,17 @@ pub fn stability(input: &Stability) -> String {
     let top = keys(&mut canvas, MARGIN, top, &legend) + 14.0 + BAND;
     let rect = Rect::new(MARGIN + 90.0, top, WIDTH - 2.0 * MARGIN - 110.0, 380.0);
     let y = Axis::log_durations(input.shortest_ns, input.longest_ns, "trigger lasts");
-    let flat = Axis { ticks: Vec::new(), ..Axis::from_zero(1.0, 1, "") };
-    let chart = Chart { rect, x: flat, y };
     let wide = rect.w / input.loads.len().max(1) as f64;
+    let labels = input.loads.iter().map(|load| fit(&load.label, SMALL.size, false, wide - 9.0));
+    let x = Axis { title: fit(&input.load, LABEL.size, false, rect.w), ..Axis::categories(labels) };
+    let chart = Chart { rect, x, y };
     for (i, load) in input.loads.iter().enumerate() {
-        let x = rect.x + wide * i as f64;
-        let column = Rect::new(x, rect.y, wide - 2.0, rect.h);
-        column_of(&mut canvas, &chart, input, column, i);
-        region(&mut canvas, &load.region, Rect::new(x, rect.y - BAND, wide - 2.0, BAND - 4.0));
-        let label = fit(&load.label, SMALL.size, false, wide - 4.0);
-        canvas.text(x + wide / 2.0 - 1.0, rect.bottom() + 20.0, &label, &SMALL.middle());
+        column_of(&mut canvas, &chart, input, i);
+        let left = chart.at_x(i as f64) + 1.0;
+        region(&mut canvas, &load.region, Rect::new(left, rect.y - BAND, wide - 2.0, BAND - 4.0));
     }
     chart.y_axis(&mut canvas);
-    let name = fit(&input.load, SMALL.size, false, rect.w);
-    canvas.text(rect.x + rect.w / 2.0, rect.bottom() + 42.0, &name, &SMALL.middle().color(MUTED));
+    chart.x_axis(&mut canvas);
     canvas.finish(rect.bottom() + 62.0, &format!("Stability of {}", input.title), &told)
 }
 
@@ -68,36 +65,42 @@ fn region(canvas: &mut Canvas, word: &str, rect: Rect) {
 }
 
 /// One load: its ground by the largest trigger's threshold, and a bracket for each size.
-fn column_of(canvas: &mut Canvas, chart: &Chart, input: &Stability, column: Rect, load: usize) {
+fn column_of(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usize) {
     let sizes = &input.loads[load].sizes;
+    let pixel = chart.pixel_size().0;
+    let (left, width) = (load as f64 + pixel, 1.0 - 2.0 * pixel);
     if sizes.contains(&Tipping::Overloaded) {
-        canvas.rect(column, &Paint::filled(OVERLOADED));
+        chart.bar(canvas, [(left, chart.y.from), (left + width, chart.y.to)], Paint::filled(OVERLOADED));
         return;
     }
-    let top = chart.at_y(input.longest_ns);
-    let step = column.w / sizes.len().max(1) as f64;
+    let step = width / sizes.len().max(1) as f64;
     for (i, tipping) in sizes.iter().enumerate() {
         // Each size has its own ground; above the longest trigger tried nothing is known.
-        let left = column.x + step * i as f64;
-        let split = tipping.stuck().map_or(top, |stuck| chart.at_y(stuck));
-        canvas.rect(Rect::new(left, split, step, column.bottom() - split), &Paint::solid(STABLE));
-        canvas.rect(Rect::new(left, top, step, split - top), &Paint::filled(METASTABLE));
+        let (from, to) = (left + step * i as f64, left + step * (i + 1) as f64);
+        let split = tipping.stuck().unwrap_or(input.longest_ns);
+        chart.bar(canvas, [(from, chart.y.from), (to, split)], Paint::solid(STABLE));
+        chart.bar(canvas, [(from, split), (to, input.longest_ns.max(split))], Paint::filled(METASTABLE));
     }
     for (i, tipping) in sizes.iter().enumerate() {
-        let (x, (color, _)) = (column.x + step * (i as f64 + 0.5), SERIES[i % SERIES.len()]);
-        let color = if sizes.len() == 1 { BLUE } else { color };
+        let (x, (color, _)) = (left + step * (i as f64 + 0.5), SERIES[i % SERIES.len()]);
+        let bracket = Paint::line(if sizes.len() == 1 { BLUE } else { color }, 3.0);
         let Some(stuck) = tipping.stuck() else { continue };
-        let y = chart.at_y(stuck);
         if let Tipping::Between { recovers, .. } = tipping {
-            canvas.line((x, y), (x, chart.at_y(*recovers)), &Paint::line(color, 3.0));
+            chart.line(canvas, [(x, stuck), (x, *recovers)], bracket);
         }
-        let half = (step * 0.4).min(16.0);
-        canvas.line((x - half, y), (x + half, y), &Paint::line(color, 3.0));
+        let half = (step * 0.4).min(16.0 * pixel);
+        chart.line(canvas, [(x - half, stuck), (x + half, stuck)], bracket);
+        let y = chart.at_y(stuck);
         let mut text = duration(stuck);
         if let Some(size) = input.sizes.get(i).filter(|_| sizes.len() > 1) {
             text = format!("{size}: {text}");
         }
-        let up = if i % 2 == 0 && y - 24.0 > column.y { y - 8.0 } else { y + 24.0 };
-        canvas.text(x, up, &fit(&text, SMALL.size, false, column.w), &SMALL.middle().color(INK).halo());
+        let up = if i % 2 == 0 && y - 24.0 > chart.rect.y { y - 8.0 } else { y + 24.0 };
+        canvas.text(
+            chart.at_x(x),
+            up,
+            &fit(&text, SMALL.size, false, width / pixel),
+            &SMALL.middle().color(INK).halo(),
+        );
     }
 }

@@ -4,7 +4,6 @@
 //! smoothing. A bar is a count over the stretch that the axis's title names.
 
 use checks::in_flight::outcomes;
-use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 
 use crate::axis::Axis;
@@ -16,7 +15,7 @@ use crate::input::Run;
 use crate::lanes::end_ns;
 use crate::number::{short, whole};
 use crate::operations::Bins;
-use crate::style::{Color, End, LABEL, MARGIN, MUTED, UNDER_FAULT};
+use crate::style::{Color, End, LABEL, MARGIN, MUTED};
 use crate::text::count;
 
 /// Where the time axis begins.
@@ -71,19 +70,14 @@ fn panel(
     let greatest = bins.counts.iter().map(sum).max().unwrap_or(0);
     let y = Axis::from_zero(bins.per_second(greatest), if rect.h > 150.0 { 5 } else { 3 }, "per second");
     let chart = Chart { rect, x: time.clone(), y };
-    for (from, to) in strip.spans() {
-        let x = chart.at_x(from as f64);
-        let w = (chart.at_x(to as f64) - x).max(1.0);
-        canvas.rect(Rect::new(x, rect.y, w, rect.h), &Paint::solid(UNDER_FAULT));
-    }
+    chart.shade_faults(canvas, &strip.spans());
     chart.grid(canvas);
     let mut below = vec![0; bins.counts.len()];
     for end in ends {
         stack(canvas, &chart, bins, *end, &mut below);
     }
     chart.y_axis(canvas);
-    let line = Paint::line(crate::style::INK, 1.2);
-    canvas.line((rect.x, rect.bottom()), (rect.right(), rect.bottom()), &line);
+    chart.horizontal_rule(canvas, 0.0, Paint::line(crate::style::INK, 1.2));
     let total = |end: &End| bins.counts.iter().map(|counts| counts[*end as usize]).sum::<u64>();
     let brief = |end: &End| format!("{}: {}", end.word(), whole(total(end)));
     let full = |end: &End| match total(end) {
@@ -117,9 +111,6 @@ fn stack(canvas: &mut Canvas, chart: &Chart, bins: &Bins, end: End, below: &mut 
         lower.extend([(from, bins.per_second(low)), (to, bins.per_second(low))]);
         below[i] = high;
     }
-    let pixels = |points: &[(f64, f64)]| -> Vec<(f64, f64)> {
-        points.iter().map(|(x, y)| (chart.at_x(*x), chart.at_y(*y))).collect_vec()
-    };
     if end == End::Ok {
         let mut area = upper.clone();
         area.push((chart.x.to, 0.0));
@@ -128,10 +119,8 @@ fn stack(canvas: &mut Canvas, chart: &Chart, bins: &Bins, end: End, below: &mut 
         chart.series(canvas, upper, Stroke { color: end.color(), width: 2.0, dash: "" });
         return;
     }
-    let mut area = pixels(&upper);
-    lower.reverse();
-    area.extend(pixels(&lower));
-    canvas.polyline(&area, &end.paint());
+    upper.extend(lower.into_iter().rev());
+    chart.polygon(canvas, upper, end.paint());
 }
 
 fn story(record: &Record, end: u64) -> String {

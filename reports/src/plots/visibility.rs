@@ -61,7 +61,7 @@ pub fn visibility(run: &Run<'_>) -> Option<String> {
             continue;
         }
         let (x, y) = (chart.at_x(ns), chart.at_y(share));
-        canvas.circle((x, y), 5.5, &Paint::solid(color).outlined(PAPER, 1.5));
+        chart.dot(&mut canvas, (ns, share), 5.5, Paint::solid(color).outlined(PAPER, 1.5));
         let text = format!("{name} after {}", duration(ns));
         let beyond = x + 14.0 + SMALL.bold().width(&text) > rect.right();
         let look = SMALL.bold().halo();

@@ -14,7 +14,7 @@ use crate::chart::Chart;
 use crate::heading::{heading, run_name};
 use crate::input::Run;
 use crate::number::{duration, instant};
-use crate::style::{BLUE, Color, GRID, MARGIN, MUTED, SMALL, VERMILLION};
+use crate::style::{BLUE, Color, MARGIN, MUTED, SMALL, VERMILLION};
 use crate::text::{count, fit};
 
 /// Where the time axis begins.
@@ -62,11 +62,8 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
     let rect = Rect::new(LEFT, top, canvas.width() - LEFT - MARGIN - 96.0, ROW * rows.len() as f64);
     let x = Axis { title: "time since the request was asked".into(), ..Axis::time(whole, 8) };
     let title = format!("{} {}", x.title, Axis::time(whole, 8).title.trim_start_matches("simulated time "));
-    let chart = Chart { rect, x: Axis { title, ..x }, y: Axis::from_zero(1.0, 1, "") };
-    for (tick, _) in &chart.x.ticks {
-        let x = chart.at_x(*tick);
-        canvas.line((x, rect.y), (x, rect.bottom()), &Paint::line(GRID, 1.0));
-    }
+    let chart = Chart { rect, x: Axis { title, ..x }, y: Axis::unlabelled(1.0) };
+    chart.grid(&mut canvas);
     for (place, (depth, span)) in rows.iter().enumerate() {
         let y = top + ROW * place as f64;
         row(&mut canvas, &chart, record, (begin, y), *depth, span, own.get(&span.span).copied());
@@ -123,9 +120,10 @@ fn row(
     };
     canvas.text(indent, y + 16.0, &fit(&name, SMALL.size, false, LEFT - indent - 10.0), &SMALL);
     let (from, to) = (span.begin.0.saturating_sub(begin) as f64, span.end.0.saturating_sub(begin) as f64);
-    // Work may go on after its request has ended.
-    let (left, right) = (chart.at_x(from).min(chart.rect.right()), chart.at_x(to).min(chart.rect.right()));
-    let bar = Rect::new(left, y + 4.0, (right - left).max(2.0), ROW - 8.0);
+    // Work may go on after its request has ended. Such a span shows as a sliver at the right edge.
+    let width_min = 2.0 * chart.pixel_size().0;
+    let left = from.min(chart.x.to - width_min);
+    let corners = [(left, 0.0), (to.max(left + width_min), 1.0)];
     let color = if span.ok { BLUE } else { VERMILLION };
     let paint = match own {
         Some(_) => Paint::solid(color),
@@ -133,7 +131,7 @@ fn row(
     };
     let took = duration(to - from);
     let tip = format!("{name}: {took}{}", if span.ok { "" } else { ", ended badly" });
-    canvas.told(&tip, |canvas| canvas.rect(bar, &paint));
+    canvas.told(&tip, |canvas| chart.strip(y + 4.0, ROW - 8.0, 1.0).bar(canvas, corners, paint));
     if let Some(own) = own.filter(|own| *own > 0) {
         let look = SMALL.color(MUTED).end();
         canvas.text(canvas.width() - MARGIN, y + 16.0, &duration(own as f64), &look);

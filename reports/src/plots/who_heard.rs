@@ -10,7 +10,7 @@ use sim_core::record::{Life, Record};
 use sim_core::sorted::{SortedMap, SortedSet};
 
 use crate::axis::Axis;
-use crate::canvas::{Canvas, Paint, Rect};
+use crate::canvas::{Canvas, Rect};
 use crate::chart::{Chart, Stroke};
 use crate::faults::Strip;
 use crate::heading::{heading, run_name};
@@ -20,7 +20,7 @@ use crate::number::{duration, percent, whole};
 use crate::plots::heat_rows::{
     COLUMNS, Cell, Groups, LEFT, Row, column_from, draw, has_down, height, key, middle_ns, title,
 };
-use crate::style::{BLUE, MARGIN, UNDER_FAULT};
+use crate::style::{BLUE, MARGIN};
 
 /// The height of the curve.
 const CURVE: f64 = 150.0;
@@ -66,10 +66,7 @@ pub fn who_heard(run: &Run<'_>) -> Option<String> {
     y = rect.bottom() + 34.0;
     title(&mut canvas, LEFT, y - 10.0, "all nodes together");
     chart.rect = Rect::new(LEFT, y, width, CURVE);
-    for (from, to) in strip.spans() {
-        let x = chart.at_x(from as f64);
-        canvas.rect(Rect::new(x, y, chart.at_x(to as f64) - x, CURVE), &Paint::solid(UNDER_FAULT));
-    }
+    chart.shade_faults(&mut canvas, &strip.spans());
     chart.grid(&mut canvas);
     for piece in all.split(|point| point.1.is_nan()) {
         chart.series(&mut canvas, piece.to_vec(), Stroke { color: BLUE, width: 2.4, dash: "" });

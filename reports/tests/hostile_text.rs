@@ -1,0 +1,152 @@
+//! Text from users stays text on every kind of page and in the charts on it.
+
+use std::path::{Path, PathBuf};
+
+use checks::metrics::direction::Better;
+use checks::verdict::{Verdict, Witness};
+use reports::plots::phases::{Mean, Measure, PhaseTable, Unit};
+use reports::{
+    ComparedMetric, ComparedPolicy, Comparison, Distributions, Failure, Finding, Fleet, FleetFailure,
+    LoadPoint, MetricOverSeeds, Played, ReportError, Run, Sensitivity, Source, Stability, Sweep,
+    SweepParameter, SweepPoint, Tipping,
+};
+use sim_core::peer::Peer;
+use sim_core::record::Violation;
+use sim_core::recording::Recording;
+use sim_core::time::{Span, Time};
+
+/// Closes an attribute, opens an element, and has an entity, a control character and a bidirectional override.
+const HOSTILE: &str = "\"><evil>&evil;\u{1}\u{202e}";
+const ESCAPED: &str = "&quot;&gt;&lt;evil&gt;&amp;evil;\u{fffd}\u{fffd}";
+
+fn hostile() -> String {
+    HOSTILE.into()
+}
+
+fn assert_inert(name: &str, document: &str) {
+    assert!(document.contains(ESCAPED), "{name} lacks the text");
+    for raw in ["<evil", "&evil;", "\u{1}", "\u{202e}"] {
+        assert!(!document.contains(raw), "{name} contains {raw:?}");
+    }
+}
+
+/// Checks every file that `write` creates.
+fn check(kind: &str, write: impl FnOnce(&Path) -> Result<Vec<PathBuf>, ReportError>) {
+    let folder = std::env::temp_dir().join(format!("squall-hostile-{kind}-{}", std::process::id()));
+    let paths = write(&folder).expect("a writable folder");
+    assert!(paths.len() >= 2, "{paths:?}");
+    for path in paths {
+        assert_inert(&path.display().to_string(), &std::fs::read_to_string(&path).expect("a readable file"));
+    }
+    std::fs::remove_dir_all(&folder).expect("a removable folder");
+}
+
+#[test]
+fn run_pages_with_and_without_the_player() {
+    let mut record = crate::made::stale_read();
+    (record.scenario, record.scenario_hash) = (hostile(), hostile());
+    record.nodes.iter_mut().for_each(|node| node.name = hostile());
+    record.marks.insert(hostile(), 1);
+    record.violation =
+        Some(Violation { at: Time::ZERO, node: Peer::node(0), property: hostile(), detail: hostile() });
+    let (entries, story) = (vec![0, 1], vec![hostile()]);
+    let witness = Witness { anomaly: hostile(), headline: hostile(), story, entries, ..Witness::default() };
+    let findings = [Verdict::Pass, Verdict::Unknown(hostile()), Verdict::Fail(Box::new(witness))]
+        .map(|verdict| Finding { check: hostile(), verdict, detail: hostile() });
+    let (metrics, texts) = ([(hostile(), 1.0)], [hostile()]);
+    let run =
+        Run { findings: &findings, metrics: &metrics, replay: HOSTILE, about: HOSTILE, ..Run::of(&record) };
+    let played =
+        Played { recording: &Recording::default(), notes: &texts, fault_lines: &[], duration: Span::secs(1) };
+    let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
+    check("run", |folder| reports::write_run(&run, folder));
+    check("live", |folder| reports::write_live(&run, &played, &source, folder));
+}
+
+#[test]
+fn exploration_page() {
+    let input = Distributions {
+        scenario: hostile(),
+        seeds: vec![1, 2],
+        failures: vec![Failure { run: 0, check: hostile(), detail: hostile(), replay: hostile() }],
+        metrics: vec![MetricOverSeeds { name: hostile(), values: vec![1.0, 2.0] }],
+        replay: hostile(),
+        curves: Vec::new(),
+    };
+    check("exploration", |folder| reports::write_exploration(&input, folder));
+}
+
+#[test]
+fn comparison_page() {
+    let policy = ComparedPolicy { values: vec![1.0, 2.0], difference: 1.0, ..ComparedPolicy::default() };
+    let values = vec![vec![Some(Mean { mean: 1.0, ci95: 0.5 })]];
+    let measures = vec![Measure { name: hostile(), unit: Unit::Count, values }];
+    let input = Comparison {
+        title: hostile(),
+        labels: vec![hostile(); 2],
+        baseline: 0,
+        worlds: 2,
+        metrics: vec![ComparedMetric { name: hostile(), better: Better::Less, policies: vec![policy; 2] }],
+        conclusions: vec![hostile()],
+        origin: hostile(),
+        replay: hostile(),
+        phases: Some(PhaseTable { systems: vec![hostile()], phases: vec![hostile()], measures, seeds: 2 }),
+    };
+    check("comparison", |folder| reports::write_comparison(&input, folder));
+}
+
+#[test]
+fn sweep_page() {
+    let point = |value: f64| SweepPoint {
+        label: hostile(),
+        values: vec![hostile(); 2],
+        coordinates: vec![value; 2],
+        means: vec![(value, 0.1); 2],
+        keeps: true,
+        worlds: 2,
+    };
+    let parameters = vec![(Some(0.5), Some(0.5)); 2];
+    let input = Sweep {
+        title: hostile(),
+        parameters: vec![SweepParameter { path: hostile(), log: false }; 2],
+        grid: true,
+        metrics: vec![hostile(); 2],
+        points: vec![point(1.0), point(2.0)],
+        best: Some(0),
+        pareto: Some([(0, true), (1, true)]),
+        front: vec![0],
+        sensitivity: vec![Sensitivity { metric: hostile(), r_squared: None, parameters }],
+        conclusions: vec![hostile()],
+    };
+    check("sweep", |folder| reports::write_sweep(&input, folder));
+}
+
+#[test]
+fn stability_page() {
+    let input = Stability {
+        title: hostile(),
+        trigger: hostile(),
+        recovered: hostile(),
+        load: hostile(),
+        shortest_ns: 1e6,
+        longest_ns: 1e9,
+        sizes: vec![hostile(); 2],
+        loads: vec![LoadPoint {
+            label: hostile(),
+            region: hostile(),
+            sizes: vec![Tipping::Shortest { stuck: 1e6 }; 2],
+        }],
+        conclusions: vec![hostile()],
+    };
+    check("stability", |folder| reports::write_stability(&input, folder));
+}
+
+#[test]
+fn fleet_page() {
+    let (cause, detail, replay, player) = (hostile(), hostile(), hostile(), hostile());
+    let failure =
+        FleetFailure { cause, detail, replay, player, commits: vec![hostile()], runs: 1, events: 1 };
+    let fleet =
+        Fleet { days: vec![(hostile(), 1, 1)], failures: vec![failure], commits: vec![(hostile(), 1, 1, 1)] };
+    assert_inert("the fleet page", &reports::fleet_page(&fleet));
+}
