@@ -25,7 +25,7 @@ use crate::stop::{self, on_ctrl_c, quietly};
 use crate::table::Column::{Left, Right};
 use crate::table::Table;
 use crate::trouble::{Trouble, cannot};
-use crate::{campaign, junit, output, phrases, pictures, repeatable, unwritten};
+use crate::{campaign, junit, output, phrases, repeatable, studies, unwritten};
 
 /// Options of `compare`.
 #[derive(Debug, Args)]
@@ -240,7 +240,7 @@ fn metrics(asked: &[String]) -> Result<Vec<Metric>, Trouble> {
 /// Writes the document and the pictures of a comparison into a folder.
 pub fn write_result(folder: &Folder, found: &Comparison, slides: bool) -> Result<(), Trouble> {
     folder.write("compare.json", format!("{:#}\n", found.to_json()).as_bytes())?;
-    pictures::write_comparison(found, folder.path(), slides)
+    studies::write_comparison(found, folder.path(), slides)
 }
 
 /// Prints a comparison, in words or as a document.

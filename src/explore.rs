@@ -23,7 +23,7 @@ use crate::stop::{self, on_ctrl_c};
 use crate::table::Column::{Left, Right};
 use crate::table::Table;
 use crate::trouble::Trouble;
-use crate::{campaign, output, phrases, pictures, repeatable};
+use crate::{campaign, output, phrases, repeatable, studies};
 
 /// Options of `explore`.
 #[derive(Debug, Args)]
@@ -91,7 +91,7 @@ pub fn code(found: &Exploration) -> ExitCode {
 /// Writes the document and the pictures of an exploration into a folder.
 pub fn write_result(folder: &Folder, loaded: &Loaded, found: &Exploration) -> Result<(), Trouble> {
     folder.write("explore.json", format!("{:#}\n", found.to_json()).as_bytes())?;
-    pictures::write_exploration(loaded, found, folder.path())
+    studies::write_exploration(loaded, found, folder.path())
 }
 
 /// Prints an exploration, in words or as a document.

@@ -1,26 +1,19 @@
-//! The files of `--out`: the record with its verdicts, the pictures and the page of a run; the distributions of an
-//! exploration.
+//! The files of a run's `--out`: the record with its verdicts, the history, the pictures and the page.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use reports::{
-    ComparedMetric, ComparedPolicy, Distributions, Failure, Finding, MetricOverSeeds, Played, Player, Run,
-    Source,
-};
+use reports::{Finding, Played, Player, Run, Source};
 use scenarios::capsule::{CAPSULE, Capsule};
 use scenarios::checks::format::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
 use scenarios::checks::verdict::Verdict;
-use scenarios::compare::{Comparison, MetricComparison};
-use scenarios::explore::Exploration;
 use scenarios::limits::CHECK;
-use scenarios::plain::{file_argument, quoted};
 use scenarios::recording::{self, Annotations, Recording};
 use scenarios::replay::command;
 use scenarios::run::{History, Outcome, Part, Record, RunOptions, run};
 use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::time::Time;
-use scenarios::{Loaded, program, registry};
+use scenarios::{Loaded, registry};
 use serde::{Deserialize, Serialize};
 
 use crate::own::{self, HISTORY_EDN, HISTORY_JSON, RECORD};
@@ -221,101 +214,4 @@ fn show(kept: Kept, recorded: Option<(&Recorded, &Loaded)>, dir: &Path) -> Resul
         None => reports::write_run(&run, dir),
     };
     Ok(written.context("cannot write the pictures")?)
-}
-
-/// Writes an exploration's pictures into a directory.
-pub fn write_exploration(loaded: &Loaded, found: &Exploration, dir: &Path) -> Result<(), Trouble> {
-    let finished = found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect_vec();
-    let metric = |name: &String| {
-        let values =
-            finished.iter().map(|(_, summary)| summary.metrics.get(name).copied().unwrap_or(f64::NAN));
-        MetricOverSeeds { name: name.clone(), values: values.collect_vec() }
-    };
-    let mut failures = Vec::new();
-    for (place, (run, summary)) in finished.iter().enumerate() {
-        for check in summary.failed.iter().filter(|check| check.is_fail()) {
-            failures.push(Failure {
-                run: place,
-                check: check.name.clone(),
-                detail: check.detail.clone(),
-                replay: found.replay_command(run.seed),
-            });
-        }
-    }
-    let sets: String = loaded.overrides.iter().map(|set| format!(" --set {}", quoted(set))).collect();
-    let bounds = found.runs.first().zip(found.runs.last());
-    let seeds = bounds.map_or_else(String::new, |(first, last)| format!("{}..{}", first.seed, last.seed + 1));
-    let distributions = Distributions {
-        scenario: found.scenario.clone(),
-        seeds: finished.iter().map(|(run, _)| run.seed).collect_vec(),
-        failures,
-        metrics: found.metrics.keys().map(metric).collect_vec(),
-        curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect_vec(),
-        replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
-    };
-    reports::write_exploration(&distributions, dir).context("cannot write the pictures")?;
-    Ok(())
-}
-
-/// The sentences with the last, which is the answer, first.
-fn answer_first(conclusions: &[String]) -> Vec<String> {
-    let (others, answer) = conclusions.split_at(conclusions.len().saturating_sub(1));
-    answer.iter().chain(others).cloned().collect_vec()
-}
-
-/// What a page was made from: the seeds, and the version of the program.
-fn origin(found: &Comparison) -> String {
-    let seeds = found.seeds.first().zip(found.seeds.last());
-    let seeds = seeds.map_or(String::new(), |(first, last)| format!("seeds {first} to {last} · "));
-    format!("{seeds}squall {}", env!("CARGO_PKG_VERSION"))
-}
-
-/// Writes a comparison's pictures into a directory, those for slides too if they are asked for.
-pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<(), Trouble> {
-    let phases = crate::phases::table(found);
-    let metric = |(name, metric): (&String, &MetricComparison)| {
-        let policy = |place: usize| {
-            let (difference, own) = (metric.differences[place], &metric.candidates[place]);
-            ComparedPolicy {
-                values: metric.values[place].clone(),
-                mean: own.mean,
-                difference: difference.mean,
-                ci95: difference.ci95,
-                ci95_unpaired: difference.ci95_unpaired,
-                smaller: difference.smaller,
-                greater: difference.greater,
-                p_adjusted: metric.p_adjusted[place],
-            }
-        };
-        ComparedMetric {
-            name: name.clone(),
-            better: metric.better,
-            policies: (0..found.labels.len()).map(policy).collect_vec(),
-        }
-    };
-    let input = reports::Comparison {
-        title: found.title.clone(),
-        labels: found.labels.clone(),
-        baseline: found.baseline,
-        worlds: found.seeds.len() as u64,
-        metrics: found.metrics.iter().map(metric).collect_vec(),
-        conclusions: match &phases {
-            Some(table) => vec![crate::phases::trade_off(table)],
-            None => answer_first(&found.conclusions),
-        },
-        origin: origin(found),
-        replay: found.command.clone(),
-        phases,
-    };
-    reports::write_comparison(&input, dir).context("cannot write the pictures")?;
-    if slides {
-        let written = reports::write_comparison_slides(&input, &dir.join("slides"))
-            .context("cannot write the slides")?;
-        if written == 0 {
-            say!(
-                "squall: no slides: these candidates show no trade-off between consistency, availability and latency"
-            );
-        }
-    }
-    Ok(())
 }

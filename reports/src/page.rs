@@ -63,7 +63,7 @@ pub fn live_page(run: &Run<'_>, played: &Played<'_>, source: &Source<'_>, pictur
 }
 
 pub(crate) fn below(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
-    // The player's part has no text of users: it holds the run as base64.
+    // `play` builds both as markup, and its public functions return them as text.
     let (head, player) = (PreEscaped(play::head()), PreEscaped(player.to_string()));
     whole(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
 }

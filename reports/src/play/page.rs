@@ -1,5 +1,6 @@
 //! The player's part of a page: its HTML, styles and scripts, and the run packed beside them.
 
+use maud::{PreEscaped, html};
 use squall_player::{FRAME, STYLE};
 
 use super::document::Document;
@@ -14,14 +15,16 @@ const POLICY: &str = "default-src 'none'; script-src 'unsafe-inline' 'wasm-unsaf
 /// What a page with a player has in its head.
 #[must_use]
 pub fn head() -> String {
-    format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n<style>\n{STYLE}</style>\n")
+    html! { meta http-equiv="Content-Security-Policy" content=(POLICY); style { (PreEscaped(STYLE)) } }
+        .into_string()
 }
 
 pub(super) fn section(run: &Run<'_>, player: &Player<'_>) -> String {
-    let more = player.source.map(|source| source::scripts(run, source)).unwrap_or_default();
-    let packed = pack(&Document::of(run, player));
-    let script = scripts::joined();
-    format!(
-        "{FRAME}<script type=\"text/plain\" id=\"run\">{packed}</script>\n{more}<script type=\"module\">\n{script}</script>\n"
-    )
+    let section = html! {
+        (PreEscaped(FRAME))
+        script type="text/plain" id="run" { (pack(&Document::of(run, player))) }
+        @if let Some(source) = player.source { (source::scripts(run, source)) }
+        script type="module" { (PreEscaped(scripts::joined())) }
+    };
+    section.into_string()
 }

@@ -1,5 +1,6 @@
 //! The scenario behind a recorded run, and the engine that runs it again in the page.
 
+use maud::{Markup, html};
 use serde::Serialize;
 use squall_player::ENGINE;
 
@@ -28,7 +29,7 @@ struct Document<'a> {
 }
 
 /// The scenario and, if there is one, the engine, as a page holds them.
-pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>) -> String {
+pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>) -> Markup {
     let record = run.record;
     let document = Document {
         name: &record.scenario,
@@ -37,10 +38,11 @@ pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>) -> String {
         seed: record.seed.to_string(),
         fingerprint: record.fingerprint.to_string(),
     };
-    let script =
-        |id: &str, packed: &str| format!("<script type=\"text/plain\" id=\"{id}\">{packed}</script>\n");
     let engine = ENGINE.and_then(|engine| of_build(engine, source.build));
-    script("source", &pack(&document)) + &engine.map_or_else(String::new, |engine| script("engine", engine))
+    html! {
+        script type="text/plain" id="source" { (pack(&document)) }
+        @if let Some(engine) = engine { script type="text/plain" id="engine" { (engine) } }
+    }
 }
 
 /// The engine, unless it was compiled from other sources: it would run scenarios differently.

@@ -9,7 +9,7 @@ use crate::chart::Chart;
 use crate::faults::CutOff;
 use crate::lane_paint::{paused_key, role_key};
 use crate::lanes::{Lanes, Running};
-use crate::style::{CUT_OFF, Color, INK, LABEL, MUTED, PAPER, SMALL, UNDER_FAULT};
+use crate::style::{CUT_OFF, Color, INK, LABEL, MUTED, PAPER, SMALL};
 use crate::text::fit;
 
 /// The width of a column in pixels.
@@ -33,11 +33,8 @@ pub fn crowd(
     let title = format!("all {} nodes by what they are{above}", crate::number::whole(nodes as u64));
     canvas.text(rect.x, rect.y - 8.0, &title, &LABEL);
     canvas.rect(rect, &Paint::solid(PAPER));
-    for (from, to) in faults {
-        let x = chart.at_x(*from as f64);
-        let w = chart.at_x(*to as f64) - x;
-        canvas.rect(Rect::new(x, rect.y, w, rect.h), &Paint::solid(UNDER_FAULT));
-    }
+    chart.shade_faults(canvas, faults);
+    let column_ns = chart.x.to / columns as f64;
     let mut below = vec![0; columns];
     for (category, counts) in stacks.iter().enumerate() {
         if counts.iter().all(|count| *count == 0) {
@@ -46,16 +43,14 @@ pub fn crowd(
         let mut upper = Vec::new();
         let mut lower = Vec::new();
         for (column, count) in counts.iter().enumerate() {
-            let (x, right) = (rect.x + column as f64 * COLUMN, rect.x + (column + 1) as f64 * COLUMN);
-            let (bottom, top) =
-                (chart.at_y(below[column] as f64), chart.at_y((below[column] + count) as f64));
-            step(&mut upper, x, right, top);
-            step(&mut lower, x, right, bottom);
+            let (x, right) = (column as f64 * column_ns, (column + 1) as f64 * column_ns);
+            step(&mut upper, x, right, (below[column] + count) as f64);
+            step(&mut lower, x, right, below[column] as f64);
             below[column] += count;
         }
         lower.reverse();
         upper.extend(lower);
-        canvas.polyline(&upper, &look(lanes, roles, category));
+        chart.polygon(canvas, upper, look(lanes, roles, category));
     }
     let mut labels: Vec<(f64, f64)> = Vec::new();
     for cut in cuts.iter().filter(|cut| !cut.nodes.is_empty()) {
