@@ -1,4 +1,4 @@
-//! Embeds the engine of the player's page, if `player/build` compiled it. Without it, pages play their recording.
+//! Embeds the engine of the player's page, if `cargo xtask engine` compiled it. Without it, pages play their recording.
 
 use std::path::PathBuf;
 use std::{env, fs, io};

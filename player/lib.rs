@@ -6,7 +6,7 @@ pub const FRAME: &str = include_str!("player.html");
 /// Its style.
 pub const STYLE: &str = include_str!("player.css");
 
-/// The build that the engine belongs to, a line end, and the engine: LZMA in base64. `player/build` writes it; `None` without it.
+/// The build that the engine belongs to, a line end, and the engine: LZMA in base64. `cargo xtask engine` writes it; `None` without it.
 pub const ENGINE: Option<&str> = include!(concat!(env!("OUT_DIR"), "/engine.rs"));
 
 /// The modules by name; each after those that it imports.

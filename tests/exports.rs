@@ -1,4 +1,4 @@
-//! Runs in the formats of other tools: each is what its specification says. `tests/readers` gives them to the tools' own readers.
+//! Runs in the formats of other tools: each is what its specification says. `cargo xtask readers` gives them to the tools' own readers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -21,6 +21,10 @@ fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
         for entry in entries {
             let path = entry.expect("a readable entry").path();
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
+            // The compatibility suite holds released code, which must not change.
+            if path == root().join("tests/compat") {
+                continue;
+            }
             if path.is_dir() && name != "target" && !name.starts_with('.') {
                 left.push(path);
             } else if name.ends_with(ending) {
@@ -33,7 +37,7 @@ fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
 }
 
 const CODE: &[&str] =
-    &["src", "derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "tests"];
+    &["src", "derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "tests", "xtask"];
 
 fn shown(path: &Path) -> String {
     path.strip_prefix(root()).unwrap_or(path).display().to_string()

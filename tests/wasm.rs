@@ -1,4 +1,4 @@
-//! The same fingerprints on wasm32: the engine of the player's page, run with node. Skipped, saying so, where `player/build`
+//! The same fingerprints on wasm32: the engine of the player's page, run with node. Skipped, saying so, where `cargo xtask engine`
 //! did not compile it from these sources, or node is not installed.
 
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ fn root() -> PathBuf {
 fn missing() -> Option<&'static str> {
     let engine = std::fs::read_to_string(root().join("player/built/engine.txt")).unwrap_or_default();
     if engine.lines().next() != Some(scenarios::build()) {
-        return Some("run player/build first");
+        return Some("run cargo xtask engine first");
     }
     let node = Command::new("node").arg("--version").output();
     node.map_or(true, |output| !output.status.success()).then_some("node is not installed")

@@ -1,5 +1,5 @@
 // Every `squall run` of the book's examples runs here too: a button below the command opens the player with its scenario, seed and
-// changes. `book/make` writes the player's page, which holds the engine and understands the commands.
+// changes. `cargo xtask book` writes the player's page, which holds the engine and understands the commands.
 
 // mdBook sets `path_to_root` in each page.
 const playground = `${path_to_root}playground.html`;

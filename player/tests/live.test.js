@@ -18,7 +18,7 @@ const SIZE_MAX = 1_500_000;
 async function live(address, options) {
   const player = await open(address, options);
   const has = await player.page.locator('#engine').count();
-  assert.equal(has, 1, 'the page has no engine; run player/build, then compile Squall again');
+  assert.equal(has, 1, 'the page has no engine; run cargo xtask engine, then compile Squall again');
   const { page } = player;
   const text = (id) => page.locator(`#p-${id}`).textContent();
   return {

@@ -1,4 +1,4 @@
-//! Slurm: a job array, <https://slurm.schedmd.com/job_array.html>. `tests/cluster/run` tests it against real daemons.
+//! Slurm: a job array, <https://slurm.schedmd.com/job_array.html>. `cargo xtask cluster` tests it against real daemons.
 
 use std::path::Path;
 

@@ -45,7 +45,7 @@ impl<'a> Player<'a> {
         Player { played, annotations, source: None }
     }
 
-    /// Adds the run's scenario. If `player/build` compiled the engine, the page can then change the run.
+    /// Adds the run's scenario. If `cargo xtask engine` compiled the engine, the page can then change the run.
     #[must_use]
     pub fn live(self, source: &'a Source<'a>) -> Player<'a> {
         Player { source: Some(source), ..self }

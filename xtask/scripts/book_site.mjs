@@ -1,18 +1,4 @@
-#!/usr/bin/env bash
-# Builds the book and reads it in headless Chromium, from a plain web server: tests/book-site target/release/squall
-# Needs mdbook, node, Chromium and `npm install --prefix player`.
-set -euo pipefail
-
-root=$(cd "$(dirname "$0")/.." && pwd)
-SQUALL=$(realpath "${1:?"usage: tests/book-site SQUALL-BINARY"}")
-export SQUALL
-cd "$root"
-# The pictures of one scenario are enough here.
-book/make raft/minority-partition
-
-script=$(mktemp --suffix=.mjs)
-trap 'rm -f "$script"' EXIT
-cat > "$script" <<'JAVASCRIPT'
+// Reads the built book in a browser. `cargo xtask book-site` runs it.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -75,5 +61,3 @@ await link.end();
 await close();
 server.close();
 console.log(`the book's site: ${commands} commands and ${count} scenarios run in it`);
-JAVASCRIPT
-node "$script" "$root"

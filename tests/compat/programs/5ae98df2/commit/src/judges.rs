@@ -1,0 +1,45 @@
+//! Two-phase commit blocks: a participant that has voted can only wait for the coordinator. A check and a metric of this
+//! crate's own say how long, and how many transactions end in vain.
+
+use serde::{Deserialize, Serialize};
+use squall::prelude::*;
+
+/// Participants learn each decision in time.
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Decided {
+    /// Longest time from the start of a transaction until a participant knows the decision.
+    pub within: Span,
+}
+
+impl Check for Decided {
+    const NAME: &'static str = "Decided";
+    const SUMMARY: &'static str = "participants learn each decision in time";
+    // Faults may delay a decision for as long as they last.
+    const SAFETY: bool = false;
+
+    fn judge(&self, run: &Finished<'_>) -> Judged {
+        let waits = run.record.measures.get("decided_after_ns").into_iter().flatten();
+        let Some(longest) = waits.map(|wait| Span(wait.value as u64)).max() else {
+            return verdict::unknown("nothing to check: no participant learned a decision");
+        };
+        let line = format!("the last participant knew a decision after {longest} (limit: {})", self.within);
+        if longest <= self.within { verdict::pass(line) } else { verdict::fail("blocked", line, vec![]) }
+    }
+}
+
+/// Metrics of transactions.
+pub struct Aborts;
+
+impl MetricSet for Aborts {
+    const METRICS: &'static [About] =
+        &[About::less("aborted_share", "share of transactions that the coordinator aborted")];
+
+    fn measure(record: &Record, _: &Phases, metrics: &mut Metrics) {
+        let all = &record.history.entries;
+        let aborted = all.iter().filter(|entry| entry.outcome == Outcome::Failed(Reason::Aborted)).count();
+        if !all.is_empty() {
+            metrics.insert("aborted_share".into(), aborted as f64 / all.len() as f64);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! A register that every node holds. A node that takes a write replies at once, and then tells the others.
+
+use serde::{Deserialize, Serialize};
+use squall::prelude::*;
+
+/// A register that every node copies.
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Register {
+    /// Time between a write and its copies to the other nodes.
+    pub delay: Span,
+}
+
+pub struct Replica {
+    nodes: u32,
+    delay: Span,
+    value: Value,
+}
+
+type Ctx<'a> = Context<'a, Value, ()>;
+
+impl Node for Replica {
+    type Config = (u32, Span);
+    type Message = Value;
+    type Timer = ();
+
+    fn boot((nodes, delay): &(u32, Span), _: &mut Ctx<'_>) -> Replica {
+        Replica { nodes: *nodes, delay: *delay, value: Value::Nil }
+    }
+
+    fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
+        match request.operation.call {
+            Call::Read => ctx.reply(request.id, Reply::value(self.value.clone())),
+            Call::Write(value) => {
+                self.value = value;
+                ctx.reply(request.id, Reply::done());
+                ctx.arm((), self.delay);
+            }
+            _ => ctx.reply(request.id, Reply::Rejected),
+        }
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Ctx<'_>) {
+        for node in 0..self.nodes {
+            ctx.send(Peer::node(node), self.value.clone());
+        }
+    }
+
+    fn on_message(&mut self, _from: Peer, value: Value, _: &mut Ctx<'_>) {
+        self.value = value;
+    }
+}
+
+impl Model for Register {
+    type Node = Replica;
+    type Invariants = ();
+
+    const NAME: &'static str = "Register";
+    const SUMMARY: &'static str = "a register that every node copies";
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<(u32, Span)>> {
+        cluster.alike((cluster.nodes, self.delay))
+    }
+
+    fn view(node: &Replica, _: &Moment) -> String {
+        format!("value: {:?}", node.value)
+    }
+}

@@ -1,0 +1,138 @@
+//! Builds the book: runs the library's scenarios, generates their pages, and calls mdbook.
+
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+use xshell::{Shell, cmd};
+
+use crate::project::{self, files_below, root};
+
+pub fn run(sh: &Shell, scenarios: &[String]) -> Result<()> {
+    let squall = match project::variable(sh, "SQUALL") {
+        Some(squall) => squall,
+        None => {
+            cmd!(sh, "cargo build --release --quiet").run()?;
+            project::binary(sh, None)?
+        }
+    };
+    build(sh, &squall, scenarios)
+}
+
+/// Builds the book with new pictures of these scenarios, or of all if there is none.
+pub fn build(sh: &Shell, squall: &Path, scenarios: &[String]) -> Result<()> {
+    let pages = sh.create_dir("book/pages")?;
+    for page in files_below(&pages, "md")? {
+        sh.remove_path(page)?;
+    }
+    cmd!(sh, "cp -r book/src/. {pages}").run()?;
+
+    let temporary = tempfile::tempdir()?;
+    let work = temporary.path();
+    for name in if scenarios.is_empty() { library()? } else { scenarios.to_vec() } {
+        draw_scenario(sh, squall, &name, &pages.join("figures").join(&name), &work.join("run"))?;
+    }
+    write_playground(sh, squall, &pages, work)?;
+
+    // The only figure without a scenario: the measured running time of the checkers.
+    let growth = sh.create_dir(pages.join("figures/checkers"))?.join("growth.svg");
+    if !growth.exists() {
+        cmd!(sh, "cargo run --release --quiet -p squall-reports --example bench_checkers --")
+            .args(["draw", "book/src/measured/checkers.csv"])
+            .arg(growth)
+            .run()?;
+    }
+
+    write_documents(sh, squall, work)?;
+    cmd!(sh, "cargo run --release --quiet -p squall-scenarios --example book -- book {work}/json").run()?;
+    for page in files_below(&pages, "md")? {
+        sh.write_file(&page, highlight_ron_as_rust(&sh.read_file(&page)?))?;
+    }
+
+    if project::which("mdbook").is_some() {
+        cmd!(sh, "mdbook build book").run()?;
+        println!("book: book/book/index.html");
+    } else {
+        eprintln!("book: mdbook is not installed; the pages are in book/pages");
+    }
+    Ok(())
+}
+
+/// The names of the library's scenarios, sorted.
+fn library() -> Result<Vec<String>> {
+    let folder = root().join("scenarios/library");
+    let mut names = Vec::new();
+    for file in files_below(&folder, "ron")? {
+        names.push(file.strip_prefix(&folder)?.with_extension("").display().to_string());
+    }
+    names.sort();
+    Ok(names)
+}
+
+fn draw_scenario(sh: &Shell, squall: &Path, name: &str, figures: &Path, out: &Path) -> Result<()> {
+    sh.remove_path(figures)?;
+    let output = cmd!(sh, "{squall} run {name} --out {out}").ignore_status().output()?;
+    sh.write_file(figures.join("run.txt"), &output.stdout)?;
+    // The pictures of an unexpected result are worth seeing, too.
+    if !output.status.success() {
+        eprintln!("book: {name} does not have the result that its file expects");
+        eprint!("{}", String::from_utf8_lossy(&output.stderr));
+    }
+    for file in sh.read_dir(out).unwrap_or_default() {
+        if file.extension().is_some_and(|extension| extension == "svg") {
+            sh.copy_file(file, figures)?;
+        }
+    }
+    sh.remove_path(out)?;
+    println!("book: {name}");
+    Ok(())
+}
+
+/// Writes the page that runs the book's commands. The page of any run will do, because its address can name another.
+fn write_playground(sh: &Shell, squall: &Path, pages: &Path, work: &Path) -> Result<()> {
+    cmd!(sh, "{squall} play raft/leader-crash --no-open --out {work}/play").output()?;
+    let page = sh.read_file(work.join("play/report.html"))?;
+    if !page.contains("id=\"engine\"") {
+        eprintln!(
+            "book: this squall has no engine, so the book cannot run its commands; run: cargo xtask engine"
+        );
+    }
+    Ok(sh.write_file(pages.join("playground.html"), page)?)
+}
+
+/// Writes the options and one JSON document of each command into `work/json`. The vocabulary lists their keys.
+fn write_documents(sh: &Shell, squall: &Path, work: &Path) -> Result<()> {
+    sh.write_file(work.join("json/options.json"), cmd!(sh, "{squall} list options --json").output()?.stdout)?;
+    sh.write_file(work.join("needs.ron"), cmd!(sh, "{squall} advise").output()?.stdout)?;
+    let (needs, small) = (work.join("needs.ron"), work.join("small.ron"));
+    for (name, arguments, file) in [
+        ("run", "raft/local-reads", None),
+        ("explore", "raft/forgotten-vote --seeds 10", None),
+        ("compare", "raft/leader-crash --vary cluster.nodes=3,5 --seeds 10 --metric availability", None),
+        ("sweep", "raft/leader-crash --vary cluster.nodes=3,5 --seeds 2 --maximize availability", None),
+        ("metastable", "service/metastable --seeds 1", None),
+        ("advise", "--seeds 2", Some(&needs)),
+        ("check", "book/src/histories/stale.edn --model register", None),
+        ("hunt", "raft/forgotten-vote --runs 20", None),
+        ("shrink", "raft/forgotten-vote --out", Some(&small)),
+        ("diagnose", "", Some(&small)),
+        ("replay", "raft/forgotten-vote --at 110ms", None),
+        ("list", "models", None),
+    ] {
+        let arguments = arguments.split_whitespace();
+        let output = cmd!(sh, "{squall} {name} {arguments...} {file...} --json").ignore_status().output()?;
+        // Exit code 1 is a result, too.
+        let errors = String::from_utf8_lossy(&output.stderr);
+        ensure!(matches!(output.status.code(), Some(0 | 1)), "squall {name} failed: {errors}");
+        sh.write_file(work.join(format!("json/{name}.json")), output.stdout)?;
+    }
+    Ok(())
+}
+
+/// mdBook has no colours for RON, whose notation is Rust's.
+fn highlight_ron_as_rust(page: &str) -> String {
+    let convert = |line: &str| {
+        let opens_ron = line.trim_start_matches(' ').starts_with("```ron");
+        if opens_ron { line.replacen("```ron", "```rust,ignore", 1) } else { line.into() }
+    };
+    page.split_inclusive('\n').map(convert).collect()
+}

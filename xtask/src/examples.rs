@@ -1,0 +1,83 @@
+//! Tests the example crates and the crate that `squall new --crate` writes, and finds the planted bug of each.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+use xshell::{Shell, cmd};
+
+use crate::project::{self, root};
+
+/// A setting that makes some seeds of an example's scenario fail.
+pub struct PlantedBug {
+    pub example: &'static str,
+    pub scenario: &'static str,
+    pub setting: &'static str,
+    pub seeds: &'static str,
+}
+
+const BUGS: [PlantedBug; 4] = [
+    PlantedBug {
+        example: "store",
+        scenario: "failover.ron",
+        setting: "model.Store.late_lease=true",
+        seeds: "100",
+    },
+    PlantedBug {
+        example: "commit",
+        scenario: "crash.ron",
+        setting: "model.Commit.early_announcement=true",
+        seeds: "100",
+    },
+    PlantedBug { example: "lock", scenario: "pause.ron", setting: "model.Lock.unfenced=true", seeds: "20" },
+    PlantedBug {
+        example: "tickets",
+        scenario: "pause.ron",
+        setting: "model.Tickets.patience=50ms",
+        seeds: "100",
+    },
+];
+
+pub fn run(sh: &Shell, cargo_args: &[String]) -> Result<()> {
+    let (examples, target) = (root().join("examples"), target_dir(sh));
+    let _environment = [sh.push_env("CARGO_TARGET_DIR", &target), sh.push_env("CARGO_INCREMENTAL", "0")];
+    let _folder = sh.push_dir(&examples);
+    cmd!(sh, "cargo fmt --all --check").run()?;
+    cmd!(sh, "cargo test --quiet --locked {cargo_args...}").run()?;
+    cmd!(sh, "cargo build --quiet --locked {cargo_args...}").run()?;
+    for bug in &BUGS {
+        bug.find(sh, &examples.join(bug.example))?;
+    }
+
+    let work = tempfile::tempdir()?;
+    let new_crate = work.path().join("my-protocol");
+    cmd!(sh, "{target}/debug/store new --crate {new_crate}").run()?;
+    sh.copy_file("Cargo.lock", &new_crate)?;
+    let _folder = sh.push_dir(&new_crate);
+    cmd!(sh, "cargo test --quiet {cargo_args...}").run()?;
+    PlantedBug { example: "my-protocol", ..BUGS[0] }.find(sh, &new_crate)
+}
+
+/// The target folder of all crates that use Squall from outside its workspace.
+pub fn target_dir(sh: &Shell) -> PathBuf {
+    project::target_dir(sh, "target/examples")
+}
+
+impl PlantedBug {
+    /// Fails unless the example's binary, run in `folder`, finds the bug.
+    pub fn find(&self, sh: &Shell, folder: &Path) -> Result<()> {
+        let PlantedBug { example, scenario, setting, seeds } = self;
+        let program = target_dir(sh).join("debug").join(example);
+        let _folder = sh.push_dir(folder);
+        let output = cmd!(sh, "{program} explore {scenario} --set {setting} --seeds {seeds}")
+            .ignore_status()
+            .output()?;
+        let (status, found) = (output.status, String::from_utf8_lossy(&output.stdout));
+        let errors = String::from_utf8_lossy(&output.stderr);
+        ensure!(
+            status.code() == Some(1),
+            "{example}: explore --set {setting}: {status}, not 1\n{found}{errors}"
+        );
+        println!("{}", found.lines().next().unwrap_or_default());
+        Ok(())
+    }
+}

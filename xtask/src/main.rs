@@ -1,0 +1,143 @@
+//! `cargo xtask`: the gate, and every task that needs more than one Cargo command. Each task has a file.
+
+#![expect(clippy::disallowed_methods, reason = "tasks measure wall time; they are no part of a run")]
+
+mod book;
+mod book_site;
+mod browser;
+mod bugs;
+mod ci;
+mod cluster;
+mod compat;
+mod engine;
+mod examples;
+mod mutants;
+mod old_paths;
+mod packages;
+mod project;
+mod readers;
+mod semver;
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, Parser};
+use xshell::Shell;
+
+/// Builds and checks Squall.
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask")]
+enum Task {
+    /// Run the gate, or some of its steps
+    Ci(ci::Options),
+    /// Compile Squall to WebAssembly for the player; the next `cargo build` embeds it
+    ///
+    /// Requires node, xz and a compiler for wasm32-unknown-unknown. Without rustup's, the task unpacks Debian's.
+    Engine,
+    /// Build the book, with a page and pictures for each scenario of the library
+    ///
+    /// SQUALL names a binary to use instead of building one. Without mdbook, the pages stay in book/pages.
+    Book {
+        /// Run only these scenarios, and keep the pictures of the others
+        scenarios: Vec<String>,
+    },
+    /// Build the book and test it in headless Chromium
+    ///
+    /// Requires mdbook, node, Chromium and `npm install --prefix player`.
+    BookSite(Binary),
+    /// Test the player in headless Chromium
+    ///
+    /// Requires node, Chromium and `npm install --prefix player`.
+    Browser {
+        #[command(flatten)]
+        binary: Binary,
+        /// Run only this file of player/tests, such as stage.test.js
+        #[arg(long)]
+        file: Option<String>,
+    },
+    /// Parse the exports of a run with the tools that they are for
+    ///
+    /// Requires python3 with pip, node, npm, Chromium and `npm install --prefix player`.
+    Readers(Binary),
+    /// Test `squall cluster` on a real Slurm, and its Kubernetes job against the schema
+    ///
+    /// Requires root, python3 with pip, and Slurm. The daemons run in private namespaces and end with the task.
+    Cluster {
+        #[command(flatten)]
+        binary: Binary,
+        /// The folder of the daemons. The task passes it to itself inside the namespaces
+        #[arg(long, hide = true)]
+        inside: Option<PathBuf>,
+    },
+    /// Install Squall from packages, a git address and a wheel, and run each installation
+    ///
+    /// Run it in a clean checkout, after `cargo build --release`.
+    Packages,
+    /// Test the example crates and a new crate, and find their planted bugs
+    Examples {
+        /// Arguments for Cargo, such as --offline
+        #[arg(allow_hyphen_values = true)]
+        cargo_args: Vec<String>,
+    },
+    /// Check that programs, commands and stored data of the released commits still work
+    Compat(compat::Options),
+    /// List the public paths of a commit in tests/compat/paths, for `compat`
+    OldPaths {
+        /// A released commit
+        commit: String,
+    },
+    /// Run cargo-semver-checks on each published crate
+    Semver {
+        /// The commit to compare with
+        #[arg(long, default_value = "5ae98df2")]
+        baseline: String,
+    },
+    /// Mutate Raft and the quorums, and report the mutants that no test catches
+    ///
+    /// Requires cargo-mutants and cargo-nextest. Fails if a survivor is not in tests/mutants.tsv. Each mutant takes a
+    /// minute or more.
+    Mutants(mutants::Options),
+    /// Compare the CPU time that Squall and stateright need to find planted bugs in Raft
+    ///
+    /// SQUALL names the binary; the default is the release build.
+    Bugs {
+        /// The time limit of one search by stateright, in seconds
+        #[arg(long, default_value_t = 600.0)]
+        limit: f64,
+    },
+}
+
+#[derive(Args)]
+struct Binary {
+    /// The binary to test [default: target/release/squall]
+    squall: Option<PathBuf>,
+}
+
+impl Binary {
+    fn path(&self, sh: &Shell) -> Result<PathBuf> {
+        project::binary(sh, self.squall.as_deref())
+    }
+}
+
+fn main() -> Result<()> {
+    let task = Task::parse();
+    let sh = &Shell::new()?;
+    sh.change_dir(project::root());
+    match task {
+        Task::Ci(options) => ci::run(sh, &options),
+        Task::Engine => engine::run(sh),
+        Task::Book { scenarios } => book::run(sh, &scenarios),
+        Task::BookSite(binary) => book_site::run(sh, &binary.path(sh)?),
+        Task::Browser { binary, file } => browser::run(sh, &binary.path(sh)?, file.as_deref()),
+        Task::Readers(binary) => readers::run(sh, &binary.path(sh)?),
+        Task::Cluster { binary, inside: None } => cluster::run(sh, &binary.path(sh)?),
+        Task::Cluster { binary, inside: Some(folder) } => cluster::run_inside(sh, &binary.path(sh)?, &folder),
+        Task::Packages => packages::run(sh),
+        Task::Examples { cargo_args } => examples::run(sh, &cargo_args),
+        Task::Compat(options) => compat::run(sh, &options),
+        Task::OldPaths { commit } => old_paths::run(sh, &commit),
+        Task::Semver { baseline } => semver::run(sh, &baseline),
+        Task::Mutants(options) => mutants::run(sh, &options),
+        Task::Bugs { limit } => bugs::run(sh, limit),
+    }
+}
