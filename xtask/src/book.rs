@@ -33,15 +33,6 @@ pub fn build(sh: &Shell, squall: &Path, scenarios: &[String]) -> Result<()> {
     }
     write_playground(sh, squall, &pages, work)?;
 
-    // The only figure without a scenario: the measured running time of the checkers.
-    let growth = sh.create_dir(pages.join("figures/checkers"))?.join("growth.svg");
-    if !growth.exists() {
-        cmd!(sh, "cargo run --release --quiet -p squall-reports --example bench_checkers --")
-            .args(["draw", "book/src/measured/checkers.csv"])
-            .arg(growth)
-            .run()?;
-    }
-
     write_documents(sh, squall, work)?;
     cmd!(sh, "cargo run --release --quiet -p squall-scenarios --example book -- book {work}/json").run()?;
     for page in files_below(&pages, "md")? {
