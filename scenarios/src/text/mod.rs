@@ -6,8 +6,6 @@
 //! `Some(…)` may be left out, and a bare quantity where a variant `Fixed` is possible means `Fixed(quantity)`. What RON
 //! lets pass is refused: duplicate fields and keys, `NaN`, `inf`. `brief` is the way back.
 
-#[cfg(test)]
-mod alias_tests;
 mod aliases;
 mod brief;
 mod de;
@@ -18,6 +16,8 @@ mod parse;
 mod path;
 mod problem;
 mod set;
+#[cfg(test)]
+mod tests;
 mod tree;
 mod typo;
 mod variants;
