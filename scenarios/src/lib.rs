@@ -6,6 +6,8 @@
 //! failing ones beside their scenario.
 
 pub mod advise;
+#[cfg(test)]
+mod alias_tests;
 mod assemble;
 pub mod campaign;
 pub mod capsule;

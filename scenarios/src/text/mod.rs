@@ -16,8 +16,6 @@ mod parse;
 mod path;
 mod problem;
 mod set;
-#[cfg(test)]
-mod tests;
 mod tree;
 mod typo;
 mod variants;

@@ -2,11 +2,12 @@
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
 
-use super::{Document, standard_text};
 use crate::advise::needs::Requirements;
 use crate::catalogue::{explain, types_in};
+use crate::load::Loaded;
 use crate::schema::Scenario;
-use crate::{Loaded, compare, library, paths};
+use crate::text::{Document, standard_text};
+use crate::{compare, library, paths};
 
 /// Stands for the name under test in a [`Site`].
 const NAME: &str = "@";
