@@ -8,9 +8,9 @@ fn main() -> io::Result<()> {
     let folder = PathBuf::from(variable("CARGO_MANIFEST_DIR")).join("built");
     let file = folder.join("engine.txt");
     let mut code = "None".to_string();
-    // The engine itself writes no pages.
+    // The wasm engine generates no pages, so it does not embed itself.
     if variable("CARGO_CFG_TARGET_ARCH") != "wasm32" && folder.is_dir() {
-        // The folder, because Cargo would run this script each time for a file that is not there.
+        // Watch the folder: Cargo would rerun this script on every build if it watched a missing file.
         println!("cargo::rerun-if-changed={}", folder.display());
         if file.is_file() {
             code = format!("Some(include_str!({:?}))", file.display().to_string());

@@ -1,15 +1,16 @@
-//! The player's page as text: its frame, its style, its scripts, and the compiled engine. `reports` puts a run into it.
+//! The player's static assets: HTML, CSS, JavaScript modules and the compiled engine. The `reports` crate combines them
+//! with a run.
 
 /// The HTML of the player.
 pub const FRAME: &str = include_str!("player.html");
 
-/// Its style.
+/// The player's style sheet.
 pub const STYLE: &str = include_str!("player.css");
 
 /// The build that the engine belongs to, a line end, and the engine: LZMA in base64. `cargo xtask engine` writes it; `None` without it.
 pub const ENGINE: Option<&str> = include!(concat!(env!("OUT_DIR"), "/engine.rs"));
 
-/// The modules by name; each after those that it imports.
+/// JavaScript modules as (name, source), in dependency order.
 pub const MODULES: &[(&str, &str)] = &[
     ("kinds", include_str!("src/kinds.js")),
     ("time", include_str!("src/time.js")),

@@ -1,5 +1,5 @@
-//! Lists the library's files, so that a scenario, or a comparison, is one file and no Rust; and hashes the sources that
-//! decide what a run is, so that what one build has finished is never taken for another's.
+//! Build script that embeds the library's scenario and comparison files, so that adding one needs no Rust code. It also
+//! hashes the sources that affect runs, so that saved results are never reused by a different build.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -12,9 +12,9 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// FNV-1a over the paths and contents of the engine, the models, the checkers, this crate, and the versions of what they
-/// depend on. What is not there (a crate on its own, outside its workspace) is left out. Line ends do not count, so that
-/// a checkout on Windows is the same build.
+/// Returns an FNV-1a hash of the paths and contents of the engine, models, checkers, this crate and `Cargo.lock`.
+/// Missing parts are skipped, as when the crate is built outside its workspace. Line endings are ignored, so a Windows
+/// checkout has the same hash.
 fn sources() -> io::Result<u64> {
     let here = PathBuf::from(variable("CARGO_MANIFEST_DIR"));
     let root = here.parent().unwrap_or(&here);
@@ -47,7 +47,7 @@ fn sources() -> io::Result<u64> {
     Ok(hash)
 }
 
-/// Writes the list of a folder's files, as code.
+/// Generates Rust code that embeds the `.ron` files in `folder`.
 fn embed(folder: &str) -> io::Result<()> {
     let root = PathBuf::from(variable("CARGO_MANIFEST_DIR")).join(folder);
     println!("cargo::rerun-if-changed={}", root.display());

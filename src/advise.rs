@@ -1,4 +1,4 @@
-//! `squall advise`: an architecture from requirements, with the evidence.
+//! `squall advise`: recommends an architecture for a set of requirements, and prints the evidence.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -24,19 +24,22 @@ use crate::{campaign, output, phrases, unwritten};
 /// Options of `advise`.
 #[derive(Debug, Args)]
 pub struct AdviseArgs {
-    /// Requirements: consistency, load, nodes, regions, failures to survive. Without FILE, squall prints a file to start from
+    /// Requirements file: consistency, load, nodes, regions, failures to survive. Without FILE, squall prints a
+    /// template
     #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub file: Option<String>,
     /// Override a requirement, as in downtime=5s; repeatable
     #[arg(long = "set", value_name = "FIELD=VALUE", requires = "file")]
     pub set: Vec<String>,
-    /// Number of seeds, starting at 1, or a range A..B that excludes B. A candidate must meet the requirements with each
+    /// Number of seeds, starting at 1, or a range A..B that excludes B. A candidate must meet the requirements with
+    /// every seed
     #[arg(long, value_name = "N|A..B", default_value = "20", value_parser = seeds)]
     pub seeds: Seeds,
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub jobs: usize,
-    /// Store finished runs, the result, and the candidates as scenarios and comparisons in DIR; an interrupted study resumes from there
+    /// Store finished runs, the result, and each candidate's scenario and comparison files in DIR; an interrupted
+    /// command resumes from there
     #[arg(long, value_name = "DIR", requires = "file", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Print one JSON document
@@ -44,7 +47,7 @@ pub struct AdviseArgs {
     pub json: bool,
 }
 
-/// Recommends an architecture.
+/// Runs `squall advise`.
 pub fn advise(args: &AdviseArgs) -> Result<ExitCode, Trouble> {
     let Some(file) = &args.file else {
         output::print(STARTER)?;
@@ -58,7 +61,7 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, Trouble> {
     say!("squall: up to {count} candidates with seeds {} to {until}", args.seeds.from);
     let (stopping, meter) = (on_ctrl_c()?, Meter::new("runs"));
     let folder = campaign::folder_of(args.out.as_deref(), None)?;
-    // Only the runs show which candidates are needed.
+    // Accept all stored runs, because the candidates needed are not known in advance.
     let mut runs = campaign::open((folder.as_ref(), None), LOG, (args.jobs, &meter, stopping), |_| true)?;
     let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
     let verifications: Vec<Verification> =
@@ -84,10 +87,11 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, Trouble> {
     Ok(if advice.stopped { stop::stopped_code() } else { code() })
 }
 
-/// The log of finished runs in the folder of `--out`. Its runs have measurements that other commands do not make.
+/// File name of the run log in the `--out` folder. It is separate because these runs take measurements that other
+/// commands do not.
 const LOG: &str = "advise.jsonl";
 
-/// A scenario file with a last line that shows whether somebody has edited it.
+/// Appends a checksum comment to a scenario file, so that later edits can be detected.
 fn signed(text: &str) -> String {
     format!(
         "{text}// `squall advise` replaces this file unless you edit it. Checksum: {:016x}\n",
@@ -95,7 +99,8 @@ fn signed(text: &str) -> String {
     )
 }
 
-/// Writes a scenario file. An edited file of that name stays as it is, and is reported after the result.
+/// Writes a scenario file, unless the user has edited the existing file. That case is reported as an error after the
+/// result.
 fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), Trouble> {
     if let Some(found) = folder.read(name)? {
         let found = String::from_utf8_lossy(&found);
@@ -110,14 +115,14 @@ fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), Tr
     Ok(folder.write(name, signed(text).as_bytes())?)
 }
 
-/// The way to the scenarios behind the answer.
+/// Returns a hint on how to rerun the scenarios behind the recommendation.
 fn next_step(args: &AdviseArgs, written: Option<&Path>) -> String {
     let command = |dir: &Path, name| {
         format!("{} compare {}", program(), file_argument(&dir.join(name).display().to_string()))
     };
     match written {
         Some(dir) => format!(
-            "\nThe failure tests, to go on with: {}\nThe load tests: {}\n",
+            "\nTo rerun the failure tests: {}\nThe load tests: {}\n",
             command(dir, "compare.ron"),
             command(dir, "compare-load.ron")
         ),
@@ -126,11 +131,11 @@ fn next_step(args: &AdviseArgs, written: Option<&Path>) -> String {
     }
 }
 
-/// The recommendation, the evidence, why the others fail, and what would change the answer.
+/// Formats the recommendation, the evidence, why other candidates fail, and which requirements would change the result.
 fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> String {
     let runs = advice.comparison.seeds.len();
     if runs == 0 {
-        return "no seed has ended with every candidate: no result\n".into();
+        return "no result: no seed finished for all candidates\n".into();
     }
     let mut text = String::new();
     if advice.stopped {
@@ -172,7 +177,7 @@ fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> St
     text
 }
 
-/// An item of a list, with a hanging indent.
+/// Formats a list item with a hanging indent.
 fn item(line: &str) -> String {
     phrases::wrapped(line, "    ").replacen("  ", "", 1)
 }
@@ -228,6 +233,6 @@ mod tests {
         let needs = Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|why| panic!("{why}"));
         let study = Study::of(needs, 1..2).unwrap_or_else(|why| panic!("{why}"));
         let text = summary(&study, &study.judge(&Worlds::default(), true), &[]);
-        assert_eq!(text, "no seed has ended with every candidate: no result\n");
+        assert_eq!(text, "no result: no seed finished for all candidates\n");
     }
 }

@@ -1,9 +1,9 @@
-//! Arguments that several commands have.
+//! Command-line arguments shared by several commands.
 
 use clap::{Args, ValueHint};
 use scenarios::units::Bytes;
 
-/// Which scenario.
+/// The scenario to run, with overrides and limits.
 #[derive(Debug, Args)]
 pub struct ScenarioArgs {
     /// Library scenario, such as raft/healthy, or scenario file
@@ -12,12 +12,12 @@ pub struct ScenarioArgs {
     /// Override a field, as in cluster.nodes=7 or run.duration=5s; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
     pub set: Vec<String>,
-    /// The limits of each run.
+    /// Resource limits for each run.
     #[command(flatten)]
     pub limits: LimitArgs,
 }
 
-/// Limits of each run.
+/// Resource limits for each run.
 #[derive(Debug, Args)]
 pub struct LimitArgs {
     /// Stop a run after N events [default: no limit]
@@ -29,23 +29,23 @@ pub struct LimitArgs {
 }
 
 impl LimitArgs {
-    /// Puts them among the overrides, so that each command that is printed repeats them.
+    /// Appends the limits to `overrides`, so that printed replay commands include them.
     pub fn set(&self, overrides: &mut Vec<String>) {
         overrides.extend(self.max_events.map(|events| format!("run.limits.events={events}")));
         overrides.extend(self.max_memory.map(|size| format!("run.limits.memory={size}")));
     }
 }
 
-/// A range of seeds: from the first up to, not including, the second.
+/// A half-open range of seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seeds {
-    /// The first.
+    /// First seed.
     pub from: u64,
-    /// The one after the last.
+    /// End of the range, exclusive.
     pub until: u64,
 }
 
-/// Reads `N` or `A..B`.
+/// Parses `N` (seeds 1 to N) or `A..B` (excluding B).
 pub fn seeds(text: &str) -> Result<Seeds, String> {
     let number = |part: &str| {
         part.trim()

@@ -7,7 +7,7 @@ use scenarios::campaign::disk;
 
 use crate::trouble::{Trouble, cannot};
 
-/// Makes a directory and those above it.
+/// Creates a directory and any missing parents.
 pub fn make_dir(dir: &Path) -> Result<(), Trouble> {
     if std::fs::metadata(dir).is_ok_and(|there| !there.is_dir()) {
         return Err(cannot(format!("{}: not a directory; choose another path", dir.display())));
@@ -15,9 +15,9 @@ pub fn make_dir(dir: &Path) -> Result<(), Trouble> {
     std::fs::create_dir_all(dir).map_err(|why| cannot(format!("{}: {why}", dir.display())))
 }
 
-/// Writes a file whole or not at all, also through a loss of power.
+/// Writes a file atomically, even across a power loss.
 ///
-/// A link is followed, and what is no file (a pipe, a device) is written into as it is.
+/// Follows symbolic links. Writes directly to pipes and devices.
 pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), Trouble> {
     if let Ok(there) = std::fs::metadata(path)
         && !there.is_file()
@@ -28,7 +28,7 @@ pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), Trouble> {
     disk::replace(&disk::System, path, bytes).map_err(|why| cannot(format!("{}: {why}", path.display())))
 }
 
-/// The same for content that is written bit by bit, so that memory need not hold it.
+/// Like `write_whole`, but streams the content from `write` instead of holding it in memory.
 pub fn write_by(
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> std::io::Result<()>,

@@ -1,4 +1,4 @@
-//! Error budgets in words: what spent them, and how fast they burned.
+//! Prints error budgets: which causes consumed them, and the burn rate over time.
 
 use std::fmt::Write as _;
 
@@ -15,12 +15,12 @@ use scenarios::{Loaded, checks};
 use crate::table::Column::{Left, Right};
 use crate::table::Table;
 
-/// The most causes that are listed; the others are added up.
+/// Maximum number of causes listed. The rest are summed on one line.
 const SHOWN: usize = 6;
-/// The most reasons of a cause that are named.
+/// Maximum number of miss reasons listed per cause.
 const REASONS: usize = 3;
 
-/// The budgets of a run's objectives; empty without objectives, and where nothing was spent.
+/// Formats the error budgets of a run's objectives. Empty if there are no objectives or no budget was spent.
 pub fn summary(loaded: &Loaded, outcome: &Outcome) -> String {
     let all = objectives(&loaded.scenario, &outcome.record);
     all.iter().filter(|own| !own.account.causes.is_empty()).map(|own| words(own, outcome)).collect()
@@ -71,7 +71,7 @@ fn percent(share: f64) -> String {
     percent_fixed(share, if 100.0 * share >= 9.95 || share == 0.0 { 0 } else { 2 })
 }
 
-/// A cause with its time, and why its operations missed the objective.
+/// Formats one cause of budget spending: its time, and why operations missed the objective.
 fn told(cause: &Cause, at: &dyn Fn(Time) -> String) -> String {
     let from = at(cause.from);
     let name = match (&cause.name, cause.times) {
@@ -84,7 +84,8 @@ fn told(cause: &Cause, at: &dyn Fn(Time) -> String) -> String {
     format!("{name}: {} {operations} ({})", cause.missed, why.collect_vec().join(", "))
 }
 
-/// The burn rate over time, a mark a stretch: a low one for what the budget allows, then one for each doubling.
+/// Renders the burn rate as a sparkline, one character per window. The lowest bar means within budget, and each higher
+/// bar is a doubling.
 fn curve(stretches: &[Stretch]) -> String {
     const MARKS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
     let mark = |own: &Stretch| match own.burn {

@@ -1,5 +1,5 @@
-//! What `explore`, `compare`, `sweep`, `advise` and `metastable` share: the folder of `--out`, the runs that are in it already, and
-//! worlds that panicked.
+//! Helpers shared by `explore`, `compare`, `sweep`, `advise` and `metastable`: the `--out` folder, resuming from stored
+//! runs, and reporting panics.
 
 use std::ops::Range;
 use std::path::Path;
@@ -18,7 +18,7 @@ use crate::progress::Meter;
 use crate::trouble::{self, Trouble, cannot};
 use crate::{atomic_write, own, unwritten};
 
-/// A file that squall did not write, and would replace.
+/// Returns the error for a file that squall did not write but would overwrite.
 pub fn foreign(path: &Path) -> Trouble {
     cannot(format!(
         "{}: squall did not write this file and would overwrite it; choose another --out",
@@ -26,22 +26,22 @@ pub fn foreign(path: &Path) -> Trouble {
     ))
 }
 
-/// Opens the folder of `--out` for a command whose only result is its files. No other process writes into it from now on.
+/// Opens and locks the `--out` folder for a command whose only output is files.
 ///
 /// # Errors
-/// The folder cannot be written, or squall would replace somebody else's file in it.
+/// Fails if the folder cannot be written, or if squall would overwrite a file that it did not create.
 pub fn folder(out: Option<&Path>) -> Result<Option<Folder>, Trouble> {
     out.map(|dir| enter(dir, Folder::open)?).transpose()
 }
 
-/// Opens the folder of `--out` for a command that prints a result. If the folder cannot be written, returns `None` and defers
-/// the error: write only to the path of the returned folder.
+/// Opens the `--out` folder for a command that also prints its result. If the folder cannot be written, returns `None`
+/// and defers the error. Callers must write only to the returned folder.
 ///
-/// A shard has no result but its files, so it fails at once. A cluster may restart a shard while its previous process is still
-/// ending, so a shard waits for the lock.
+/// A shard's only output is files, so for a shard the error is immediate. A shard also waits for the lock, because a
+/// cluster may restart it while its previous process is still exiting.
 ///
 /// # Errors
-/// Another process is writing into the folder, probably for the same job.
+/// Fails if another process is writing to the folder, probably for the same job.
 pub fn folder_of(out: Option<&Path>, shard: Option<Part>) -> Result<Option<Folder>, Trouble> {
     let Some(dir) = out else { return Ok(None) };
     match shard {
@@ -50,7 +50,8 @@ pub fn folder_of(out: Option<&Path>, shard: Option<Part>) -> Result<Option<Folde
     }
 }
 
-/// The outer error means that another process holds the lock, the inner one that the folder cannot be written.
+/// Creates and locks `dir`. The outer error means that another process holds the lock; the inner error, that the folder
+/// cannot be written.
 fn enter(
     dir: &Path,
     open: fn(&Path) -> Result<Folder, ScenarioError>,
@@ -72,8 +73,8 @@ fn enter(
     Ok(Ok(folder))
 }
 
-/// A campaign that resumes from the runs in the folder. `mine` recognises its scenarios by their hashes. If the folder's log
-/// cannot be used, the campaign runs without one, and a shard fails.
+/// Creates a campaign that resumes from the runs stored in the folder. `mine` returns true for the scenario hashes of
+/// this campaign. If the folder's log is unusable, a shard fails and any other campaign runs in memory.
 pub fn open<'a>(
     (folder, shard): (Option<&'a Folder>, Option<Part>),
     log: &'static str,
@@ -110,13 +111,13 @@ pub fn finish<'a>(
     unwritten::defer(write(folder)).map(|()| folder.path())
 }
 
-/// How many runs these candidates have with these seeds, and their hashes.
+/// Returns the total number of runs (candidates × seeds) and the candidates' scenario hashes.
 pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>) {
     let runs = (seeds.end - seeds.start).saturating_mul(candidates.len() as u64);
     (runs, candidates.iter().map(|own| own.loaded.hash.clone()).collect_vec())
 }
 
-/// The command that was typed, without the options that change no result.
+/// Returns this process's command line, without the options that do not affect results.
 fn own_command() -> String {
     let mut words = vec![program().to_string()];
     let mut typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
@@ -133,8 +134,8 @@ fn own_command() -> String {
     words.join(" ")
 }
 
-/// Tells of worlds that a limit ended, which lack what would have come later, and of those that panicked: exit code 3, if
-/// there are any.
+/// Reports runs that hit a resource limit (their results are incomplete) and runs that panicked. Returns exit code 3 if
+/// any panicked.
 pub fn cut_short(candidates: &[Candidate], worlds: &Worlds) -> Option<ExitCode> {
     let loaded = |key: WorldKey| &candidates[key.candidate].loaded;
     if let Some((key, why)) = worlds.limited().next() {
@@ -148,10 +149,10 @@ pub fn cut_short(candidates: &[Candidate], worlds: &Worlds) -> Option<ExitCode> 
     panicked(worlds.panics().map(|(key, why)| (loaded(key), key.seed, why)))
 }
 
-/// How many panics are listed before the rest is only counted.
+/// Maximum number of panics listed. The rest are only counted.
 const PANICS_SHOWN: usize = 3;
 
-/// Reports worlds that panicked: no result follows from them. Exit code 3, if there are any.
+/// Reports runs that panicked and so have no result. Returns exit code 3 if there are any.
 pub fn panicked<'a>(panics: impl Iterator<Item = (&'a Loaded, u64, &'a str)>) -> Option<ExitCode> {
     let mut count = 0;
     for (loaded, seed, message) in panics {

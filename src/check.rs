@@ -1,8 +1,7 @@
-//! `squall check`: judges histories from anywhere, a verdict a file.
+//! `squall check`: checks histories recorded by other tools, and prints one verdict per file.
 //!
-//! Exit code 0 if all hold, 1 if some are violated or could not be decided, 2 if some cannot be read or are of
-//! another kind than the model. Verdicts go to
-//! standard output, times and troubles to standard error.
+//! Exits with 0 if all pass, 1 if any fails or is undecided, and 2 if any is unreadable or does not fit the model.
+//! Verdicts go to standard output; timings and errors go to standard error.
 
 mod choice;
 mod store;
@@ -36,7 +35,7 @@ use store::Store;
 /// Options of `check`.
 #[derive(Args, Clone, Debug)]
 pub struct CheckArgs {
-    /// History files, plain or gzipped, or directories with one, such as a Jepsen or Maelstrom store
+    /// History files, plain or gzipped, or directories that contain a history, such as a Jepsen or Maelstrom store
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Object or property to check: register, key-value, multi-register, set, queue, stack, priority-queue, counter, mutex,
@@ -49,8 +48,8 @@ pub struct CheckArgs {
     /// File format: auto, jepsen-edn, jepsen-text, json-lines, porcupine-etcd, porcupine-kv
     #[arg(long, default_value = "auto", value_parser = format, ignore_case = true)]
     pub format: Wanted,
-    /// Initial value of each register or key, as EDN: nil, 0, "text"; for a set, queue or stack [1 2] [default: nil, or the 0
-    /// or "" that an operation read before the first write of it]
+    /// Initial value of each register or key, as EDN: nil, 0, "text"; for a set, queue or stack [1 2] [default: nil, or
+    /// 0 or "" if a read returned that value before it was written]
     #[arg(long, value_parser = read_value)]
     pub initial: Option<scenarios::checks::format::Value>,
     /// Take a read of nil literally: the register was empty. Registers start at nil unless --initial sets another value
@@ -97,7 +96,7 @@ pub struct CheckArgs {
     pub timing: bool,
 }
 
-/// The format asked for: a name, or `auto`.
+/// The value of `--format`; `None` means auto-detect.
 #[derive(Clone, Copy, Debug)]
 pub struct Wanted(Option<Format>);
 
@@ -109,28 +108,28 @@ fn format(text: &str) -> Result<Wanted, String> {
     text.parse().map(|format| Wanted(Some(format))).map_err(|reason: String| format!("{reason}, auto"))
 }
 
-/// A name in small letters, as all models have.
+/// Lowercases a `--model` argument, because all model names are lowercase.
 fn small(text: &str) -> Result<String, Infallible> {
     Ok(text.to_lowercase())
 }
 
-/// The most operations of a violation whose lines in the file are named.
+/// File line numbers are printed only for violations with at most this many operations.
 const LINES_MAX: usize = 40;
 
-/// What came of one file.
+/// The result of checking one history file.
 struct Outcome {
     foreign: Foreign,
     choice: Choice,
     answer: Answer,
     understood: Understood,
-    /// The lines on which the operations of a violation begin.
+    /// Line numbers at which the violation's operations start in the file.
     lines: Vec<usize>,
 }
 
-/// What was understood of one file.
+/// How a history file was interpreted, for reporting to the user.
 struct Understood {
     clients: usize,
-    /// What registers start with, and whether that is assumed.
+    /// The registers' initial value, and whether it was assumed.
     start: Option<(scenarios::checks::format::Value, bool)>,
     notes: Vec<String>,
 }
@@ -163,7 +162,7 @@ impl Understood {
         Understood { clients: clients.len(), start, notes }
     }
 
-    /// In one sentence, and a line for each note.
+    /// Prints a one-line summary of the parsed history to standard error, then a line per note.
     fn tell(&self, file: &str, model: &str, foreign: &Foreign) {
         let operations = foreign.history.entries.len();
         let start = match &self.start {
@@ -185,21 +184,21 @@ impl Understood {
     }
 }
 
-/// Time spent.
+/// Wall-clock time spent on parsing and checking.
 #[derive(Clone, Copy, Default)]
 struct Spent {
     parsing: Duration,
     checking: Duration,
 }
 
-/// Judges all files.
+/// Runs `squall check` on all files.
 ///
 /// # Errors
-/// When the question itself is not one: an unknown model or consistency.
+/// Fails if the options are invalid, such as an unknown model or consistency level.
 pub fn run(args: &CheckArgs) -> Result<ExitCode, Trouble> {
     let named =
         (!args.model.is_empty()).then(|| Choice::named(&args.model, args)).transpose().map_err(cannot)?;
-    // Held to the end: nobody else writes there meanwhile.
+    // Hold the folder's lock until the command ends, so that no other process writes to it.
     let folder = campaign::folder_of(args.out.as_deref(), None)?;
     let out = folder.as_ref().map(|folder| folder.path());
     let (mut violated, mut open, mut unreadable) = (false, false, false);
@@ -253,7 +252,7 @@ pub fn run(args: &CheckArgs) -> Result<ExitCode, Trouble> {
     Ok(ExitCode::from(if unreadable { 2 } else { u8::from(violated || open) }))
 }
 
-/// Reads and judges one file. Prints what it understood, and then the verdict's line, before it searches for a witness.
+/// Parses and checks one file. Prints the summary and the verdict before searching for a witness.
 #[expect(clippy::disallowed_methods, reason = "the time spent goes to standard error only")]
 fn one(file: &Path, args: &CheckArgs, named: Option<&Choice>, spent: &mut Spent) -> anyhow::Result<Outcome> {
     let start = Instant::now();
@@ -313,8 +312,8 @@ fn one(file: &Path, args: &CheckArgs, named: Option<&Choice>, spent: &mut Spent)
     Ok(Outcome { foreign: reading.foreign, choice, answer, understood, lines: lines.unwrap_or_default() })
 }
 
-/// Draws a violation, if there is one and a place for it; answers the pictures. Files of one name in two directories are
-/// told apart by a number.
+/// If the check failed and `--out` is set, writes the violation's diagrams and returns their paths. Files with the same
+/// name get a numeric suffix.
 fn draw(
     file: &Path,
     outcome: &Outcome,
@@ -336,7 +335,7 @@ fn draw(
     Ok(reports::write_violation(&case, witness, out, &stem).context("cannot write the pictures")?)
 }
 
-/// The lines under the verdict's line.
+/// Formats the details printed below the verdict: explanation, line numbers and diagram paths.
 fn details(outcome: &Outcome, drawn: &[PathBuf]) -> String {
     let pictures: String = drawn.iter().map(|path| format!("  picture: {}\n", path.display())).collect();
     let lines = match outcome.lines.iter().map(usize::to_string).collect_vec().as_slice() {

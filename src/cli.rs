@@ -28,7 +28,7 @@ use clap::{Parser, Subcommand};
 #[derive(Debug, Parser)]
 #[command(name = "squall", version, about, long_about = LONG, after_help = AFTER, max_term_width = 110)]
 pub struct Cli {
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: Command,
 }
@@ -40,7 +40,7 @@ const LONG: &str = "A deterministic simulator for distributed systems.\n\n\
 const AFTER: &str = "Start with:\n  squall list scenarios\n  squall run raft/minority-partition --out out\n\n\
     Exit codes: 0 expected result, 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.";
 
-/// A command.
+/// The subcommands of `squall`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run a scenario once and print its verdict and metrics
@@ -55,7 +55,7 @@ pub enum Command {
     Advise(AdviseArgs),
     /// Sweep a scenario's parameter space: best point, Pareto front, sensitivity
     Sweep(SweepArgs),
-    /// Find the smallest trigger that a scenario does not recover from, and the loads that are vulnerable to one
+    /// Find the smallest trigger that a scenario does not recover from, and the loads at which that can happen
     Metastable(MetastableArgs),
     /// Check recorded histories: Jepsen EDN, JSON lines, Porcupine logs
     Check(CheckArgs),
@@ -67,11 +67,11 @@ pub enum Command {
     Replay(ReplayArgs),
     /// Write a run in the format of another tool: Perfetto, OpenTelemetry, ShiViz, Mermaid, Prometheus …
     Export(ExportArgs),
-    /// Hunt for rare failures under random faults, guided by what earlier runs did
+    /// Hunt for rare failures under random faults, guided by the coverage of earlier runs
     Hunt(HuntArgs),
     /// Shrink a failing run to the smallest scenario that still fails the same check
     Shrink(ShrinkArgs),
-    /// Find out why a run fails: causes, when it was decided and by whom, the faults it needs
+    /// Find out why a run fails: its causes, when it became inevitable, and which faults it needs
     Diagnose(DiagnoseArgs),
     /// List models, faults, checks, scenarios, comparisons, metrics or the fields of a scenario
     List(ListArgs),
@@ -79,9 +79,9 @@ pub enum Command {
     Show(ShowArgs),
     /// Explain a model, fault, check, metric or field
     Explain(ExplainArgs),
-    /// Copy a library scenario to a new file, or start a crate with a protocol of its own
+    /// Copy a library scenario to a new file, or create a crate for your own protocol
     New(NewArgs),
-    /// Regenerate the pictures and the page of a directory written by `run --out`
+    /// Regenerate the charts and the HTML report in a directory written by `run --out`
     Report(ReportArgs),
     /// Print a shell completion script
     Completions(CompletionsArgs),
@@ -90,7 +90,7 @@ pub enum Command {
 }
 
 impl Command {
-    /// Makes overrides of the limits that are asked for.
+    /// Converts `--max-events` and `--max-memory` into setting overrides.
     pub fn set_limits(&mut self) {
         let (limits, set) = match self {
             Command::Run(RunArgs { scenario, .. })

@@ -1,4 +1,5 @@
-//! `squall compare`: which policy, by how much, how sure.
+//! `squall compare`: runs candidates on the same seeds and reports which is better, by how much, and with what
+//! confidence.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -30,17 +31,17 @@ use crate::{campaign, junit, output, phrases, repeatable, studies, unwritten};
 /// Options of `compare`.
 #[derive(Debug, Args)]
 pub struct CompareArgs {
-    /// Scenarios to compare, or one comparison such as compare/jitter: library names or files. A single scenario is compared with
-    /// the changes that its file suggests
+    /// Scenarios to compare, or one comparison such as compare/jitter: library names or files. A single scenario is
+    /// compared with the variants that its header comment suggests
     #[arg(value_name = "SCENARIO", required = true, value_hint = ValueHint::FilePath, add = crate::complete::comparisons())]
     pub scenarios: Vec<String>,
     /// Override a field in every candidate, as in cluster.nodes=7; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
     pub set: Vec<String>,
-    /// The limits of each run.
+    /// Resource limits for each run.
     #[command(flatten)]
     pub limits: LimitArgs,
-    /// Create a candidate for each value; several fields form a grid
+    /// Create a candidate for each value of a field; repeat for a grid over several fields
     #[arg(long, value_name = "PATH=V1,V2,…", add = crate::complete::fields())]
     pub vary: Vec<Vary>,
     /// Metrics to compare; write least:NAME or most:NAME for a metric without a known direction [default: the comparison's,
@@ -81,10 +82,10 @@ pub struct CompareArgs {
     /// Run shard I of N, counted from 0; `squall merge` combines the shards. Exits 0 even if a check fails
     #[arg(long, value_name = "I/N", requires = "out")]
     pub shard: Option<Part>,
-    /// Store finished runs, the result and the pictures in DIR; an interrupted comparison resumes from there
+    /// Store finished runs, the result and the charts in DIR; an interrupted comparison resumes from there
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
-    /// Write the picture of a trade-off for slides too, to DIR/slides: large texts, light and dark
+    /// Also write trade-off charts for slides to DIR/slides, with large text, in light and dark themes
     #[arg(long, requires = "out", conflicts_with = "shard")]
     pub slides: bool,
     /// Print one JSON document
@@ -92,7 +93,7 @@ pub struct CompareArgs {
     pub json: bool,
 }
 
-/// Compares candidates.
+/// Runs `squall compare`.
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, Trouble> {
     let plan = plan(args)?;
     if let Some(code) = repeatable::sample(plan.candidates.iter().map(|own| &own.loaded), plan.seeds.start) {
@@ -130,8 +131,8 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, Trouble> {
     Ok(code(&plan, &found, &worlds))
 }
 
-/// 3 where a world panicked; 1 where worlds are missing, or a candidate fails at a gate. Without gates 1 too where not all went as the
-/// scenarios expect, or no candidate keeps the bounds.
+/// Returns the exit code: 3 if a run panicked, 1 if runs are missing or a candidate fails a gate. Without gates, also 1
+/// if a result is unexpected or no candidate meets the bounds.
 pub fn code(plan: &Plan, found: &Comparison, worlds: &Worlds) -> ExitCode {
     if let Some(code) = campaign::cut_short(&plan.candidates, worlds) {
         return code;
@@ -146,22 +147,23 @@ pub fn code(plan: &Plan, found: &Comparison, worlds: &Worlds) -> ExitCode {
     ExitCode::from(u8::from(!is_well))
 }
 
-/// How many runs a comparison has, if that does not depend on what they show, and the hashes of its candidates.
+/// Returns the total number of runs (`None` with `--precision`, which adds runs as needed) and the candidates' scenario
+/// hashes.
 pub fn planned(args: &CompareArgs) -> Result<(Option<u64>, Vec<String>), Trouble> {
     let plan = plan(args)?;
     let (runs, hashes) = campaign::extent(&plan.candidates, &plan.seeds);
     Ok((plan.precision.is_none().then_some(runs), hashes))
 }
 
-/// What is asked on the command line, and where it is silent by the comparison's file.
+/// Builds the plan from the command line, with defaults from the comparison file.
 fn plan(args: &CompareArgs) -> Result<Plan, Trouble> {
     let (sources, settings) = sources(&args.scenarios)?;
     let candidates = candidates(&sources, &args.set, &args.vary)?;
-    // A script asks whether a change does harm, also where it changes nothing.
+    // Allow identical candidates with `--gate`: a CI job may test a change that does not affect the scenario.
     if args.gate.is_empty() {
         refuse_equal(&candidates)?;
     }
-    // A gate asks about a candidate of one's own, not about the changes that a comment suggests.
+    // `--gate` needs an explicit candidate, not the variants that the scenario's header comment suggests.
     let is_alone = sources.len() == 1 && args.vary.is_empty() && sources[0].vary.is_empty();
     if is_alone && !args.gate.is_empty() {
         return Err(cannot(
@@ -216,12 +218,12 @@ fn plan(args: &CompareArgs) -> Result<Plan, Trouble> {
     })
 }
 
-/// How many seeds where nobody says.
+/// Default number of seeds.
 const SEEDS: u64 = 100;
-/// How many seeds a run that stops by itself begins with at least.
+/// Minimum number of seeds in the first stage with `--precision`.
 const FIRST_STAGE_MIN: u64 = 40;
 
-/// The metrics asked for, each once.
+/// Parses the `--metric` arguments, rejecting empty and duplicate names.
 fn metrics(asked: &[String]) -> Result<Vec<Metric>, Trouble> {
     let mut list: Vec<Metric> = Vec::new();
     for text in asked {
@@ -237,13 +239,13 @@ fn metrics(asked: &[String]) -> Result<Vec<Metric>, Trouble> {
     Ok(list)
 }
 
-/// Writes the document and the pictures of a comparison into a folder.
+/// Writes `compare.json` and the comparison's report to `folder`.
 pub fn write_result(folder: &Folder, found: &Comparison, slides: bool) -> Result<(), Trouble> {
     folder.write("compare.json", format!("{:#}\n", found.to_json()).as_bytes())?;
     studies::write_comparison(found, folder.path(), slides)
 }
 
-/// Prints a comparison, in words or as a document.
+/// Prints a comparison as text or JSON.
 pub fn print(found: &Comparison, json: bool) -> Result<(), Trouble> {
     if json { output::print_json(&found.to_json()) } else { output::print(&summary(found)) }
 }
@@ -253,7 +255,7 @@ fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, Trou
     if let Some(place) = candidates.iter().position(|candidate| candidate.label == name) {
         return Ok(place);
     }
-    // Where a written comparison is varied, its baseline's first variant stands for it.
+    // If `--vary` split the named baseline into variants, use its first variant.
     let begins = |label: &str| label.strip_prefix(name).is_some_and(|rest| rest.starts_with(' '));
     if let Some(place) = candidates.iter().position(|candidate| begins(&candidate.label)) {
         return Ok(place);
@@ -270,7 +272,7 @@ fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, Trou
     }
 }
 
-/// Tables, then words.
+/// Formats a comparison as a table per metric, followed by the conclusions.
 fn summary(found: &Comparison) -> String {
     let mut text = String::new();
     // Writing to a string does not fail.

@@ -1,4 +1,4 @@
-//! What the shell completes beyond the grammar: names of scenarios, and the fields of the scenario on the line.
+//! Dynamic shell completions: scenario names, tags, metrics, and the fields of the scenario on the command line.
 
 use std::ffi::OsStr;
 
@@ -37,7 +37,7 @@ pub fn tags() -> ArgValueCompleter {
     })
 }
 
-/// Completes the last of the metrics named so far.
+/// Completes the last name in a comma-separated list of metrics.
 pub fn metrics() -> ArgValueCompleter {
     ArgValueCompleter::new(|current: &OsStr| {
         let typed = current.to_string_lossy();
@@ -54,7 +54,7 @@ pub fn metrics() -> ArgValueCompleter {
     })
 }
 
-/// Completes the path of a field: those of the scenario named on the line, else those of any.
+/// Completes `path=value`, using the fields of the scenario on the command line, or generic fields if there is none.
 pub fn fields() -> ArgValueCompleter {
     ArgValueCompleter::new(|current: &OsStr| {
         let typed = current.to_string_lossy();
@@ -65,7 +65,7 @@ pub fn fields() -> ArgValueCompleter {
     })
 }
 
-/// Completes the path of a field without a value behind it.
+/// Completes a field path without a trailing `=`.
 pub fn paths() -> ArgValueCompleter {
     ArgValueCompleter::new(|current: &OsStr| {
         let found = field_candidates(&current.to_string_lossy(), std::env::args());
@@ -78,13 +78,13 @@ pub fn paths() -> ArgValueCompleter {
     })
 }
 
-/// The scenario named on the line. One that cannot be loaded is as good as none.
+/// Loads the first scenario named on the command line, ignoring any that fail to load.
 fn on_line(line: impl Iterator<Item = String>) -> Option<Loaded> {
     let named = line.filter(|word| library::text(word).is_some() || word.ends_with(".ron"));
     named.filter_map(|word| load(&word, &[]).ok()).next()
 }
 
-/// The values of a field that has but a few: variants, true and false. What stands before the last comma is kept.
+/// Completes the value of an enum or boolean field. Only the part after the last comma is completed.
 fn value_candidates(
     path: &str,
     values: &str,
@@ -106,7 +106,7 @@ fn value_candidates(
     fitting.map(|name| CompletionCandidate::new(format!("{path}={kept}{name}"))).collect_vec()
 }
 
-/// The fields that begin so.
+/// Returns the field paths that start with `typed`.
 fn field_candidates(typed: &str, line: impl Iterator<Item = String>) -> Vec<CompletionCandidate> {
     let known = on_line(line).and_then(|loaded| paths::of_scenario(&loaded, typed, false).ok());
     let pairs: Vec<(String, String)> = match known {

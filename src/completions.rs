@@ -10,12 +10,12 @@ use crate::trouble::{Trouble, cannot};
 /// Options of `completions`.
 #[derive(Debug, Args)]
 pub struct CompletionsArgs {
-    /// Shell
+    /// Shell to generate completions for
     #[arg(value_enum)]
     pub shell: clap_complete::Shell,
 }
 
-/// Prints a completion script: it asks squall itself, so that it knows scenarios and their fields.
+/// Prints a shell completion script. The script calls back into squall to complete scenario names and fields.
 pub fn completions(args: &CompletionsArgs) -> Result<ExitCode, Trouble> {
     let mut script = Vec::new();
     let name = args.shell.to_string();

@@ -1,4 +1,4 @@
-//! `squall diagnose`: why a run fails.
+//! `squall diagnose`: explains why a run fails.
 
 use std::fmt::Write as _;
 use std::process::ExitCode;
@@ -26,13 +26,13 @@ use crate::{output, repeatable};
 /// Options of `diagnose`.
 #[derive(Debug, Args)]
 pub struct DiagnoseArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Seed that fails [default: the scenario's, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Check whose failure to diagnose, or `panic` [default: the first that fails]
+    /// Check to diagnose, or `panic` [default: the first check that fails]
     #[arg(long, value_name = "NAME")]
     pub check: Option<String>,
     /// Print one JSON document
@@ -43,7 +43,7 @@ pub struct DiagnoseArgs {
     pub jobs: usize,
 }
 
-/// Finds out why a run fails.
+/// Runs `squall diagnose`.
 pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, Trouble> {
     let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.unwrap_or(loaded.seed());
@@ -105,14 +105,15 @@ fn runs(share: f64, of: u64) -> String {
     format!("{} of {of}", (share * of as f64).round())
 }
 
-/// How many entities are listed.
+/// Maximum number of decisive nodes, links, clients and faults listed.
 const SHOWN: usize = 5;
-/// By how much the share of failing runs rises where a single moment decides.
+/// Minimum rise in the failure rate for a single moment to count as the point of no return.
 const TURN: f64 = 0.25;
-/// The most runs that fail with other draws of an entity that decides.
+/// A node, link, client or fault is decisive if reseeding it alone leaves at most this fraction of runs failing.
 const DECISIVE: f64 = 0.75;
 
-/// How a failure came about: what is known at once. Where that is little, the command `again` shows all events.
+/// Formats the steps that led to a failure, which are known without extra runs. With fewer than three steps, also
+/// prints `again`, the command that replays every event.
 fn beginning(failed: &CheckResult, story: &Story, again: &str) -> String {
     let mut text = format!("{}: {}\n", failed.name, failed.detail);
     if story.steps.len() < 3 {
@@ -132,7 +133,7 @@ fn beginning(failed: &CheckResult, story: &Story, again: &str) -> String {
     text
 }
 
-/// When a failure was decided, and by whom.
+/// Formats when the failure became inevitable, and whose random draws decided it.
 fn decision(found: &Diagnosis) -> String {
     let other = runs(found.chance, FUTURES);
     let Some(decided) = &found.decided else {
@@ -175,7 +176,8 @@ fn decision(found: &Diagnosis) -> String {
     text
 }
 
-/// What takes many runs to find out.
+/// Formats the results that need many extra runs: the point of no return, the necessary faults, and the nearest passing
+/// run.
 fn summary(found: &Diagnosis) -> String {
     let mut text = decision(found);
     if !found.faults.is_empty() {

@@ -1,13 +1,13 @@
-//! What a run or many will take, estimated from a part of the work, and its words on standard error.
+//! Estimates the cost of a run or campaign from its first part, for progress messages.
 
 use scenarios::sim_core::number::{rough_bytes, rough_count, rough_duration};
 
 use crate::room;
 
-/// Where there is no terminal, only work of at least so many seconds is announced.
+/// When standard error is not a terminal, only work estimated to take at least this many seconds is announced.
 const LONG_S: f64 = 30.0;
 
-/// What work will take.
+/// Estimated total events, memory and wall-clock time.
 pub struct Estimate {
     pub events: f64,
     pub bytes: f64,
@@ -15,14 +15,14 @@ pub struct Estimate {
 }
 
 impl Estimate {
-    /// Whether it is told.
+    /// Returns true if the estimate should be printed.
     pub fn is_told(&self, terminal: bool) -> bool {
         terminal || self.seconds >= LONG_S
     }
 
-    /// `about 40 million events, 2.0 GB, 3 minutes`.
+    /// Formats the estimate: `about 40 million events, 2.0 GB, 3 minutes`.
     pub fn words(&self) -> String {
-        // What nodes keep on the heap only the system counts.
+        // The estimate misses the nodes' heap memory, so report at least the process's actual usage.
         let bytes = self.bytes.max(room::taken().unwrap_or(0.0));
         format!(
             "about {} events, {}, {}",

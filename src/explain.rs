@@ -25,7 +25,7 @@ pub struct ExplainArgs {
     pub json: bool,
 }
 
-/// Explains a thing by its name.
+/// Runs `squall explain`.
 pub fn explain(args: &ExplainArgs) -> Result<ExitCode, Trouble> {
     if args.name == "path" {
         return explain_path::explain_path(args);
@@ -33,7 +33,7 @@ pub fn explain(args: &ExplainArgs) -> Result<ExitCode, Trouble> {
     if args.prefix.is_some() || args.of.is_some() || args.json {
         return Err(cannot("PREFIX, --of and --json require `squall explain path`"));
     }
-    // A program with models of its own knows them.
+    // Only the plain `squall` binary needs the hint about custom models; a user's crate already knows its own.
     let is_type = args.name.starts_with(char::is_uppercase) && program() == "squall";
     let own =
         if is_type { "; a model of your own crate is known to `cargo run -- explain` there" } else { "" };

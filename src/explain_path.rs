@@ -1,4 +1,4 @@
-//! `squall explain path`: the fields that `--set` and `--vary` reach, with type, unit and default.
+//! `squall explain path`: lists the fields that `--set` and `--vary` accept, with type, unit and default.
 
 use std::process::ExitCode;
 
@@ -10,7 +10,7 @@ use crate::explain::ExplainArgs;
 use crate::output;
 use crate::trouble::{Trouble, cannot};
 
-/// Lists fields: those of a scenario with `--of`, else those that every scenario may have.
+/// Lists the fields of the scenario given with `--of`, or else the fields common to all scenarios.
 pub fn explain_path(args: &ExplainArgs) -> Result<ExitCode, Trouble> {
     let prefix = args.prefix.as_deref().unwrap_or("");
     let fields = match &args.of {

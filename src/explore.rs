@@ -1,4 +1,4 @@
-//! `squall explore`: many seeds, what failed, and how the metrics are distributed.
+//! `squall explore`: runs many seeds, and reports failures and metric distributions.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -28,7 +28,7 @@ use crate::{campaign, output, phrases, repeatable, studies};
 /// Options of `explore`.
 #[derive(Debug, Args)]
 pub struct ExploreArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Number of seeds, starting at 1, or a range A..B that excludes B
@@ -80,7 +80,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, Trouble> {
     Ok(code(&found))
 }
 
-/// 3 where a run panicked, 1 where the runs are not what the scenario expects, or not all.
+/// Returns the exit code: 3 if a run panicked, 1 if the results are unexpected or incomplete.
 pub fn code(found: &Exploration) -> ExitCode {
     if found.runs.iter().any(|run| run.result.is_err()) {
         return ExitCode::from(3);
@@ -88,22 +88,22 @@ pub fn code(found: &Exploration) -> ExitCode {
     if found.stopped { stop::stopped_code() } else { ExitCode::from(u8::from(!found.as_expected)) }
 }
 
-/// Writes the document and the pictures of an exploration into a folder.
+/// Writes `explore.json` and the exploration's report to `folder`.
 pub fn write_result(folder: &Folder, loaded: &Loaded, found: &Exploration) -> Result<(), Trouble> {
     folder.write("explore.json", format!("{:#}\n", found.to_json()).as_bytes())?;
     studies::write_exploration(loaded, found, folder.path())
 }
 
-/// Prints an exploration, in words or as a document.
+/// Prints an exploration as text or JSON.
 pub fn print(loaded: &Loaded, found: &Exploration, out: Option<&Path>, json: bool) -> Result<(), Trouble> {
     if json { output::print_json(&found.to_json()) } else { output::print(&summary(loaded, found, out)) }
 }
 
-/// How many failures are listed before the rest is only counted.
+/// Maximum number of failures listed. The rest are only counted.
 const FAILURES_SHOWN: usize = 10;
 
-/// The failures that are listed, by seed: the first of each check before others of the same, so that what is common does not
-/// hide what is rare.
+/// Selects the failed runs to list, sorted by seed. Each check's first failure has priority, so that common failures do
+/// not hide rare ones.
 fn shown(found: &Exploration) -> Vec<&SeedRun> {
     let mut known: SortedSet<&str> = SortedSet::new();
     let (mut first, mut others) = (Vec::new(), Vec::new());
@@ -122,11 +122,12 @@ fn shown(found: &Exploration) -> Vec<&SeedRun> {
     shown
 }
 
-/// Checks that could not tell, each with how often and why.
+/// Formats each check that was undecided in some runs, with a count and a reason.
 fn undecided(found: &Exploration) -> String {
     let mut checks: SortedMap<&str, (u64, &str)> = SortedMap::new();
     for summary in found.runs.iter().filter_map(|run| run.result.as_ref().ok()) {
-        // That a mark was not made in one run is told where none made it.
+        // Skip limits, which are listed separately, and `sometimes` checks, which matter only if no run reached the
+        // mark.
         let open = summary.failed.iter().filter(|check| !check.is_fail());
         for check in open.filter(|check| check.name != CHECK && !check.name.starts_with("sometimes ")) {
             checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
@@ -203,7 +204,7 @@ fn summary(loaded: &Loaded, found: &Exploration, out: Option<&Path>) -> String {
     text
 }
 
-/// The seeds whose runs a limit ended.
+/// Lists the seeds whose runs stopped at a resource limit.
 fn at_limits(found: &Exploration) -> String {
     let ended = found.runs.iter().filter_map(|run| {
         let checks = &run.result.as_ref().ok()?.failed;
@@ -216,7 +217,7 @@ fn at_limits(found: &Exploration) -> String {
     ended.iter().take(FAILURES_SHOWN).map(line).collect::<String>() + &more
 }
 
-/// How the metrics that are not zero on every seed are distributed.
+/// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero.
 fn table(found: &Exploration) -> String {
     let (zero, other): (Vec<_>, Vec<_>) =
         found.metrics.iter().partition(|(_, s)| s.min == 0.0 && s.max == 0.0);

@@ -1,4 +1,4 @@
-//! `squall export`: a run for the tools that people have open.
+//! `squall export`: converts a run to the format of another tool, such as Perfetto or ShiViz.
 
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::PathBuf;
@@ -27,7 +27,7 @@ pub struct ExportArgs {
     /// Override a field, as in cluster.nodes=7; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
     pub set: Vec<String>,
-    /// The limits of the run.
+    /// Resource limits for the run.
     #[command(flatten)]
     pub limits: LimitArgs,
     /// Seed [default: the capsule's or the scenario's, else 1]
@@ -44,7 +44,7 @@ pub struct ExportArgs {
     pub out: Option<PathBuf>,
 }
 
-/// Writes a run in the format of another tool.
+/// Runs `squall export`.
 pub fn export(args: &ExportArgs) -> Result<ExitCode, Trouble> {
     let capsule = one(&args.scenario, &args.set)?;
     let seed = args.seed.unwrap_or(capsule.seed);
@@ -76,7 +76,8 @@ fn print(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()>
     out.flush()
 }
 
-/// Replaces control characters, so that no name in a scenario commands the terminal. Each write must hold whole characters.
+/// A writer that replaces control characters, so that names in a scenario cannot inject terminal escape sequences. Each
+/// write must contain whole UTF-8 characters.
 struct Terminal<W>(W);
 
 impl<W: Write> Write for Terminal<W> {

@@ -1,4 +1,4 @@
-//! The capsules that a hunt leaves in a folder, beside those of other hunts: none replaces what it did not write.
+//! Writes a hunt's failures as capsules to the `--out` folder, without overwriting the files of other hunts.
 
 use std::fs::OpenOptions;
 use std::io::ErrorKind;
@@ -11,20 +11,20 @@ use scenarios::sim_core::lists::CollectVec as _;
 use crate::atomic_write;
 use crate::trouble::{Trouble, cannot};
 
-/// The folder of a hunt's `--out`, and its files there, one for each failure.
+/// A hunt's `--out` folder and the capsule file of each failure.
 pub struct Finds<'a> {
     dir: &'a Path,
     files: Vec<PathBuf>,
 }
 
 impl<'a> Finds<'a> {
-    /// Opens the folder.
+    /// Creates the folder if needed.
     pub fn open(dir: &'a Path) -> Result<Finds<'a>, Trouble> {
         atomic_write::make_dir(dir)?;
         Ok(Finds { dir, files: Vec::new() })
     }
 
-    /// Writes the failures as they are known so far.
+    /// Writes or updates the capsule of each failure found so far.
     pub fn keep(&mut self, bugs: &[Bug]) -> Result<(), Trouble> {
         for (place, bug) in bugs.iter().enumerate() {
             let name = match bug.check.as_str() {
@@ -45,12 +45,13 @@ impl<'a> Finds<'a> {
         Ok(())
     }
 
-    /// Where the files are, as one writes it on a command line.
+    /// Returns the paths of the capsule files.
     pub fn names(&self) -> Vec<String> {
         self.files.iter().map(|path| path.display().to_string()).collect_vec()
     }
 
-    /// Writes a capsule into `own`, or else into a new file, unless the folder has this capsule already.
+    /// Writes a capsule to `previous` (this failure's earlier file) or to a new file. If an identical capsule already
+    /// exists, returns its path instead.
     fn write(&self, own: Option<PathBuf>, name: &str, text: &str) -> Result<PathBuf, Trouble> {
         let holds = |path: &PathBuf| std::fs::read(path).is_ok_and(|found| found == text.as_bytes());
         let file = |number: usize| match number {
@@ -72,7 +73,7 @@ impl<'a> Finds<'a> {
     }
 }
 
-/// Creates the first of these files that does not exist.
+/// Creates the first of `paths` that does not exist yet, and returns it.
 fn claim(mut paths: impl Iterator<Item = PathBuf>) -> Result<PathBuf, Trouble> {
     loop {
         let path = paths.next().unwrap_or_default();

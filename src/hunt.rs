@@ -27,7 +27,7 @@ use crate::stop::on_ctrl_c;
 use crate::trouble::{Trouble, cannot};
 use crate::{campaign, output, repeatable, unwritten};
 
-/// Reads a number of runs; a range of seeds, as other commands take it, gets its own message.
+/// Parses `--runs`. A seed range such as `1..100`, which other commands accept, gets a specific error message.
 fn runs(text: &str) -> Result<u64, String> {
     let why = if text.contains("..") {
         "this is a number of runs; --seed sets the first seed"
@@ -40,7 +40,7 @@ fn runs(text: &str) -> Result<u64, String> {
 /// Options of `hunt`.
 #[derive(Debug, Args)]
 pub struct HuntArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Number of runs, rounded up to whole rounds
@@ -49,14 +49,15 @@ pub struct HuntArgs {
     /// Stop after this much wall-clock time, as in 60s, at the end of a round
     #[arg(long = "for", value_name = "TIME")]
     pub time: Option<Span>,
-    /// First seed; the same seed and number of runs give the same result [default: that of a capsule, else 1]
+    /// First seed; the same seed and number of runs give the same result [default: the capsule's seed, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Make all runs in one way, instead of in all ways in turn
+    /// Use only this search strategy, instead of alternating between all of them
     #[arg(long, value_name = "STRATEGY")]
     pub by: Option<By>,
-    /// Try every run that differs from that of --seed in at most N messages (lost, late or doubled) and restarts. For a few nodes and
-    /// operations: each further change multiplies the runs by some hundreds
+    /// Try every run that differs from the run of --seed in at most N lost, delayed or duplicated messages and
+    /// restarts. Only for a few nodes and operations: each extra change multiplies the number of runs by several
+    /// hundred
     #[arg(long, value_name = "N", conflicts_with_all = ["by", "runs", "shard"])]
     pub exhaustive: Option<u32>,
     /// Stop at the first failure
@@ -65,8 +66,8 @@ pub struct HuntArgs {
     /// Write the shortest run of each failure to DIR, as capsules that every command accepts as scenarios
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
-    /// Run shard I of N, counted from 0, as a hunt with seeds of its own; `squall merge` combines the shards. Exits 0 even if it finds
-    /// a failure
+    /// Run shard I of N, counted from 0, as a separate hunt with its own seeds; `squall merge` combines the shards.
+    /// Exits 0 even if it finds a failure
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with = "first")]
     pub shard: Option<Part>,
     /// Print one JSON document
@@ -77,7 +78,7 @@ pub struct HuntArgs {
     pub jobs: usize,
 }
 
-/// A strategy, as an argument.
+/// A hunt strategy as a command-line value.
 #[derive(Clone, Copy, Debug)]
 pub struct By(Strategy);
 
@@ -96,7 +97,7 @@ impl ValueEnum for By {
     }
 }
 
-/// Hunts for failures.
+/// Runs `squall hunt`.
 pub fn run(args: &HuntArgs) -> Result<ExitCode, Trouble> {
     let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.or(loaded.seed).unwrap_or(1);
@@ -158,12 +159,12 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, Trouble> {
     Ok(if failing.is_empty() { code(&found) } else { ExitCode::FAILURE })
 }
 
-/// The failures of a hunt in progress. Each is repeated, then written, then announced.
+/// The failures of a hunt in progress. Each is rerun to confirm it, then written to disk, then printed.
 struct Findings<'a> {
     folder: Option<Finds<'a>>,
-    /// For each failure, the fingerprint of the run that was repeated.
+    /// For each failure, the fingerprint of the run that was confirmed.
     confirmed: Vec<Option<Fingerprint>>,
-    /// The exit code, once a failure has not repeated.
+    /// The exit code, set if a failure did not reproduce.
     nondeterminism: Option<ExitCode>,
 }
 
@@ -201,7 +202,7 @@ impl<'a> Findings<'a> {
     }
 }
 
-/// Runs what is kept beside a scenario, tells what became of it, and answers what still fails.
+/// Reruns the scenario's saved regression runs, prints their results, and returns those that still fail.
 fn repeat(kept: &Regressions, loaded: &Loaded) -> Vec<Failing> {
     let Repeated { failing, stale } = kept.repeat();
     let passing = kept.len() - failing.len() - stale.len();
@@ -219,7 +220,7 @@ fn repeat(kept: &Regressions, loaded: &Loaded) -> Vec<Failing> {
     failing
 }
 
-/// Hunts as one part of several, and keeps what it found for the whole.
+/// Runs one shard of a hunt and stores its results for `squall merge`.
 fn shard(args: &HuntArgs, seed: u64, part: Part, dir: &Path, loaded: &Loaded) -> Result<ExitCode, Trouble> {
     let whole = seed..seed.saturating_add(args.runs);
     let seeds = seeds_of(part, &whole);
@@ -252,7 +253,7 @@ fn shard(args: &HuntArgs, seed: u64, part: Part, dir: &Path, loaded: &Loaded) ->
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints a hunt that was done in parts, and writes its failures to a folder.
+/// Prints the merged result of a sharded hunt, and writes its failures to `out`.
 pub fn print_merged(loaded: &Loaded, found: &Hunt, out: Option<&Path>, json: bool) -> Result<(), Trouble> {
     let mut findings = Findings::open(out);
     findings.write(&found.bugs);
@@ -261,19 +262,20 @@ pub fn print_merged(loaded: &Loaded, found: &Hunt, out: Option<&Path>, json: boo
     if json { output::print_json(&report.document(&[])) } else { output::print(&report.summary(None)) }
 }
 
-/// 1 if a run failed, or if no run reached its end.
+/// Returns exit code 1 if a run failed or if no run completed, otherwise 0.
 pub fn code(found: &Hunt) -> ExitCode {
     let runs = |cause| found.unjudged.get(&cause).map_or(0, |unjudged| unjudged.runs);
     let none_ended = found.runs > 0 && runs(Cause::Invalid) + runs(Cause::Limit) == found.runs;
     ExitCode::from(u8::from(!found.bugs.is_empty() || none_ended))
 }
 
-/// A kept run that does not fail, although the bug may still be there.
+/// Formats the warning for a stale regression run: it passes, but the bug may still exist.
 pub fn outdated(name: &str, why: &[String]) -> String {
     format!("{name} passes and proves nothing: {}; hunt for it again, or remove its capsule", why.join("; "))
 }
 
-/// Keeps the failures that are new and that the scenario does not expect.
+/// Saves new, unexpected failures as regression runs. Returns the saved name of each failure, or `None` if it was
+/// skipped.
 fn keep(kept: &mut Regressions, loaded: &Loaded, found: &Hunt, failing: &[Failing]) -> Vec<Option<String>> {
     let expected = match &loaded.scenario.expect {
         Expect::Violates { check, .. } => Some(check),

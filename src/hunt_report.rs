@@ -13,29 +13,29 @@ use crate::phrases;
 
 /// A finished hunt.
 pub struct Report<'a> {
-    /// The scenario as the user named it.
+    /// The scenario's name or path, as given on the command line.
     pub name: &'a str,
     pub loaded: &'a Loaded,
     pub found: &'a Hunt,
-    /// The capsule of each failure, with `--out`.
+    /// Path of each failure's capsule; empty without `--out`.
     pub files: &'a [String],
     pub extent: Extent,
 }
 
-/// The runs that were tried.
+/// How a hunt chose its runs.
 pub enum Extent {
-    /// A sample of all.
+    /// Random sampling.
     Sample,
-    /// Those near one run.
+    /// Exhaustive search of the runs within `changes` changes of one base run.
     Near { changes: u32, orders: usize, is_complete: bool },
 }
 
-/// The regression file beside the scenario, after a hunt.
+/// State of the scenario's regression file after a hunt.
 pub struct Beside {
     pub path: String,
     /// For each failure of the hunt, its name in the file if it was added.
     pub names: Vec<Option<String>>,
-    /// Earlier runs that still fail.
+    /// Number of previously saved runs that still fail.
     pub failing: usize,
 }
 
@@ -84,7 +84,7 @@ impl Report<'_> {
         text
     }
 
-    /// The settings that the hunt changed, and the checks and runs that it did not judge.
+    /// Formats the settings that the hunt changed, the checks that it skipped, and the runs without a verdict.
     fn scope(&self) -> String {
         let mut text = String::new();
         let changed = self.found.changed.iter();

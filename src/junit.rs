@@ -1,4 +1,4 @@
-//! The gates of a comparison as JUnit's XML, which continuous integration systems show.
+//! Writes the results of `compare --gate` as JUnit XML for CI systems.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use scenarios::compare::Comparison;
 use crate::atomic_write;
 use crate::trouble::Trouble;
 
-/// Writes a test case for each candidate at each gate.
+/// Writes one test case for each pair of candidate and gate.
 pub fn write(path: &Path, found: &Comparison) -> Result<(), Trouble> {
     let passages = &found.passages;
     let failures = passages.iter().filter(|own| !own.passes).count();

@@ -47,7 +47,8 @@
 //! Results go to standard output; progress and wall-clock figures to standard error. Exit codes: 0 expected result,
 //! 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.
 
-/// A line on standard error, in which no name commands the terminal; lost, not a panic, where nothing can be written there.
+/// Prints a line to standard error with control characters made visible. Unlike `eprintln!`, ignores write errors
+/// instead of panicking.
 macro_rules! say {
     ($($words:tt)*) => {{
         use std::io::Write as _;
@@ -126,8 +127,8 @@ use crate::trouble::Trouble;
 
 pub use scenarios::{checks, models, registry, schema, sim_core};
 
-/// The `main` function of a program that has the whole command line, and these models, checks and metrics besides the built-in
-/// ones: `squall::main!(MyModel, MyCheck);`.
+/// Defines a `main` function that runs Squall's command line with the given models, checks and metrics in addition to
+/// the built-in ones: `squall::main!(MyModel, MyCheck);`.
 #[macro_export]
 macro_rules! main {
     ($($part:ty),* $(,)?) => {
@@ -138,7 +139,7 @@ macro_rules! main {
     };
 }
 
-/// Makes models, checks and metrics known, so that scenario files can name them: `squall::add!(MyCheck, MyMetrics)`.
+/// Registers models, checks and metrics, so that scenario files can use them: `squall::add!(MyCheck, MyMetrics)`.
 #[macro_export]
 macro_rules! add {
     ($($part:ty),* $(,)?) => {{
@@ -146,10 +147,10 @@ macro_rules! add {
     }};
 }
 
-/// Runs the command of this process's arguments. Models are added to the [`registry`] before.
+/// Parses this process's arguments and runs the command. Add custom models to the [`registry`] first.
 #[must_use]
 pub fn command_line() -> ExitCode {
-    // A shell that asks for completions is answered here, and nothing else happens.
+    // If a shell is requesting completions, this prints them and exits.
     clap_complete::CompleteEnv::with_factory(Cli::command).complete();
     let cli = usage::parse();
     let mut command = cli.command;
@@ -160,7 +161,7 @@ pub fn command_line() -> ExitCode {
         Ok(Ok(_)) if lacks_files => ExitCode::from(2),
         Ok(Ok(code)) => code,
         Ok(Err(trouble)) => trouble.report(),
-        // The panic's message and place are on standard error already.
+        // The panic hook has already printed the message and location.
         Err(_) => {
             match trouble::fault() {
                 ours if program() == "squall" => {

@@ -15,10 +15,10 @@ use crate::{output, table};
 /// Options of `list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// Kind of item
+    /// Kind of item to list
     #[arg(value_enum, ignore_case = true, default_value_t = Listing::Scenarios)]
     pub what: Listing,
-    /// List only what mentions this word
+    /// List only items that mention WORD
     #[arg(value_name = "WORD")]
     pub word: Option<String>,
     /// List only the library scenarios with this tag, as in bug
@@ -29,7 +29,7 @@ pub struct ListArgs {
     pub json: bool,
 }
 
-/// What can be listed.
+/// The kinds of items that `squall list` can list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Listing {
     /// Models
@@ -50,7 +50,7 @@ pub enum Listing {
     Options,
 }
 
-/// Lists the things of a kind.
+/// Runs `squall list`.
 pub fn list(args: &ListArgs) -> Result<ExitCode, Trouble> {
     if args.tag.is_some() && args.what != Listing::Scenarios {
         return Err(cannot("--tag requires `squall list scenarios`"));
@@ -98,7 +98,7 @@ fn print(
     Ok(ExitCode::SUCCESS)
 }
 
-/// The commands and their options, in the order of the help.
+/// Returns all commands and their options, in help order.
 fn options() -> Vec<Item> {
     fn walk(command: &clap::Command, above: &str, found: &mut Vec<Item>) {
         let text =
@@ -123,12 +123,12 @@ fn options() -> Vec<Item> {
     found
 }
 
-/// A thing of a listing as JSON.
+/// Converts a list item to JSON.
 fn plain(item: &Item) -> serde_json::Value {
     serde_json::json!({ "name": item.name, "about": item.about })
 }
 
-/// The same; a scenario with its tags, and the source of what it shows.
+/// Converts a list item to JSON. For a scenario, also includes its tags and the source that it cites.
 fn document(item: &Item, kind: Kind) -> serde_json::Value {
     let mut document = plain(item);
     if kind == Kind::Scenarios {

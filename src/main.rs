@@ -1,3 +1,3 @@
-//! The program `squall`: the command line of the library, with the built-in models.
+//! The `squall` binary: the library's command line with the built-in models.
 
 squall::main!();

@@ -8,7 +8,7 @@ use crate::cli::Cli;
 use crate::output;
 use crate::trouble::{Trouble, cannot};
 
-/// Prints the manual page, with every subcommand after the first part.
+/// Prints the manual page, followed by a page for each subcommand.
 pub fn man() -> Result<ExitCode, Trouble> {
     let mut page = Vec::new();
     let command = Cli::command();

@@ -1,4 +1,4 @@
-//! `squall merge`: the parts of a job done on several machines, to the bytes that one machine would have given.
+//! `squall merge`: combines the shards of a job. The result is byte-identical to running the job on one machine.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -38,13 +38,14 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, Trouble> {
     })
 }
 
-/// Merges what there is of an exploration that was ended early: exit code 1, because it is not all.
+/// Merges the finished runs of an exploration that was cancelled early. Returns exit code 1, because the result is
+/// incomplete.
 pub fn stopped(whole: &Manifest, args: &MergeArgs) -> Result<ExitCode, Trouble> {
     finish(&shard::merge_stopped(whole, &args.dirs)?, args)?;
     Ok(ExitCode::from(1))
 }
 
-/// Writes and prints a whole.
+/// Writes and prints a merged result.
 fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), Trouble> {
     let folder = campaign::folder_of(args.out.as_deref(), None)?;
     let written = folder.as_ref().and_then(|own| unwritten::defer(write(own, merged)).map(|()| own.path()));
@@ -66,7 +67,7 @@ fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), Trouble> {
     Ok(())
 }
 
-/// Writes the whole into a folder, beside the runs that are in it.
+/// Writes a merged result to `folder`, keeping the runs already stored there.
 fn write(folder: &Folder, merged: &Merged) -> Result<(), Trouble> {
     let log = Log::open(folder, merged.log)?;
     let mut recipe = Recipe::read(folder)?;
@@ -78,7 +79,7 @@ fn write(folder: &Folder, merged: &Merged) -> Result<(), Trouble> {
         Found::Exploration(loaded, found) => explore::write_result(folder, loaded, found),
         Found::Comparison(_, found, _) => compare::write_result(folder, found, false),
         Found::Sweep(plan, found, _) => sweep::write_result(folder, plan, found),
-        // Its files are written as it is printed, with their names.
+        // `hunt::print_merged` writes a hunt's files, because it prints their names.
         Found::Hunt(..) => Ok(()),
     }
 }

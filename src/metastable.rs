@@ -1,4 +1,5 @@
-//! `squall metastable`: the smallest trigger after which a scenario does not recover, and the loads at which there is one.
+//! `squall metastable`: finds the smallest trigger from which a scenario does not recover, and the loads at which such
+//! a trigger exists.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -22,7 +23,7 @@ use crate::{campaign, output, repeatable, studies};
 /// Options of `metastable`.
 #[derive(Debug, Args)]
 pub struct MetastableArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Range of the trigger's duration, as in `faults[0].lasts.Fixed=1s..30s` [default: around the duration of the only fault
@@ -35,20 +36,21 @@ pub struct MetastableArgs {
     /// Range of the load, as in `clients[0].load.Open.rate=50/s..400/s:8` [default: around the rate of the first client group]
     #[arg(long, value_name = "PATH=LOW..HIGH", add = crate::complete::fields())]
     pub load: Option<Parameter>,
-    /// Bound that a recovered run meets [default: availability_calm>=0.95, or availability_after>=0.95 without a quiet period]
+    /// Condition under which a run counts as recovered [default: availability_calm>=0.95, or availability_after>=0.95
+    /// without a quiet period]
     #[arg(long, value_name = "METRIC>=BOUND", add = crate::complete::metrics())]
     pub recovered: Option<Requirement>,
     /// Relative precision of each threshold
     #[arg(long, value_name = "SHARE", default_value = "5%")]
     pub tolerance: Ratio,
-    /// Number of seeds per point, starting at 1, or a range A..B that excludes B. A trigger counts if half of the runs do not
-    /// recover. If no trigger is that strong, one run is enough
+    /// Number of seeds per point, starting at 1, or a range A..B that excludes B. A trigger counts if half of the runs
+    /// do not recover, or if any run does not and no trigger reaches half
     #[arg(long, value_name = "N|A..B", default_value = "3", value_parser = seeds)]
     pub seeds: Seeds,
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub jobs: usize,
-    /// Store finished runs, the result and the picture in DIR; an interrupted search resumes from there
+    /// Store finished runs, the result and the chart in DIR; an interrupted search resumes from there
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Print one JSON document
@@ -56,7 +58,7 @@ pub struct MetastableArgs {
     pub json: bool,
 }
 
-/// Searches for the tipping point.
+/// Runs `squall metastable`.
 pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, Trouble> {
     let wanted = Wanted {
         duration: args.duration.clone(),
@@ -83,7 +85,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, Trouble> {
     let stopping = on_ctrl_c()?;
     let folder = campaign::folder_of(args.out.as_deref(), None)?;
     let meter = Meter::new("runs");
-    // Which scenarios it will need, only the search finds out.
+    // Accept all stored runs, because the scenarios that the search needs are not known in advance.
     let mut campaign =
         campaign::open((folder.as_ref(), None), WORLDS, (args.jobs, &meter, stopping), |_| true)?;
     let mut search = Search::new(&setup, &mut campaign);
@@ -106,7 +108,7 @@ fn write_result(folder: &Folder, setup: &Setup, found: &Map) -> Result<(), Troub
     studies::write_metastable(setup, found, folder.path())
 }
 
-/// In how many worlds it gets stuck, where that is neither none nor all.
+/// Formats " (stuck in N of M runs)", or nothing if none or all of the runs got stuck.
 fn few(setup: &Setup, share: f64) -> String {
     let all = (setup.seeds.end - setup.seeds.start) as f64;
     if share > 0.0 && share < 1.0 {
@@ -116,7 +118,7 @@ fn few(setup: &Setup, share: f64) -> String {
     }
 }
 
-/// A threshold in words.
+/// Describes a threshold in text.
 pub fn threshold_words(setup: &Setup, threshold: &Threshold) -> String {
     let text = |ns: f64| setup.duration.text(ns);
     match threshold {
@@ -143,10 +145,10 @@ pub fn threshold_words(setup: &Setup, threshold: &Threshold) -> String {
     }
 }
 
-/// The quantile of the normal distribution for a one-sided bound of 95%.
+/// The normal quantile (z) for a one-sided 95% confidence bound.
 const ONE_SIDED: f64 = 1.645;
 
-/// In how many worlds the system never recovers, at the load and size where that happens most.
+/// Formats how many runs never recover at the worst load and trigger size, with an upper confidence bound.
 fn never_ends(setup: &Setup, found: &Map) -> String {
     let share = |threshold: &Threshold| match threshold {
         Threshold::Overloaded => 1.0,

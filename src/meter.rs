@@ -3,12 +3,12 @@
 use std::io::Write as _;
 use std::time::{Duration, Instant};
 
-/// The time between two looks.
+/// Interval between progress updates.
 pub const PAUSE: Duration = Duration::from_millis(100);
-/// The part of a run from which the whole is estimated.
+/// Wall-clock time after which a run's total cost is estimated.
 pub const PREFIX: Duration = Duration::from_secs(2);
 
-/// The wall clock.
+/// Returns the current wall-clock time.
 #[expect(clippy::disallowed_methods, reason = "wall-clock figures go to standard error only")]
 pub fn now() -> Instant {
     Instant::now()
@@ -19,7 +19,7 @@ pub fn show(line: &str) {
     let _ = write!(std::io::stderr(), "\r\u{1b}[K{line}");
 }
 
-/// Clears the line of progress.
+/// Clears the progress line, if standard error is a terminal.
 pub fn clear(terminal: bool) {
     if terminal {
         show("");

@@ -20,13 +20,13 @@ pub struct NewArgs {
     /// Library scenario to copy
     #[arg(long, value_name = "SCENARIO", default_value = "raft/healthy")]
     pub from: String,
-    /// Create a Rust crate with a protocol of its own, a scenario and a test. It depends on the sources of this squall, if
-    /// they are still there
+    /// Create a Rust crate with a sample protocol, a scenario and a test. The crate depends on the source directory
+    /// that this squall was built from, if that still exists
     #[arg(long = "crate", conflicts_with = "from")]
     pub is_crate: bool,
 }
 
-/// Writes a scenario file to start from. Never over a file that is there.
+/// Runs `squall new`: copies a library scenario, or creates a crate. Never overwrites an existing file.
 pub fn new(args: &NewArgs) -> Result<ExitCode, Trouble> {
     if args.is_crate {
         return new_crate(&args.name);

@@ -1,6 +1,6 @@
-//! `squall new --crate`: a crate with a protocol, a scenario and a test, which its author turns into another protocol.
+//! `squall new --crate`: creates a starter crate with a sample protocol, a scenario and a test.
 //!
-//! The files are those of `template/`, under the new crate's name.
+//! The files are copied from `template/`, with the new crate's name substituted.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -10,7 +10,7 @@ use scenarios::plain::quoted;
 use crate::trouble::{Trouble, cannot};
 use crate::{atomic_write, output};
 
-/// The files, with the paths that they get.
+/// Template files, as (path in the new crate, contents).
 const FILES: &[(&str, &str)] = &[
     ("src/lib.rs", include_str!("../template/src/lib.rs")),
     ("src/main.rs", include_str!("../template/src/main.rs")),
@@ -19,7 +19,7 @@ const FILES: &[(&str, &str)] = &[
     (".gitignore", "target/\n"),
 ];
 
-/// Writes the crate into a folder that does not exist yet, or is empty.
+/// Creates the crate in `folder`, which must be empty or not exist yet.
 pub fn new_crate(folder: &Path) -> Result<ExitCode, Trouble> {
     let name = folder.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let fits = name.starts_with(|c: char| c.is_ascii_lowercase())
@@ -50,7 +50,8 @@ pub fn new_crate(folder: &Path) -> Result<ExitCode, Trouble> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The sources that this program was built from, if they are still there; else the published version.
+/// Returns the Cargo dependency on squall: a path to the sources of this build if they still exist, otherwise the
+/// published version.
 fn dependency() -> String {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
     if sources.join("Cargo.toml").is_file() {

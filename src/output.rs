@@ -7,7 +7,7 @@ use scenarios::plain::{escaped_json, visible};
 use crate::colour;
 use crate::trouble::Trouble;
 
-/// Prints to standard output. No name in the text commands the terminal.
+/// Prints to standard output, neutralizing all control sequences except the verdict colors.
 pub fn print(text: &str) -> Result<(), Trouble> {
     if colour::is_enabled() {
         write_out(&colour::visible_with_verdicts(text))
@@ -21,8 +21,8 @@ fn write_out(text: &str) -> Result<(), Trouble> {
     out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(trouble_of)
 }
 
-/// Standard output whose reader may go (a closed pipe): then nothing more is printed, and the command goes on to its files
-/// and its exit code.
+/// A writer that ignores broken pipes, so that a command still writes its files and returns its exit code after the
+/// reader exits.
 pub struct Out<W>(pub W);
 
 impl<W: Write> Write for Out<W> {
@@ -41,12 +41,12 @@ fn or_gone<T>(result: std::io::Result<T>, gone: T) -> std::io::Result<T> {
     }
 }
 
-/// What a failed write to standard output means.
+/// Converts a failed write to standard output into a command error.
 pub fn trouble_of(error: std::io::Error) -> Trouble {
     Trouble::CannotRun(anyhow::Error::new(error).context("cannot write to standard output"))
 }
 
-/// Prints a JSON document on lines of its own. What could command a terminal is escaped, which is the same document.
+/// Pretty-prints a JSON document. Terminal control characters are JSON-escaped, which does not change the value.
 pub fn print_json(document: &serde_json::Value) -> Result<(), Trouble> {
     write_out(&escaped_json(&format!("{document:#}\n")))
 }

@@ -1,7 +1,7 @@
-//! Whose the files in a folder of `--out` are: squall replaces its own, and nobody else's.
+//! Prevents squall from overwriting files in an `--out` folder that it did not write.
 //!
-//! Told by how a file begins, as every released version wrote it. Not covered: whether somebody has edited a file of
-//! squall's; it is made anew.
+//! Squall recognizes its files by a signature near their start, which every released version has written. It does not
+//! detect edits to its own files, and overwrites them.
 
 use std::fs::File;
 use std::io::Read;
@@ -10,17 +10,17 @@ use std::path::{Path, PathBuf};
 use reports::{PAGE, is_picture};
 use scenarios::sim_core::lists::{CollectVec as _, Order as _};
 
-/// The history's files: in Jepsen's EDN and as JSON lines.
+/// Names of the history files, in Jepsen EDN and JSON Lines format.
 pub const HISTORY_EDN: &str = "history.edn";
 pub const HISTORY_JSON: &str = "history.jsonl";
 
-/// The record's file.
+/// Name of the run record file.
 pub const RECORD: &str = "record.json";
 
-/// So many bytes at the start of a file tell whose it is; titles may be long.
+/// Number of bytes searched for a signature. It is large because a long title can come first.
 const HEAD: u64 = 1 << 16;
 
-/// A file in this folder that squall did not write and would replace or remove.
+/// Returns a file in `dir` that squall would overwrite or remove but did not write, if there is one.
 pub fn foreign(dir: &Path) -> Option<PathBuf> {
     let mut paths: Vec<PathBuf> =
         std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path()).collect_vec();
@@ -31,10 +31,10 @@ pub fn foreign(dir: &Path) -> Option<PathBuf> {
     })
 }
 
-/// What stands near the start of each of squall's pictures: it names its title and its description.
+/// Signature of squall's SVG files: the attribute that refers to the title and description.
 pub const PICTURE: &str = "aria-labelledby=";
 
-/// The results of the commands that run many seeds, each with one of its first keys.
+/// Result files of the multi-run commands, each with an early JSON key as its signature.
 pub const RESULTS: [(&str, &str); 5] = [
     ("advise.json", "\"candidates\""),
     ("explore.json", "\"as_expected\""),
@@ -43,17 +43,18 @@ pub const RESULTS: [(&str, &str); 5] = [
     ("metastable.json", "\"conclusions\""),
 ];
 
-/// The tables of a run of services, each with its first columns.
+/// CSV files of a service run, each with its first column names as its signature.
 const TABLES: [(&str, &str); 4] = [
     ("services.csv", "window_end_s,node,service"),
     ("edges.csv", "window_end_s,node,from,to"),
     ("goodput.csv", "from_s,offered_per_s"),
     ("traces.csv", "trace,span,parent"),
 ];
-/// The first columns of the table of an objective, of which a run may have several.
+/// Signature of the `objective*.csv` files, of which a run may have several.
 const OBJECTIVE: &str = "from_s,operations,missed";
 
-/// What stands near the start of squall's file of this name; `None` if squall has no such file, or knows it otherwise.
+/// Returns the signature expected in squall's file `name`. Returns `None` if squall writes no such file or identifies
+/// it another way.
 fn mark(name: &str) -> Option<&'static str> {
     match name {
         PAGE => Some("· Squall</title>"),
@@ -66,7 +67,8 @@ fn mark(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether the start of a file has this mark. One that cannot be read, or has nothing in it, is nobody's loss.
+/// Returns true if `mark` occurs near the start of the file. Also true for an empty or unreadable file, which is
+/// treated as safe to overwrite.
 pub fn begins_with(path: &Path, mark: &str) -> bool {
     let mut head = Vec::new();
     let read = File::open(path).and_then(|file| file.take(HEAD).read_to_end(&mut head));

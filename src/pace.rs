@@ -1,5 +1,6 @@
-//! One run followed from outside, on standard error: what a long one will take, and on a terminal how far it is. A limit of
-//! wall-clock time ends it; its result is the same on every machine that is fast enough.
+//! Monitors a single run from another thread, printing a cost estimate and, on a terminal, progress to standard error.
+//!
+//! It also enforces the wall-clock limit. A run that finishes within the limit has the same result on every machine.
 
 use std::io::IsTerminal;
 use std::sync::Arc;
@@ -16,12 +17,12 @@ use crate::estimate::Estimate;
 use crate::meter::{self, PAUSE, PREFIX, clear, now};
 use crate::room::{self, Gauge, Room};
 
-/// What ends a run from outside.
+/// External conditions that stop a run early.
 #[derive(Clone, Copy, Default)]
 pub struct Ends {
-    /// It has taken so long.
+    /// Wall-clock time limit.
     pub longest: Option<Duration>,
-    /// This flag is set.
+    /// The run stops when this flag is set, for example by Ctrl-C.
     pub stop: Option<&'static AtomicBool>,
 }
 
@@ -32,7 +33,7 @@ impl Ends {
     }
 }
 
-/// Does something with a run's pulse, and follows it meanwhile.
+/// Calls `work` with a progress handle, while another thread reports progress and enforces `ends`.
 pub fn follow<T>(loaded: &Loaded, ends: Ends, work: impl FnOnce(&Arc<Pulse>) -> T) -> T {
     let pulse = Arc::new(Pulse::default());
     let (ended, end) = channel::<()>();
@@ -85,7 +86,7 @@ fn watch(loaded: &Loaded, ends: Ends, pulse: &Pulse, goes_on: &dyn Fn() -> bool)
     clear(terminal);
 }
 
-/// What a run of so many events comes to, if that is more than its limit.
+/// Returns a warning if the estimated number of `events` exceeds the run's event limit, otherwise an empty string.
 fn beyond(loaded: &Loaded, events: f64) -> String {
     let limit = limits::of(&loaded.scenario).events as f64;
     if events <= limit || loaded.scenario.run.stop.is_some() {

@@ -1,5 +1,5 @@
-//! Replicated stores side by side, phase by phase: the table that `compare` prints and the page it draws when its worlds
-//! are histories of reads and writes. It is what CAP and PACELC look like in numbers.
+//! Builds the table that `compare` prints and charts for replicated stores: availability, staleness and latency before,
+//! during and after a fault. It quantifies the CAP and PACELC trade-offs.
 
 use reports::plots::phases::{Mean, Measure, PhaseTable, Unit};
 use scenarios::compare::Comparison;
@@ -8,7 +8,7 @@ use scenarios::sim_core::lists::CollectVec as _;
 use crate::table::Column::{Left, Right};
 use crate::table::Table;
 
-/// What is measured in each phase: the metric, its name on the page, its unit.
+/// Rows of the table for runs with faults: (metric, display name, unit).
 const BY_PHASE: [(&str, &str, Unit); 6] = [
     ("availability", "availability", Unit::Share),
     ("stale_share", "stale reads", Unit::Share),
@@ -18,7 +18,7 @@ const BY_PHASE: [(&str, &str, Unit); 6] = [
     ("lost_writes", "lost writes per run", Unit::Count),
 ];
 
-/// What is measured where nothing goes wrong.
+/// Rows of the table for runs without faults: (metric, display name, unit).
 const WHOLE: [(&str, &str, Unit); 8] = [
     ("latency_read_ms_p50", "median read latency", Unit::Milliseconds),
     ("latency_write_ms_p50", "median write latency", Unit::Milliseconds),
@@ -32,7 +32,8 @@ const WHOLE: [(&str, &str, Unit); 8] = [
 
 const PHASES: [&str; 3] = ["before", "during", "after"];
 
-/// The table of a comparison; `None` where its worlds are no stores, or where only some metrics were asked for.
+/// Builds a comparison's phase table. Returns `None` if the needed metrics are missing, because the candidates are not
+/// stores or `--metric` excluded them.
 pub fn table(found: &Comparison) -> Option<PhaseTable> {
     let has = |metric: &str| found.metrics.contains_key(metric);
     let faulty = has("availability_during");
@@ -64,11 +65,11 @@ pub fn table(found: &Comparison) -> Option<PhaseTable> {
     })
 }
 
-/// What each system gives up, in a sentence.
+/// Summarizes each system's trade-off in one sentence.
 pub fn trade_off(table: &PhaseTable) -> String {
     let shown = |name: &str, system: usize| {
         let measure = table.measures.iter().find(|measure| measure.name == name)?;
-        // With a fault, its phase is the second of three.
+        // Use the "during" phase (index 1) if there is a fault, otherwise the whole run.
         let values = &measure.values[system];
         let value = values.get(1).or(values.first()).copied().flatten()?;
         Some(measure.unit.show(value.mean))
@@ -87,7 +88,7 @@ pub fn trade_off(table: &PhaseTable) -> String {
     format!("{}: {}.", if faulty { "During the fault" } else { "Without a fault" }, systems.join("; "))
 }
 
-/// The table in words, a line for each measure and system.
+/// Formats the table as text, with a line for each measure and system.
 pub fn words(table: &PhaseTable) -> String {
     let mut lines = Table::new(2, &[Left(0), Left(0), Right(12)]);
     lines.row(["", ""].into_iter().chain(table.phases.iter().map(String::as_str)));

@@ -2,7 +2,7 @@
 
 use scenarios::sim_core::number::{counted, percent_fixed};
 
-/// A text in lines that fit a terminal, each indented.
+/// Wraps `text` to 100 columns, prefixing each line with `indent`.
 pub fn wrapped(text: &str, indent: &str) -> String {
     const WIDTH: usize = 100;
     let mut lines = vec![indent.to_string()];
@@ -19,7 +19,7 @@ pub fn wrapped(text: &str, indent: &str) -> String {
     lines.join("\n")
 }
 
-/// The line under a table of metrics that says how many it leaves out; empty if none.
+/// Formats the footer of a metrics table that counts the omitted metrics. Empty if there are none.
 pub fn left_out(folded: usize, zero: usize, clients: usize) -> String {
     let folded = (folded > 0).then(|| format!("{folded} more with --metrics"));
     let zero = (zero > 0).then(|| format!("{zero} more are 0"));
@@ -28,10 +28,10 @@ pub fn left_out(folded: usize, zero: usize, clients: usize) -> String {
     if parts.is_empty() { String::new() } else { format!("  ({})\n", parts.join("; ")) }
 }
 
-/// How many behaviours runs showed, and how likely another run or seed shows a new one.
+/// Formats the number of distinct behaviors seen, and the probability that the next run shows a new one.
 pub fn behaviours(seen: usize, chance_of_new: f64, runs: u64, next: &str) -> String {
     let seen = counted(seen as u64, "behaviour");
-    // Without a single one among them, the rule of three bounds the chance.
+    // If the estimate is 0, use the rule of three (3 / runs) as an upper bound.
     let chance = match (runs, chance_of_new) {
         (..30, _) => return format!("{seen} seen; too few runs to tell how likely a new one is"),
         (_, 0.0) => format!("of less than {:.1}%", 300.0 / runs as f64),

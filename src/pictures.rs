@@ -22,7 +22,7 @@ use crate::{atomic_write, service_csv};
 
 type Recorded = (Recording, Annotations);
 
-/// A run as it is kept: enough to show it again.
+/// The contents of `record.json`: everything needed to regenerate a run's report.
 #[derive(Serialize, Deserialize)]
 struct Kept {
     schema: u32,
@@ -43,8 +43,8 @@ struct KeptCheck {
     detail: String,
 }
 
-/// Writes a run's record, pictures and player into a directory; answers what was written, the page first. The player shows the
-/// part from `from` on, or the part that matters.
+/// Writes a run's record, charts and player to `dir`. Returns the paths, `report.html` first. The player's recording
+/// starts at `from`, or at an automatically chosen time.
 pub fn write_run(
     loaded: &Loaded,
     outcome: Outcome,
@@ -55,8 +55,7 @@ pub fn write_run(
     write_recorded(loaded, outcome, recording.as_ref(), dir)
 }
 
-/// The same for the part of a run that was there when somebody ended it. It has no player, for which the run would have to be
-/// repeated.
+/// Like `write_run`, for a run that was interrupted. Omits the player, which would require repeating the run.
 pub fn write_part(part: Part, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     write_recorded(&part.loaded, part.outcome, None, dir)
 }
@@ -70,7 +69,7 @@ fn write_recorded(
     atomic_write::make_dir(dir)?;
     let cut = outcome.checks.iter().find(|check| check.name == CHECK).map(|check| check.detail.clone());
     let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
-    // One run cannot tell what the scenario expects of most.
+    // Leave this unknown if the expectation concerns most runs, because one run cannot decide that.
     let as_expected = Some(outcome.as_expected).filter(|_| outcome.seldom_passed(loaded).is_none());
     let checks = outcome.checks.into_iter();
     let kept = Kept {
@@ -97,7 +96,8 @@ fn write_recorded(
     Ok(written)
 }
 
-/// Writes what the clients saw, for checkers of one's own. `cut` says why the run ended before its end, if it did.
+/// Writes the client history as EDN and JSON Lines, for external checkers. `cut` is the reason why the run ended early,
+/// if it did.
 fn write_history(history: &History, cut: Option<&str>, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     let (names, edn, json) = (KeyNames::default(), dir.join(HISTORY_EDN), dir.join(HISTORY_JSON));
     atomic_write::write_by(&edn, |mut out| write_jepsen_edn_of(history, &names, cut, &mut out))?;
@@ -105,7 +105,7 @@ fn write_history(history: &History, cut: Option<&str>, dir: &Path) -> Result<Vec
     Ok(vec![edn, json])
 }
 
-/// What a run's folder has otherwise than this outcome: verdicts of checks and metrics, a line each.
+/// Compares `outcome` with the run stored in `dir`. Returns a line for each verdict or metric that differs.
 pub fn differences(dir: &Path, outcome: &Outcome) -> Result<Vec<String>, Trouble> {
     let kept = read(dir)?;
     let mut lines = Vec::new();
@@ -126,7 +126,7 @@ pub fn differences(dir: &Path, outcome: &Outcome) -> Result<Vec<String>, Trouble
     Ok(lines)
 }
 
-/// The command that replays the run of a folder without a capsule.
+/// Returns the replay command stored in `record.json`, for old folders that have no capsule.
 pub fn replay_command(dir: &Path) -> Result<String, Trouble> {
     Ok(read(dir)?.replay)
 }
@@ -142,7 +142,7 @@ fn read(dir: &Path) -> Result<Kept, Trouble> {
         .map_err(|why| cannot(format!("{}: not a run record: {why}", path.display())))
 }
 
-/// Makes the pictures of a run that was written before.
+/// Regenerates the charts and report of the run stored in `dir`.
 pub fn show_again(dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     let path = dir.join(RECORD);
     if !path.exists()
@@ -158,7 +158,7 @@ pub fn show_again(dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     show(kept, recorded.as_ref().map(|(recording, loaded)| (recording, loaded)), dir)
 }
 
-/// Records a run that was written before, if this build still gives the same one.
+/// Reruns a stored run to record it for the player. Returns `None` if this build produces a different run.
 fn record_again(kept: &Kept, dir: &Path) -> Option<(Recorded, Loaded)> {
     let text = files::read(&dir.join(CAPSULE)).ok()?;
     let capsule = Capsule::parse(&text, CAPSULE).ok()?;
@@ -171,7 +171,7 @@ fn record_again(kept: &Kept, dir: &Path) -> Option<(Recorded, Loaded)> {
     Some((recording, capsule.loaded))
 }
 
-/// Makes the pictures for slides of a run that was written before.
+/// Writes slides for the run stored in `dir`.
 pub fn write_slides(dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     let kept = read(dir)?;
     let findings = findings(kept.checks);
@@ -207,7 +207,7 @@ fn show(kept: Kept, recorded: Option<(&Recorded, &Loaded)>, dir: &Path) -> Resul
             let source =
                 Source { text: &loaded.text, overrides: &loaded.overrides, build: scenarios::build() };
             let player = Player::new(played, annotations);
-            // The engine in a page knows the built-in models only.
+            // The in-browser engine has only the built-in models, so it cannot rerun custom ones.
             let player = if registry::is_extended() { player } else { player.live(&source) };
             reports::write_player(&run, &player, dir)
         }

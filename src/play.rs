@@ -1,4 +1,4 @@
-//! `squall play`: a page on which one steps through a run, opened in the browser where there is one.
+//! `squall play`: writes an interactive page for stepping through a run, and opens it in a browser.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -17,16 +17,16 @@ use crate::{campaign, output, pictures, unwritten};
 /// Options of `play`.
 #[derive(Debug, Args)]
 pub struct PlayArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Seed [default: the scenario's, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Record a long run from this instant on, as in 5s [default: the part around its violation or first fault]
+    /// Start recording a long run at this time, as in 5s [default: around the violation or the first fault]
     #[arg(long, value_name = "TIME")]
     pub from: Option<Span>,
-    /// Write the page to DIR [default: a directory for temporary files]
+    /// Write the page to DIR [default: a temporary directory]
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Print the path of the page, but do not open it
@@ -34,14 +34,14 @@ pub struct PlayArgs {
     pub no_open: bool,
 }
 
-/// Writes the page of a run and opens it.
+/// Runs `squall play`.
 pub fn play(args: &PlayArgs) -> Result<ExitCode, Trouble> {
     let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
     loaded.notes.iter().for_each(|note| say!("squall: {note}"));
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
     let dir = args.out.clone().unwrap_or_else(|| temporary(&loaded.name, seed));
-    // Held to the end: nobody else writes there meanwhile.
+    // Hold the folder's lock until the command ends, so that no other process writes to it.
     let folder = campaign::folder_of(Some(&dir), None)?;
     let outcome = run(&loaded, seed, &RunOptions::default());
     let result = summary(&loaded, &outcome, &Told { compared: false, all_metrics: false });
@@ -60,14 +60,14 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, Trouble> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// A folder of the run's own among the temporary files.
+/// Returns a temporary directory path for this scenario and seed.
 fn temporary(scenario: &str, seed: u64) -> PathBuf {
     let plain = |c: char| if c.is_ascii_alphanumeric() || c == '-' { c } else { '-' };
     let name: String = scenario.chars().map(plain).collect();
     std::env::temp_dir().join("squall-play").join(format!("{}-{seed}", name.trim_matches('-')))
 }
 
-/// Opens a page in the browser; whether there is one.
+/// Opens `page` in the default browser. Returns false if no browser could be launched.
 fn open_in_browser(page: &Path) -> bool {
     let has_display = || ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| std::env::var_os(name).is_some());
     // Without a display, a launcher may start a text browser in this terminal.

@@ -1,4 +1,5 @@
-//! Names that a protocol needs: `use squall::prelude::*;`. None of them hides a name of Rust's own prelude.
+//! Common imports for implementing a protocol: `use squall::prelude::*;`. None of them shadows a name in Rust's
+//! prelude.
 
 pub use scenarios::checks::check::{Check, Finished};
 pub use scenarios::checks::metrics::{About, MetricSet, Metrics, Phases};

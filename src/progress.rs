@@ -1,5 +1,5 @@
-//! The progress of many runs on standard error: what a long campaign will take, and on a terminal how many have ended, how
-//! fast, how long still. Where memory runs short, the run that takes most of it is ended.
+//! Reports a campaign's progress on standard error: a cost estimate and, on a terminal, finished runs, rate and time
+//! left. If memory runs low, it stops the run that uses the most.
 
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,20 +19,20 @@ use crate::meter::{self, PREFIX, clear, now};
 use crate::room::{self, Gauge, Room};
 use crate::stop::quietly;
 
-/// Counts runs and shows them now and then.
+/// Counts a campaign's runs and periodically prints progress.
 pub struct Meter {
     what: &'static str,
     total: AtomicU64,
     done: AtomicU64,
     failed: AtomicU64,
-    /// Of the runs that have ended.
+    /// Total events of all finished runs.
     events: AtomicU64,
     running: Mutex<Vec<Running>>,
     started: Instant,
     shown: Option<Mutex<Instant>>,
 }
 
-/// A run under way; its pulse goes with it.
+/// A run in progress. The weak handle expires when the run ends.
 struct Running {
     end: Time,
     pulse: Weak<Pulse>,
@@ -41,7 +41,7 @@ struct Running {
 const PAUSE: Duration = Duration::from_millis(200);
 
 impl Meter {
-    /// A meter for runs of this name, none of which is planned yet.
+    /// Creates a meter with no planned runs. `what` is the plural noun in its messages, such as "runs".
     pub fn new(what: &'static str) -> Meter {
         let now = now();
         let shown = std::io::stderr().is_terminal().then(|| Mutex::new(now));
@@ -57,7 +57,7 @@ impl Meter {
         }
     }
 
-    /// Does a campaign's work, in which a panic is a result, and follows its runs meanwhile.
+    /// Calls `work` with panic messages suppressed, while another thread monitors progress and memory.
     pub fn follow<T>(&self, work: impl FnOnce() -> T) -> T {
         let (ended, end) = channel::<()>();
         let result = std::thread::scope(|scope| {
@@ -92,14 +92,14 @@ impl Meter {
         }
     }
 
-    /// The pulses of the runs under way, each with the end of its run.
+    /// Returns the simulated end time and progress handle of each active run.
     fn running(&self) -> Vec<(Time, Arc<Pulse>)> {
         let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
         running.retain(|own| own.pulse.strong_count() > 0);
         running.iter().filter_map(|own| Some((own.end, own.pulse.upgrade()?))).collect_vec()
     }
 
-    /// Ends the run that takes most memory, unless one is ending already.
+    /// Stops the run that uses the most memory, unless a run is already stopping.
     fn end_greatest(&self) {
         let running = self.running();
         if running.iter().any(|(_, pulse)| pulse.is_short()) {
@@ -110,7 +110,7 @@ impl Meter {
         }
     }
 
-    /// What all planned runs take, by those that have ended and the parts of the others.
+    /// Extrapolates the cost of `total` runs from the finished runs and the progress of the active ones.
     fn estimate(&self, total: u64) -> Option<Estimate> {
         let mut work = self.done.load(Ordering::Relaxed) as f64;
         let (mut events, mut bytes) = (self.events.load(Ordering::Relaxed) as f64, 0.0);
@@ -128,7 +128,7 @@ impl Meter {
         (work > 0.0).then_some(Estimate { events: events * times, bytes, seconds })
     }
 
-    /// Another run has ended.
+    /// Counts a finished run and refreshes the progress line.
     fn tick(&self, failed: bool) {
         let done = self.done.fetch_add(1, Ordering::Relaxed) + 1;
         let bad = self.failed.fetch_add(u64::from(failed), Ordering::Relaxed) + u64::from(failed);
@@ -144,7 +144,7 @@ impl Meter {
         meter::show(&line);
     }
 
-    /// Clears the line and tells the whole time.
+    /// Clears the progress line and prints the total time.
     fn end(&self) {
         let done = self.done.load(Ordering::Relaxed);
         let took = self.started.elapsed().as_secs_f64();

@@ -1,6 +1,6 @@
-//! Guards against nondeterminism: commands repeat their findings, and one seed of a model from another crate.
+//! Detects nondeterminism by rerunning each failure that a command finds, and one seed of any custom model.
 //!
-//! A guard that finds a difference prints its report and returns exit code 3.
+//! On a mismatch, these functions print a report and return exit code 3.
 
 use std::process::ExitCode;
 
@@ -14,27 +14,28 @@ use scenarios::{Loaded, panics, registry};
 use crate::arguments::ScenarioArgs;
 use crate::trouble::{Trouble, cannot};
 
-/// The most scenarios of one campaign that are repeated.
+/// Maximum number of a campaign's scenarios that are checked for determinism.
 const SCENARIOS_MAX: usize = 8;
 
 /// One kind of failure in an exploration.
 pub struct Finding {
     /// The check's name, or `panic at src/main.rs:14`.
     pub kind: String,
-    /// Number of runs that fail so.
+    /// Number of runs with this kind of failure.
     pub runs: u64,
-    /// The first of them.
+    /// The first run with this kind of failure.
     pub capsule: Capsule,
 }
 
 impl Finding {
-    /// Whether the runs panic.
+    /// Returns true if the failure is a panic.
     pub fn is_panic(&self) -> bool {
         self.capsule.check.as_deref() == Some(panics::CHECK)
     }
 }
 
-/// Repeats one seed of a campaign's scenarios. Of many scenarios, it takes a few at even distances, with the first and the last.
+/// Checks one seed of a campaign's scenarios for determinism. If there are many, checks an evenly spaced sample that
+/// includes the first and the last.
 pub fn sample<'a>(scenarios: impl IntoIterator<Item = &'a Loaded>, seed: u64) -> Option<ExitCode> {
     let all: Vec<&Loaded> = scenarios.into_iter().collect();
     let count = all.len().min(SCENARIOS_MAX);
@@ -42,12 +43,12 @@ pub fn sample<'a>(scenarios: impl IntoIterator<Item = &'a Loaded>, seed: u64) ->
     report(chosen.try_for_each(|loaded| determinism::sample(loaded, seed)))
 }
 
-/// Repeats findings.
+/// Reruns each capsule and checks that it gives the same result.
 pub fn confirm<'a>(capsules: impl IntoIterator<Item = &'a Capsule>) -> Option<ExitCode> {
     report(capsules.into_iter().try_for_each(determinism::confirm))
 }
 
-/// Repeats the findings of an exploration, if its model is from another crate.
+/// Reruns an exploration's failures to confirm them, unless its model is built in.
 pub fn confirm_exploration(loaded: &Loaded, found: &Exploration) -> Option<ExitCode> {
     if registry::is_built_in(&loaded.scenario.model) {
         return None;
@@ -55,14 +56,14 @@ pub fn confirm_exploration(loaded: &Loaded, found: &Exploration) -> Option<ExitC
     confirm(findings(loaded, found).iter().map(|finding| &finding.capsule))
 }
 
-/// Prints the result of a comparison, if the runs differ.
+/// If `result` is an error, prints it and returns exit code 3.
 pub fn report(result: Result<(), Nondeterminism>) -> Option<ExitCode> {
     say!("squall: {}", result.err()?);
     Some(ExitCode::from(3))
 }
 
-/// Ends a command that needs a failure and has found none, for the reason `why`. If this very program stored the run as failing,
-/// the model is not deterministic.
+/// Handles a command that needs a failing run but got none, for the reason `why`. If this same build stored the run as
+/// failing, reports nondeterminism instead.
 pub fn no_failure(args: &ScenarioArgs, seed: u64, why: &str) -> Result<ExitCode, Trouble> {
     let stored = crate::replay::one(&args.scenario, &args.set).ok().filter(|capsule| {
         let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);
@@ -73,7 +74,8 @@ pub fn no_failure(args: &ScenarioArgs, seed: u64, why: &str) -> Result<ExitCode,
     Ok(code)
 }
 
-/// The failures of an exploration by kind, in the order of their first seeds. A run that panicked runs again, for its source line.
+/// Groups an exploration's failures by kind, ordered by first seed. Reruns panicked runs to find the panic's source
+/// line.
 pub fn findings(loaded: &Loaded, found: &Exploration) -> Vec<Finding> {
     let mut findings: Vec<Finding> = Vec::new();
     for run in &found.runs {

@@ -1,4 +1,4 @@
-//! `squall replay`: a run told event by event, or the runs of a folder held against what was kept of them.
+//! `squall replay`: prints a run event by event, or reruns a folder's runs and compares them with the stored results.
 
 use std::io::Write;
 use std::path::Path;
@@ -33,7 +33,7 @@ pub struct ReplayArgs {
     /// Override a field, as in cluster.nodes=7; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::complete::fields())]
     pub set: Vec<String>,
-    /// The limits of the run.
+    /// Resource limits for the run.
     #[command(flatten)]
     pub limits: LimitArgs,
     /// Seed [default: the capsule's or the scenario's, else 1]
@@ -48,8 +48,8 @@ pub struct ReplayArgs {
     /// Print only the state of each node at this time, in the terms of its protocol. For Raft: role, term, log and configuration
     #[arg(long, value_name = "TIME", conflicts_with_all = ["from", "until"])]
     pub at: Option<String>,
-    /// Print only the chain of causes of one event, the first cause first. LINE is the event's number in the whole trace, the
-    /// `id` in --json. Without LINE: the operation that a failed check reports
+    /// Print only the causal chain of one event, starting at the root cause. LINE is the event's number in the whole
+    /// trace, the `id` in --json. Without LINE: the operation that a failed check reports
     #[arg(long, value_name = "LINE", num_args = 0..=1, conflicts_with_all = ["from", "until", "at"])]
     pub why: Option<Option<u64>>,
     /// Print one JSON object per event; with --at, one JSON document
@@ -57,7 +57,7 @@ pub struct ReplayArgs {
     pub json: bool,
 }
 
-/// Tells a run, or repeats those of a folder.
+/// Runs `squall replay`.
 pub fn replay(args: &ReplayArgs) -> Result<ExitCode, Trouble> {
     let dir = Some(Path::new(&args.scenario)).filter(|path| path.is_dir());
     let is_run = dir.is_some_and(|dir| dir.join(CAPSULE).exists() || dir.join(RECORD).exists());
@@ -69,7 +69,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, Trouble> {
     }
     let asks_for_run = is_run && (!has_campaign || args.set.is_empty());
     let kept = dir.filter(|_| asks_for_run).map(|dir| kept_run(dir, &args.set)).transpose()?;
-    // A folder may have a run and a campaign: a seed that is not the run's is one of these.
+    // A folder may hold both a single run and a campaign. Any seed other than the single run's refers to the campaign.
     let is_kept = |own: &Capsule| !has_campaign || args.seed.is_none_or(|seed| seed == own.seed);
     let kept = kept.filter(is_kept);
     let is_run = kept.is_some();
@@ -123,13 +123,13 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, Trouble> {
     }
 }
 
-/// Says which checks failed, and whether the one that a capsule was kept for still does.
+/// Prints the failed checks, and a notice if the capsule's own check passes in this run.
 fn say_checks(capsule: &Capsule, outcome: &Outcome) {
     let ended = |check: &&CheckResult| check.verdict.is_fail() || check.name == CHECK;
     for check in outcome.checks.iter().filter(ended) {
         say!("squall: {}: {}", check.name, check.detail);
     }
-    // Somebody may have changed the capsule to see whether it still fails.
+    // The user may have edited the capsule to see whether it still fails.
     let kept =
         capsule.check.as_ref().and_then(|name| outcome.checks.iter().find(|check| check.name == *name));
     if let Some(check) = kept.filter(|check| !check.verdict.is_fail()) {
@@ -137,7 +137,8 @@ fn say_checks(capsule: &Capsule, outcome: &Outcome) {
     }
 }
 
-/// Whether a run came out as it was kept; what differs is said.
+/// Compares a run with its stored fingerprint and results, and prints any differences. Returns true if they match, or
+/// if only another build's measurements differ.
 fn is_as_kept(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Result<bool, Trouble> {
     let Some(expected) = capsule.fingerprint else { return Ok(true) };
     let got = outcome.record.fingerprint;
@@ -159,7 +160,7 @@ fn is_as_kept(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Resul
         }
         None => {}
     }
-    // A later build may correct a metric or a verdict. The run itself is the same.
+    // Another build may have corrected a metric or verdict. Equal fingerprints mean that the run itself is unchanged.
     let is_remeasured = expected == got && capsule.build.is_some();
     let how = if is_remeasured {
         "has the stored events, and other results"
@@ -171,10 +172,10 @@ fn is_as_kept(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Resul
     Ok(is_remeasured)
 }
 
-/// How many differences are listed before the rest is only counted.
+/// Maximum number of differences listed.
 const SHOWN: usize = 10;
 
-/// The capsule of a run's folder.
+/// Loads the capsule of the run stored in `dir`.
 fn kept_run(dir: &Path, set: &[String]) -> Result<Capsule, Trouble> {
     let path = dir.join(CAPSULE);
     if !set.is_empty() {
@@ -190,7 +191,7 @@ fn kept_run(dir: &Path, set: &[String]) -> Result<Capsule, Trouble> {
     Ok(Capsule::parse(&text, &path.display().to_string())?)
 }
 
-/// Repeats the runs of a folder of many.
+/// Reruns all runs of a campaign folder and compares them with the stored results. Returns the exit code.
 fn repeat(args: &ReplayArgs, dir: &Path) -> Result<u8, Trouble> {
     if !args.set.is_empty() {
         return Err(cannot("--set requires --seed: together they select one run of the directory"));
@@ -238,13 +239,13 @@ fn summary(found: &Repeated) -> String {
     text
 }
 
-/// One run: that of a directory, of a capsule's file, or of a scenario.
+/// Loads a single run as a capsule, from a run folder, a capsule file or a scenario.
 pub fn one(scenario: &str, set: &[String]) -> Result<Capsule, Trouble> {
     let dir = Path::new(scenario);
     if dir.is_dir() { kept_run(dir, set) } else { open(scenario, set) }
 }
 
-/// A capsule's file, or a scenario made into one.
+/// Loads a capsule file, or wraps a scenario in a capsule.
 fn open(scenario: &str, set: &[String]) -> Result<Capsule, Trouble> {
     if let Ok(text) = files::read(Path::new(scenario))
         && Capsule::is_capsule(&text)
@@ -256,7 +257,7 @@ fn open(scenario: &str, set: &[String]) -> Result<Capsule, Trouble> {
     Ok(Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: None, build: None })
 }
 
-/// A time from the command line.
+/// Parses a simulated time from the command line, such as `2.5s`.
 pub fn instant(text: &str) -> Result<Time, Trouble> {
     let span: Span = text.parse().map_err(cannot)?;
     Ok(Time::ZERO + span)

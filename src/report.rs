@@ -1,4 +1,4 @@
-//! `squall report`: the pictures of a run anew, from the record it left.
+//! `squall report`: regenerates a run's charts and HTML report from its stored record.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -15,14 +15,14 @@ pub struct ReportArgs {
     /// Directory written by `run --out`
     #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub dir: PathBuf,
-    /// Write the pictures for slides too, to DIR/slides: large texts, light and dark
+    /// Also write charts for slides to DIR/slides, with large text, in light and dark themes
     #[arg(long)]
     pub slides: bool,
 }
 
-/// Makes the pictures anew.
+/// Runs `squall report`.
 pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {
-    // What is no folder is for the record to tell.
+    // Lock only an existing directory. Otherwise, reading the record reports the error.
     let _folder = args.dir.is_dir().then(|| campaign::folder(Some(&args.dir))).transpose()?;
     let mut written = pictures::show_again(&args.dir)?;
     if args.slides {

@@ -1,7 +1,8 @@
-//! The memory that the system still has for this process, where the system says so (Linux).
+//! Monitors this process's memory against system limits (Linux only).
 //!
-//! A run's own limit counts what the engine keeps, and is the same on every machine. Nodes and clients keep more on the heap, and
-//! a machine may be small: a process that is refused memory is aborted without a result, so runs are ended before that.
+//! A run's own memory limit is deterministic, but counts only the engine's data. Nodes and clients use additional heap,
+//! and the machine may be small. A failed allocation aborts the process without a result, so runs are stopped before
+//! that happens.
 
 use std::fs::read_to_string;
 
@@ -10,40 +11,41 @@ use scenarios::sim_core::number::rough_bytes;
 
 use crate::meter::clear;
 
-/// How much is left.
+/// How close the process is to a memory limit.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Room {
-    /// Enough, or nobody can tell.
+    /// Enough memory is left, or usage is unknown.
     Enough,
-    /// So little that a run has to end.
+    /// Memory is low, so a run must be stopped.
     Scarce,
-    /// So little that the process has to: these bytes are taken of those.
+    /// Memory is nearly exhausted, so the process must exit. Contains the bytes in use and the limit.
     Gone(f64, f64),
 }
 
-/// Compares what the process takes with what it may take.
+/// Compares the process's memory usage with the system's limits.
 pub struct Gauge(Vec<Bound>);
 
-/// A limit of the system.
+/// One system memory limit.
 struct Bound {
-    /// The field of `status` that it is for.
+    /// The field of `/proc/self/status` that this limit applies to.
     field: &'static str,
     most: f64,
-    /// The shares of it at which room is scarce, and gone.
+    /// Fractions of the limit at which to stop a run, and at which to exit.
     shares: [f64; 2],
-    /// What was taken at the last look.
+    /// Usage in bytes at the previous poll.
     seen: f64,
 }
 
-/// A list that grows asks for twice its size in one piece, so a limit of addresses is near early. Of memory only what was
-/// written counts.
+/// Thresholds for address space (`ADDRESSES`) and resident memory (`MEMORY`). The former are lower because a growing
+/// `Vec` reserves twice its size at once, while only written pages become resident.
 const ADDRESSES: [f64; 2] = [0.6, 0.9];
 const MEMORY: [f64; 2] = [0.85, 0.95];
 
 impl Gauge {
-    /// Reads the limits: of the process, of its control group, of the machine.
+    /// Reads the memory limits of the process, its cgroup and the machine.
     ///
-    /// `proc(5)`: `limits` counts in bytes, `meminfo` and `status` in kB. Linux's `cgroup-v2.rst`: `memory.max` is in bytes, or `max`.
+    /// `proc(5)`: `limits` is in bytes, `meminfo` and `status` in kB. Linux's `cgroup-v2.rst`: `memory.max` is in
+    /// bytes, or `max`.
     pub fn new() -> Gauge {
         let read = |path: &str| read_to_string(path).unwrap_or_default();
         let addresses = word(&read("/proc/self/limits"), "Max address space");
@@ -57,7 +59,8 @@ impl Gauge {
         Gauge(bounds.into_iter().filter_map(bound).collect_vec())
     }
 
-    /// How much is left. Memory that was freed often stays with the process, so only one that still grows is short of it.
+    /// Returns the current memory pressure. Reports pressure only while usage is growing, because the allocator often
+    /// retains freed memory.
     pub fn look(&mut self) -> Room {
         if self.0.is_empty() {
             return Room::Enough;
@@ -82,12 +85,12 @@ impl Gauge {
     }
 }
 
-/// The bytes of memory that the process takes, where the system says so.
+/// Returns the process's resident memory in bytes, if available.
 pub fn taken() -> Option<f64> {
     Some(word(&read_to_string("/proc/self/status").ok()?, "VmRSS:")? * 1024.0)
 }
 
-/// Ends the process with a message, where no run could end in time: the system would abort it at its next request.
+/// Prints an out-of-memory message and exits with code 2, before a failed allocation can abort the process.
 pub fn give_up(terminal: bool, taken: f64, most: f64) -> ! {
     clear(terminal);
     say!(
@@ -98,7 +101,7 @@ pub fn give_up(terminal: bool, taken: f64, most: f64) -> ! {
     std::process::exit(2)
 }
 
-/// The number after a line's name, if there is one.
+/// Parses the first number on the line that starts with `name`.
 fn word(text: &str, name: &str) -> Option<f64> {
     text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
 }

@@ -1,4 +1,4 @@
-//! `squall run`: one run, its verdict, metrics and pictures.
+//! `squall run`: runs a scenario once, prints its verdict and metrics, and optionally writes a report.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -24,7 +24,7 @@ use crate::{atomic_write, campaign, output, pictures, repeatable, unwritten};
 /// Options of `run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Seed [default: the scenario's, else 1]
@@ -33,10 +33,10 @@ pub struct RunArgs {
     /// Write every event to FILE, one JSON object per line
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub trace: Option<PathBuf>,
-    /// Write the record, the pictures and the page to DIR
+    /// Write the run's record, charts and HTML report to DIR
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
-    /// Write the pictures for slides too, to DIR/slides: large texts, light and dark
+    /// Also write charts for slides to DIR/slides, with large text, in light and dark themes
     #[arg(long, requires = "out")]
     pub slides: bool,
     /// Print one JSON document
@@ -48,12 +48,14 @@ pub struct RunArgs {
     /// Run twice and compare the runs event by event
     #[arg(long)]
     pub check_determinism: bool,
-    /// Stop the run after this much wall-clock time, as in 10min; its verdict is then `unknown`. --out keeps what it has by then
+    /// Stop the run after this much wall-clock time, as in 10min; its verdict is then `unknown`. --out still writes the
+    /// partial results
     #[arg(long, value_name = "TIME", conflicts_with = "trace")]
     pub max_time: Option<Span>,
 }
 
-/// Says what of a scenario did not apply. A kept run is about its faults, so those that never struck count too.
+/// Warns about parts of the scenario that had no effect. For a scenario with a fixed seed, such as a capsule, this
+/// includes faults that were never injected.
 fn tell_missing(loaded: &Loaded, outcome: &Outcome) {
     let idle = if loaded.seed.is_some() { outcome.idle_faults(loaded) } else { Vec::new() };
     outcome.unapplied(loaded).iter().chain(&idle).for_each(|why| say!("squall: {why}"));
@@ -70,7 +72,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, Trouble> {
     {
         return Ok(code);
     }
-    // Held to the end: nobody else writes there meanwhile.
+    // Hold the folder's lock until the command ends, so that no other process writes to it.
     let folder = campaign::folder_of(args.out.as_deref(), None)?;
     let out = folder.as_ref().map(Folder::path);
     #[expect(clippy::disallowed_methods, reason = "wall-clock figures go to standard error only")]
@@ -84,7 +86,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, Trouble> {
     let wall = started.elapsed().as_secs_f64();
     let simulated = outcome.record.ended.as_secs_f64();
     let pace = simulated / wall.max(1e-9);
-    // Where the clock ended it, how far it came is left out: that might be another on each machine.
+    // A run stopped by the wall clock reports no events, because its progress depends on the machine.
     if outcome.record.events > 0 {
         say!(
             "squall: {simulated:.1} s simulated in {wall:.3} s ({pace:.0} times real time), including checks"
@@ -129,7 +131,7 @@ fn traced(loaded: &Loaded, seed: u64, path: &Path) -> Option<Outcome> {
     outcome
 }
 
-/// The run's document, with its error budgets if the scenario has objectives.
+/// Returns the run's JSON document, with error budgets if the scenario has objectives.
 fn document(loaded: &Loaded, outcome: &Outcome) -> serde_json::Value {
     let mut document = outcome.to_json();
     let budgets = objectives(&loaded.scenario, &outcome.record);
@@ -139,7 +141,7 @@ fn document(loaded: &Loaded, outcome: &Outcome) -> serde_json::Value {
     document
 }
 
-/// What ends the run from outside: `--max-time`, and Ctrl-C where there is a folder for what the run has by then.
+/// Returns the run's external stop conditions: `--max-time`, and Ctrl-C if `--out` can store the partial run.
 fn ends(args: &RunArgs) -> Result<Ends, Trouble> {
     let stop = match args.out {
         Some(_) => Some(on_ctrl_c_saying("writing the run so far")?),
@@ -148,7 +150,7 @@ fn ends(args: &RunArgs) -> Result<Ends, Trouble> {
     Ok(Ends { longest: args.max_time.map(|longest| Duration::from_nanos(longest.0)), stop })
 }
 
-/// How far a run came that was ended from outside, and where that is kept.
+/// Formats how far an interrupted run got, and where its partial results are stored.
 fn reached(part: &Part, out: Option<&Path>) -> String {
     let at = part.outcome.record.ended.as_secs_f64();
     let events = part.loaded.scenario.run.limits.events.unwrap_or(0);
@@ -159,7 +161,7 @@ fn reached(part: &Part, out: Option<&Path>) -> String {
     format!("stopped after {at:.1} s simulated; {kept}, and --max-events {events} repeats it")
 }
 
-/// The names of the files that were written, the page last.
+/// Formats the list of written files, with the report page last.
 fn pictures_line(written: &[PathBuf], dir: &Path) -> String {
     let names: Vec<String> = written.iter().skip(1).map(|path| path.display().to_string()).collect_vec();
     let page = dir.join(PAGE);

@@ -1,29 +1,30 @@
-//! The messages among some events as a diagram for the terminal: a column for each node and client, time downwards.
+//! Renders messages as a text sequence diagram: a column for each node and client, with time running downward.
 
 use scenarios::plain::{shortened, visible};
 use scenarios::sim_core::lists::CollectVec as _;
 use scenarios::sim_core::trace::Line;
 
-/// More columns are no diagram that a person reads.
+/// Maximum number of columns. With more participants, no diagram is drawn.
 const COLUMNS_MAX: usize = 12;
-/// Characters of a label that are shown.
+/// Maximum label length in characters.
 const LABEL_MAX: usize = 60;
 
-/// A line with its place in the diagram.
+/// A trace line with its row type and column.
 struct Event<'l> {
     line: &'l Line,
     row: Row,
-    /// Where it happens. The end of an operation has no place of its own: its client is who the reply went to.
+    /// The node or client in whose column the event appears. For a completed operation, this is the recipient of the
+    /// reply.
     who: &'l str,
 }
 
-/// What a line is in the diagram.
+/// How a trace line is drawn in the diagram.
 enum Row {
-    /// A message arrives at its receiver, or is lost on its way.
+    /// An arrow for a delivered or lost message.
     Message { lost: bool },
-    /// Something happens at one place.
+    /// A local event at one node.
     Note,
-    /// Something happens to all.
+    /// A fault or heal, drawn across all columns.
     Fault,
 }
 
@@ -41,7 +42,7 @@ fn row(line: &Line, who: &str) -> Option<Row> {
     }
 }
 
-/// The diagram; `None` where no message is among the events, or too many take part.
+/// Renders the diagram. Returns `None` if there are fewer than 2 or more than `COLUMNS_MAX` participants.
 pub fn diagram(lines: &[Line]) -> Option<String> {
     let events: Vec<Event<'_>> = lines
         .iter()
@@ -86,12 +87,12 @@ pub fn diagram(lines: &[Line]) -> Option<String> {
     Some(text)
 }
 
-/// A row without a message.
+/// Renders a row without an arrow, using `sign(column)` as each column's character.
 fn lanes(count: usize, width: usize, sign: impl Fn(usize) -> char) -> String {
     (0..count).map(|place| format!("{:<width$}", sign(place))).collect()
 }
 
-/// A row with an arrow from one column to another. A lost message ends before its receiver.
+/// Renders a row with an arrow between two columns. A lost message ends in `×`.
 fn arrow((from, to): (usize, usize), lost: bool, count: usize, width: usize) -> String {
     let mut signs: Vec<char> = lanes(count, width, |_| '│').chars().collect_vec();
     let (first, last) = (from.min(to) * width, from.max(to) * width);

@@ -10,7 +10,7 @@ use scenarios::run::Record;
 use crate::atomic_write;
 use crate::trouble::Trouble;
 
-/// Writes the figures as CSV files; answers what was written, nothing without services.
+/// Writes the service metrics as CSV files and returns their paths. Writes nothing if the run has no services.
 pub fn write(loaded: &Loaded, record: &Record, dir: &Path) -> Result<Vec<PathBuf>, Trouble> {
     if figures(record).is_none() {
         return Ok(Vec::new());

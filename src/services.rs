@@ -8,16 +8,16 @@ use scenarios::sim_core::number::{number, percent_fixed};
 use crate::table::Column::{Left, Right};
 use crate::table::Table;
 
-/// At most this many parts of the critical path are listed.
+/// Maximum number of critical path segments listed.
 const PARTS_SHOWN: usize = 8;
 
-/// The figures in words; empty without services.
+/// Formats the service, edge and critical path tables. Empty if the run has no services.
 pub fn summary(outcome: &Outcome) -> String {
     figures(&outcome.record)
         .map_or_else(String::new, |figures| [services(&figures), edges(&figures), path(&figures)].concat())
 }
 
-/// Whether a metric is in the tables already.
+/// Returns true if the service tables already show this metric.
 pub fn in_tables(metric: &str) -> bool {
     let Some(name) = metric.strip_prefix("measure_") else { return false };
     let known = |start: &str| name.strip_prefix(start).is_some_and(|rest| rest.starts_with('_'));
@@ -67,7 +67,7 @@ fn services(figures: &Figures) -> String {
     format!("\nservices (p50 and p99: median window and worst window)\n{}", table(&rows))
 }
 
-/// So many of so many in per cent; of none there is no share.
+/// Formats `some / all` as a percentage, or `–` if `all` is 0.
 fn share(some: i64, all: i64) -> String {
     if all > 0 { percent_fixed(some as f64 / all as f64, 2) } else { "–".into() }
 }
@@ -104,7 +104,7 @@ fn path(figures: &Figures) -> String {
     format!("\ncritical path of {traces} traces: {}\n", parts.join(", "))
 }
 
-/// Columns as wide as they need: the first to the left, the others to the right.
+/// Formats rows as aligned columns: the first left-aligned, the rest right-aligned.
 fn table(rows: &[Vec<String>]) -> String {
     let mut table = Table::new(2, &[Left(0), Right(0)]);
     rows.iter().for_each(|row| table.row(row));

@@ -1,4 +1,4 @@
-//! `squall shrink`: the smallest scenario that still fails the same check.
+//! `squall shrink`: reduces a failing run to the smallest scenario that still fails the same check.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ use crate::{atomic_write, output, repeatable, unwritten};
 /// Options of `shrink`.
 #[derive(Debug, Args)]
 pub struct ShrinkArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Seed that fails [default: the scenario's, else 1]
@@ -49,10 +49,11 @@ pub struct ShrinkArgs {
     pub jobs: usize,
 }
 
-/// The share of the time that has usually passed when each step begins; 0 where that varies too much to tell.
+/// Typical fraction of the total time elapsed at the start of each shrink step, for estimating the time left. 0 means
+/// that it varies too much.
 const DONE: [f64; STEPS.len()] = [0.0, 0.0, 0.0, 0.65, 0.9];
 
-/// Makes a failing run small.
+/// Runs `squall shrink`.
 pub fn run(args: &ShrinkArgs) -> Result<ExitCode, Trouble> {
     let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.unwrap_or(loaded.seed());
@@ -97,7 +98,8 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, Trouble> {
     Ok(if shrunk.is_stopped { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
-/// Whether a capsule may be written there: into a folder that exists, and over no file but a capsule.
+/// Checks that a capsule can be written to `path`: its folder must exist, and an existing file must be empty or a
+/// capsule.
 fn may_write(path: &Path) -> Result<(), Trouble> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     if folder.is_some_and(|folder| !folder.is_dir()) {
@@ -109,14 +111,14 @@ fn may_write(path: &Path) -> Result<(), Trouble> {
     }
     match std::fs::read(path) {
         Ok(found) if !found.is_empty() && !Capsule::is_capsule(&String::from_utf8_lossy(&found)) => {
-            let why = "this file is no capsule; choose another name";
+            let why = "this file is not a capsule; choose another name";
             Err(cannot(format!("{}: {why}", visible(&path.display().to_string()))))
         }
         _ => Ok(()),
     }
 }
 
-/// A scenario on the way, by what a person has to read.
+/// Summarizes a scenario's size for progress messages: nodes, operations, faults and duration.
 fn words(scenario: &Scenario) -> String {
     let steps = scenario.clients.iter().map(|group| match &group.load {
         Load::Script(steps) => Some(steps.len()),
@@ -134,7 +136,7 @@ fn words(scenario: &Scenario) -> String {
     )
 }
 
-/// What a run has of everything, by name.
+/// Returns the components of a run's size, with their labels.
 fn parts(size: &Size) -> [(&'static str, u64); 5] {
     [
         ("nodes", u64::from(size.nodes)),
@@ -164,7 +166,7 @@ fn document(shrunk: &Shrunk, text: &str) -> serde_json::Value {
     })
 }
 
-/// A regression test: it fails until the check holds.
+/// Generates the Rust source of a regression test, which fails until the check passes.
 fn test(shrunk: &Shrunk, capsule: &str) -> String {
     let detail = shrunk.outcome.checks.iter().find(|check| check.name == shrunk.check);
     let detail =
@@ -176,7 +178,7 @@ fn test(shrunk: &Shrunk, capsule: &str) -> String {
         .map(|c| if c.is_ascii_alphanumeric() { c } else { '_' })
         .collect();
     let (seed, model) = (shrunk.capsule.seed, shrunk.capsule.loaded.scenario.model.type_path());
-    // The comment says how to replay a file.
+    // Drop the capsule's header comment, which only explains how to replay the file.
     let capsule: String =
         capsule.lines().skip_while(|line| line.starts_with("//")).map(|line| format!("{line}\n")).collect();
     let mut hashes = "#".to_string();

@@ -1,4 +1,5 @@
-//! Ctrl-C, and SIGTERM, with which schedulers end a job: the first ends with what is finished, the second at once.
+//! Handles Ctrl-C and SIGTERM, which schedulers send to end a job. The first signal stops gracefully with the results
+//! so far; the second exits immediately.
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,12 +10,12 @@ pub use scenarios::panics::quietly;
 
 static STOP: AtomicBool = AtomicBool::new(false);
 
-/// Listens for Ctrl-C from now on; answers the flag that it sets.
+/// Installs the signal handler and returns the flag that it sets.
 pub fn on_ctrl_c() -> Result<&'static AtomicBool, Trouble> {
     on_ctrl_c_saying("finishing the current runs")
 }
 
-/// The same with another word on what the first does.
+/// Like `on_ctrl_c`, but prints `what` on the first signal.
 pub fn on_ctrl_c_saying(what: &'static str) -> Result<&'static AtomicBool, Trouble> {
     ctrlc::set_handler(move || {
         if STOP.swap(true, Ordering::Relaxed) {
@@ -26,14 +27,14 @@ pub fn on_ctrl_c_saying(what: &'static str) -> Result<&'static AtomicBool, Troub
     Ok(&STOP)
 }
 
-/// The exit code of what was stopped before its end: what was wanted did not come.
+/// Prints how to resume an interrupted command, and returns exit code 1.
 pub fn stopped_code() -> ExitCode {
     say!("squall: stopped early; with --out, the same command resumes from here");
     ExitCode::from(1)
 }
 
-/// The exit code of a shard. A finding is success: a scheduler must not take it for a failure of the machine and try again.
-/// A shard that was stopped before its end is none, and is to be tried again.
+/// Returns a shard's exit code. A failed check counts as success, so that the scheduler does not retry the shard. An
+/// interrupted shard fails, so that it is retried.
 pub fn shard_code(stopped: bool) -> ExitCode {
     if stopped { stopped_code() } else { ExitCode::SUCCESS }
 }

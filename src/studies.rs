@@ -16,7 +16,7 @@ use scenarios::{Loaded, program};
 
 use crate::trouble::Trouble;
 
-/// Writes an exploration's pictures into a directory.
+/// Writes an exploration's charts and report to `dir`.
 pub fn write_exploration(loaded: &Loaded, found: &Exploration, dir: &Path) -> Result<(), Trouble> {
     let finished = found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect_vec();
     let metric = |name: &String| {
@@ -50,7 +50,7 @@ pub fn write_exploration(loaded: &Loaded, found: &Exploration, dir: &Path) -> Re
     Ok(())
 }
 
-/// Writes a comparison's pictures into a directory, those for slides too if they are asked for.
+/// Writes a comparison's charts and report to `dir`, and also slides if `slides` is set.
 pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<(), Trouble> {
     let phases = crate::phases::table(found);
     let metric = |(name, metric): (&String, &MetricComparison)| {
@@ -100,20 +100,20 @@ pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<
     Ok(())
 }
 
-/// The sentences with the last, which is the answer, first.
+/// Moves the last conclusion, which is the recommendation, to the front.
 fn answer_first(conclusions: &[String]) -> Vec<String> {
     let (others, answer) = conclusions.split_at(conclusions.len().saturating_sub(1));
     answer.iter().chain(others).cloned().collect_vec()
 }
 
-/// What a page was made from: the seeds, and the version of the program.
+/// Formats a comparison's provenance: the seed range and squall's version.
 fn origin(found: &Comparison) -> String {
     let seeds = found.seeds.first().zip(found.seeds.last());
     let seeds = seeds.map_or(String::new(), |(first, last)| format!("seeds {first} to {last} · "));
     format!("{seeds}squall {}", env!("CARGO_PKG_VERSION"))
 }
 
-/// Writes a sweep's pictures and page into a directory.
+/// Writes a sweep's charts and report to `dir`.
 pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), Trouble> {
     let metrics = plan.metrics();
     let point = |own: &scenarios::sweep::verdict::PointResult| reports::SweepPoint {
@@ -167,7 +167,7 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), Trouble
     Ok(())
 }
 
-/// Writes the stability map and its page into a directory.
+/// Writes a metastability search's stability map and report to `dir`.
 pub fn write_metastable(setup: &Setup, found: &Map, dir: &Path) -> Result<(), Trouble> {
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
@@ -211,7 +211,7 @@ pub fn write_metastable(setup: &Setup, found: &Map, dir: &Path) -> Result<(), Tr
     Ok(())
 }
 
-/// A region as a word.
+/// Returns the display name of a load region.
 pub fn region_word(region: Region) -> &'static str {
     match region {
         Region::Stable => "stable",

@@ -1,4 +1,5 @@
-//! A run in words, a screen long: what happened, what to look for and to change next, the verdict, the faults, the figures.
+//! Formats the one-screen terminal summary of a run: key moments, the scenario's hints, the verdict, faults and
+//! metrics.
 
 use std::fmt::Write as _;
 
@@ -19,28 +20,28 @@ use crate::table::Column::{Left, Right};
 use crate::table::Table;
 use crate::{budgets, phrases, services};
 
-/// What is told besides the run.
+/// Options for a run's summary.
 pub struct Told {
-    /// Whether two runs were compared, and were equal.
+    /// True if `--check-determinism` ran the scenario twice with identical results.
     pub compared: bool,
-    /// Whether all metrics are listed.
+    /// List all metrics instead of only the main ones.
     pub all_metrics: bool,
 }
 
-/// The run in words.
+/// Formats a run's summary for the terminal.
 pub fn summary(loaded: &Loaded, outcome: &Outcome, told: &Told) -> String {
     let colour = colour::is_enabled();
     let seed = outcome.record.seed;
     let opening = loaded.opening();
     let mut text = format!("{} · seed {seed}\n{}\n", loaded.name, loaded.scenario.about.trim());
     text.push_str(&happened(outcome));
-    // What a file says of itself may not hold once it is changed.
+    // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.
     if !loaded.changed {
         text.push_str(&next(loaded, &opening, Some(seed).filter(|seed| *seed != loaded.seed())));
     }
     let word = verdict_word(outcome.verdict(), colour);
     let expected = match outcome.verdict() {
-        // A mark that one run lacks, or a model without invariants.
+        // For example, a mark was not reached in this run, or the model has no invariants.
         "unknown" if outcome.as_expected => "no check failed".to_string(),
         _ => outcome.seldom_passed(loaded).unwrap_or_else(|| loaded.expectation(outcome.as_expected)),
     };
@@ -72,7 +73,8 @@ pub fn summary(loaded: &Loaded, outcome: &Outcome, told: &Told) -> String {
     if !marks.is_empty() {
         let _ = writeln!(text, "\nmarks        {}", marks.join(", "));
     }
-    // Of a run that the clock ended there is only the part in its folder, which names itself.
+    // A run stopped by the wall clock has no reproducible fingerprint. Its partial run in `--out` has its own replay
+    // command.
     if outcome.record.events == 0 {
         return text;
     }
@@ -84,7 +86,7 @@ pub fn summary(loaded: &Loaded, outcome: &Outcome, told: &Told) -> String {
     text
 }
 
-/// What happened, in a sentence and a few moments.
+/// Formats the run's one-sentence summary and key moments.
 fn happened(outcome: &Outcome) -> String {
     let finding = |check: &CheckResult| Finding {
         check: check.name.clone(),
@@ -103,11 +105,11 @@ fn happened(outcome: &Outcome) -> String {
     format!("\n{}\n{}", phrases::wrapped(&story.sentence, ""), moments.render())
 }
 
-/// What the file's comment says to look for, and to change next.
+/// Formats the "look for" and "change next" hints from the scenario's header comment.
 fn next(loaded: &Loaded, opening: &Opening, seed: Option<u64>) -> String {
     let mut text = String::new();
     if !opening.look_for.is_empty() {
-        // The text has times and figures of the scenario's own seed.
+        // The hint quotes times and values from the scenario's default seed, so name that seed if another was used.
         let of = seed.map_or_else(String::new, |_| format!(" (with seed {})", loaded.seed()));
         text.push_str(&format!("\nlook for{of}\n{}\n", phrases::wrapped(&opening.look_for, "  ")));
     }
@@ -124,7 +126,7 @@ fn next(loaded: &Loaded, opening: &Opening, seed: Option<u64>) -> String {
     text
 }
 
-/// A violation told.
+/// Formats a violation's headline and step-by-step explanation.
 fn violation(witness: &Witness) -> String {
     let mut text = format!("\n{}: {}\n", witness.anomaly, witness.headline);
     for step in &witness.story {

@@ -7,7 +7,7 @@ use scenarios::sim_core::number::moment;
 
 use crate::table;
 
-/// How many faults are listed before the rest is only counted.
+/// Maximum number of faults listed. The rest are only counted.
 const FAULTS_SHOWN: usize = 12;
 
 /// The first faults with their times, and a count of the others.
@@ -42,7 +42,7 @@ pub fn faults(outcome: &Outcome) -> String {
     format!("\nfaults\n{}{more}{missed}", table::pairs(2, &listed))
 }
 
-/// How often each kind of fault struck, the most frequent first.
+/// Formats the number of injections of each fault kind, most frequent first.
 fn by_kind(faults: &[Injection]) -> String {
     let mut kinds: IndexMap<&str, usize> = IndexMap::new();
     faults.iter().for_each(|fault| *kinds.entry(&fault.fault).or_default() += 1);

@@ -11,7 +11,7 @@ use scenarios::sim_core::number::{moment, number};
 
 use crate::{phrases, services, table};
 
-/// The figures that every reader wants.
+/// Metrics that the summary shows by default.
 const HEADLINES: [&str; 11] = [
     "operations",
     "availability",
@@ -26,7 +26,7 @@ const HEADLINES: [&str; 11] = [
     "recovery_time_ms",
 ];
 
-/// Metrics of work that is lost or left over, which no summary omits. `<…>` stands for a part that varies.
+/// Metrics of lost or unfinished work, which the summary always shows if nonzero. `<…>` is a wildcard.
 const WARNINGS: [&str; 8] = [
     "lost_writes",
     "jobs_lost",
@@ -50,7 +50,8 @@ pub fn metrics(loaded: &Loaded, outcome: &Outcome, opening: &Opening, show_all: 
     metric_table(outcome, |name| is_shown(name) || is_resolution(name)) + &steady(outcome)
 }
 
-/// Whether a metric is told unasked: a headline, a warning, or what the scenario judges or tells to look for.
+/// Returns true if a metric is shown without `--metrics`: it is in `HEADLINES` or `WARNINGS`, or the scenario's checks
+/// or hints mention it.
 fn is_told(name: &str, loaded: &Loaded, opening: &Opening) -> bool {
     let judged = |check: &CheckSpec| check.name().split(' ').any(|word| word == name);
     HEADLINES.contains(&name)
@@ -86,7 +87,7 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
 }
 
-/// Whether one mean describes the latencies of a run.
+/// Formats the steady-state mean latency, or a notice that latency was still drifting at the end of the run.
 fn steady(outcome: &Outcome) -> String {
     match course(&outcome.record) {
         Some(Course::Steady { from, mean_ms, half_width_ms }) => {

@@ -1,4 +1,4 @@
-//! `squall sweep`: one scenario at many points of its parameters' space.
+//! `squall sweep`: runs one scenario at many points in its parameter space.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -27,16 +27,17 @@ use crate::{campaign, output, repeatable, studies};
 /// Options of `sweep`.
 #[derive(Debug, Args)]
 pub struct SweepArgs {
-    /// The scenario.
+    /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
-    /// Field with a range, as in path=5ms..50ms, or with a list of values. :7 sets seven levels, :log a logarithmic scale
+    /// Field to vary, with a range, as in path=5ms..50ms, or a list of values. Append :7 for seven levels, or :log for
+    /// a logarithmic scale
     #[arg(long, value_name = "PATH=LOW..HIGH|V1,V2,…", required = true, add = crate::complete::fields())]
     pub vary: Vec<Parameter>,
     /// Number of points in a Latin hypercube [default: the full grid]
     #[arg(long, value_name = "POINTS", value_parser = clap::value_parser!(u32).range(2..=1000))]
     pub latin: Option<u32>,
-    /// Seed of the hypercube
+    /// Random seed for sampling the Latin hypercube
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub design_seed: u64,
     /// Additional metrics to report. least:NAME and most:NAME mean --minimize and --maximize, if neither is given
@@ -69,7 +70,7 @@ pub struct SweepArgs {
     /// Run shard I of N, counted from 0; `squall merge` combines the shards. Exits 0 even if a check fails
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with_all = ["halving", "confirm"])]
     pub shard: Option<Part>,
-    /// Store finished runs, the result and the pictures in DIR; an interrupted sweep resumes from there
+    /// Store finished runs, the result and the charts in DIR; an interrupted sweep resumes from there
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Print one JSON document
@@ -77,7 +78,7 @@ pub struct SweepArgs {
     pub json: bool,
 }
 
-/// Sweeps a scenario.
+/// Runs `squall sweep`.
 pub fn sweep(args: &SweepArgs) -> Result<ExitCode, Trouble> {
     let plan = plan(args)?;
     if let Some(code) = repeatable::sample(plan.candidates.iter().map(|own| &own.loaded), plan.seeds.start) {
@@ -108,8 +109,8 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, Trouble> {
     Ok(code(&plan, &found, &worlds))
 }
 
-/// 3 where a world panicked; 1 where an objective was given and no point keeps the bounds, the best that does fails its
-/// checks in some worlds, or worlds are missing.
+/// Returns the exit code: 3 if a run panicked. 1 if runs are missing, no point meets the bounds, or the best point had
+/// unexpected results.
 pub fn code(plan: &Plan, found: &Sweep, worlds: &Worlds) -> ExitCode {
     if let Some(code) = campaign::cut_short(&plan.candidates, worlds) {
         return code;
@@ -122,16 +123,17 @@ pub fn code(plan: &Plan, found: &Sweep, worlds: &Worlds) -> ExitCode {
     ExitCode::from(u8::from(nothing || unsound))
 }
 
-/// Even where the best wins all of them, fewer worlds say nothing for sure.
+/// Minimum seeds for `--confirm`. With fewer, even winning on every seed is not statistically significant.
 const CONFIRM_MIN: u64 = 6;
 
-/// The metric of `least:NAME` or `most:NAME`, and whether it is the first; one without a direction as it is.
+/// Splits `least:NAME` or `most:NAME` into the name and whether to minimize. The flag is `None` without a prefix.
 fn directed(text: &str) -> (&str, Option<bool>) {
     let least = text.strip_prefix("least:").map(|name| (name, Some(true)));
     least.or(text.strip_prefix("most:").map(|name| (name, Some(false)))).unwrap_or((text, None))
 }
 
-/// What the best point has least or most of. A metric with a direction says it as `--minimize` and `--maximize` do.
+/// Returns the sweep's objective, from `--minimize`, `--maximize`, or the first `--metric` with a `least:` or `most:`
+/// prefix.
 fn objective(args: &SweepArgs) -> Result<Option<Objective>, Trouble> {
     let of = |metric: &str, minimize| Some(Objective { metric: metric.to_string(), minimize });
     for (option, text, minimize) in
@@ -150,7 +152,7 @@ fn objective(args: &SweepArgs) -> Result<Option<Objective>, Trouble> {
     Ok(all.find_map(|(metric, said)| of(metric, said?)))
 }
 
-/// How many runs a sweep has, and the hashes of its points.
+/// Returns the sweep's total number of runs and the scenario hash of each point.
 pub fn planned(args: &SweepArgs) -> Result<(u64, Vec<String>), Trouble> {
     let plan = plan(args)?;
     Ok(campaign::extent(&plan.candidates, &plan.seeds))
@@ -190,18 +192,18 @@ fn plan(args: &SweepArgs) -> Result<Plan, Trouble> {
     Ok(plan)
 }
 
-/// Writes the document, the pictures and the page of a sweep into a folder.
+/// Writes `sweep.json` and the sweep's report to `folder`.
 pub fn write_result(folder: &Folder, plan: &Plan, found: &Sweep) -> Result<(), Trouble> {
     folder.write("sweep.json", format!("{:#}\n", found.to_json(plan)).as_bytes())?;
     studies::write_sweep(plan, found, folder.path())
 }
 
-/// Prints a sweep, in words or as a document.
+/// Prints a sweep as text or JSON.
 pub fn print(plan: &Plan, found: &Sweep, json: bool) -> Result<(), Trouble> {
     if json { output::print_json(&found.to_json(plan)) } else { output::print(&summary(plan, found)) }
 }
 
-/// How many points are listed before the rest is only counted.
+/// Maximum number of points listed. The rest are only counted.
 const POINTS_SHOWN: usize = 40;
 
 /// A row for each of the first points: its runs, its metrics, and remarks.

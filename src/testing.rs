@@ -1,4 +1,5 @@
-//! Scenarios in `cargo test`: many seeds in parallel, and a failure that says what happened and how to see it again.
+//! Runs scenarios in `cargo test`, with many seeds in parallel. A failure explains what happened and how to reproduce
+//! it.
 //!
 //! ```ignore
 //! #[test]
@@ -7,11 +8,11 @@
 //! }
 //! ```
 //!
-//! A failure prints the seed, the node, the simulated time and the witness. `SQUALL_SEED=4711 cargo test` runs that seed
-//! alone. The failing run is kept beside the scenario, in `failover.capsules`: from then on, it runs before all others.
+//! A failure prints the seed, the node, the simulated time and the witness. `SQUALL_SEED=4711 cargo test` runs only
+//! that seed. The failing run is saved next to the scenario, in `failover.capsules`, and later tests run it first.
 //!
-//! Panics in nodes are failures too, grouped by source line. A test also repeats its first seed and each finding, and fails if
-//! the model is not deterministic.
+//! Panics in nodes are failures too, grouped by source line. A test also reruns its first seed and each failure, and
+//! fails if the model is not deterministic.
 
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
@@ -35,22 +36,23 @@ use scenarios::{Loaded, Scenario, registry};
 use crate::hunt::outdated;
 use crate::repeatable::{Finding, findings};
 
-/// The variable that names the only seed to run.
+/// Environment variable that restricts tests to a single seed.
 const SEED: &str = "SQUALL_SEED";
 
-/// Runs a scenario file with the seeds 1 to `seeds`, after `overrides` such as `cluster.nodes=5`. `M` is the model of this
-/// crate that the file names. A relative path begins at the crate's root.
+/// Runs a scenario file with seeds 1 to `seeds`, after applying `overrides` such as `cluster.nodes=5`. `M` is the
+/// custom model that the file uses. A relative path is resolved from the crate's root.
 ///
-/// Without overrides, the runs in the file beside the scenario come first, and a new failure is added to them.
+/// Without overrides, the regression runs saved next to the scenario run first, and new failures are added to them.
 ///
 /// # Panics
-/// The file cannot be read, the model is not deterministic, a kept run still fails, or the results are not those that the scenario expects.
+/// Panics if the file cannot be read, the model is not deterministic, a saved run still fails, or the results differ
+/// from the scenario's expectation.
 pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Exploration {
     registry::add::<M>();
     let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect_vec();
     let loaded = scenarios::load(scenario, &overrides).unwrap_or_else(|why| panic!("{why}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
-    // Who asks for one seed wants no other run.
+    // Skip the saved regression runs if a single seed was requested.
     let kept = if only_seed().is_some() { Ok(None) } else { Regressions::beside(&loaded) };
     let kept = kept.unwrap_or_else(|why| panic!("{why}"));
     let repeated = kept.as_ref().map(Regressions::repeat).unwrap_or_default();
@@ -61,10 +63,11 @@ pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Explor
     judged(&loaded, seeds, kept)
 }
 
-/// The same for a scenario built in code. `name` is what messages call it.
+/// Like `check`, for a scenario built in code. `name` identifies the scenario in messages.
 ///
 /// # Panics
-/// The scenario is invalid, the model is not deterministic, or the results are not those that it expects.
+/// Panics if the scenario is invalid, the model is not deterministic, or the results differ from the scenario's
+/// expectation.
 pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> Exploration {
     registry::add::<M>();
     let loaded = Loaded::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|why| panic!("{why}"));
@@ -72,10 +75,10 @@ pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> 
     judged(&loaded, seeds, None)
 }
 
-/// Repeats the run in a capsule's text. `squall shrink --test` prints a test that calls it.
+/// Replays the run stored in a capsule's text. `squall shrink --test` generates tests that call this function.
 ///
 /// # Panics
-/// The text cannot be read, the model is not deterministic, the run panics, or the capsule's check fails.
+/// Panics if the text is invalid, the model is not deterministic, the run panics, or the capsule's check fails.
 pub fn check_capsule<M: Model>(text: &str) {
     registry::add::<M>();
     let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|why| panic!("{why}"));
@@ -102,7 +105,7 @@ fn judged(loaded: &Loaded, seeds: u64, kept: Option<Regressions>) -> Exploration
     found
 }
 
-/// Keeps the first run of each failure that the scenario does not expect, and returns a line about each.
+/// Saves the first run of each unexpected failure as a regression run. Returns a line of text for each.
 fn keep(mut kept: Regressions, loaded: &Loaded, findings: &[Finding]) -> String {
     let expected = match &loaded.scenario.expect {
         Expect::Violates { check, .. } => Some(check),
@@ -117,7 +120,7 @@ fn keep(mut kept: Regressions, loaded: &Loaded, findings: &[Finding]) -> String 
     lines.collect()
 }
 
-/// A kept run that fails again.
+/// Formats the panic message for a saved regression run that still fails.
 fn still(loaded: &Loaded, failing: &Failing) -> String {
     let (name, seed) = (&failing.name, failing.capsule.seed);
     format!(
@@ -130,7 +133,7 @@ fn still(loaded: &Loaded, failing: &Failing) -> String {
     )
 }
 
-/// How a run fails, in full.
+/// Formats the full details of a capsule's failure.
 fn told(capsule: &Capsule, failure: &Failure) -> String {
     match failure {
         Failure::Check(outcome) => failed(outcome),
@@ -138,20 +141,20 @@ fn told(capsule: &Capsule, failure: &Failure) -> String {
     }
 }
 
-/// The seed that the environment asks for.
+/// Returns the seed set in `SQUALL_SEED`, if any.
 fn only_seed() -> Option<u64> {
     #[expect(clippy::disallowed_methods, reason = "chooses the seed of a test, which its failure prints")]
     let text = std::env::var(SEED).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{SEED}: expected a number, found \"{text}\"")))
 }
 
-/// Seeds that are listed before the rest is only counted.
+/// Maximum number of failing seeds listed.
 const SEEDS_SHOWN: usize = 10;
 
-/// Lines of a witness that are shown, from its end, where the conclusion is.
+/// Maximum number of witness lines shown. The last lines are kept, because they contain the conclusion.
 const STORY_LINES: usize = 15;
 
-/// What failed: all seeds in a line, and the first in full.
+/// Formats a test failure: the failing seeds on one line, then the first one in detail.
 fn report(loaded: &Loaded, found: &Exploration, findings: &[Finding]) -> String {
     let strange = |run: &&SeedRun| {
         run.result.as_ref().map_or(true, |summary| !summary.as_expected || found.runs.len() == 1)
@@ -181,7 +184,7 @@ fn report(loaded: &Loaded, found: &Exploration, findings: &[Finding]) -> String 
     text
 }
 
-/// The checks that did not pass, each with its place and its witness.
+/// Formats each check that did not pass, with its time, node and witness.
 fn failed(outcome: &Outcome) -> String {
     if let Some(panic) = outcome.checks.iter().find(|check| check.name == panics::CHECK) {
         return format!("  panic at {}\n", panic.detail);
@@ -200,7 +203,7 @@ fn failed(outcome: &Outcome) -> String {
     text
 }
 
-/// Where a check failed: the node and the time of the violation, or of the last reply in the witness.
+/// Formats the time and node of a check's failure, from the witness's last reply or else from the property violation.
 fn place(outcome: &Outcome, check: &CheckResult) -> String {
     let Verdict::Fail(witness) = &check.verdict else { return String::new() };
     let record = &outcome.record;

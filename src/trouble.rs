@@ -5,15 +5,15 @@ use std::process::ExitCode;
 
 use scenarios::{ScenarioError, program};
 
-/// Why a command ends without a result.
+/// An error that stops a command before it has a result.
 #[derive(Debug)]
 pub enum Trouble {
-    /// It cannot run: exit code 2.
+    /// The command cannot run; exits with code 2.
     CannotRun(anyhow::Error),
 }
 
 impl Trouble {
-    /// Prints it, and answers the exit code.
+    /// Prints the error and returns the exit code.
     pub fn report(self) -> ExitCode {
         let Trouble::CannotRun(error) = self;
         say!("squall: {}", crate::usage::explained(&format!("{error:#}")));
@@ -33,12 +33,12 @@ impl From<anyhow::Error> for Trouble {
     }
 }
 
-/// Whose fault a panic is, as far as that can be told.
+/// Returns a phrase that says whose bug a panic is: squall's, or possibly a custom model's.
 pub fn fault() -> &'static str {
     if program() == "squall" { "a fault in squall itself" } else { "a fault in a model or in squall" }
 }
 
-/// A trouble in words.
+/// Creates a command error from a message.
 pub fn cannot(message: impl Display) -> Trouble {
     Trouble::CannotRun(anyhow::anyhow!("{message}"))
 }

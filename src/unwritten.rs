@@ -1,4 +1,5 @@
-//! Files that a command could not write. The command still prints its result; the errors follow it, and the exit code is 2.
+//! Collects errors from writing output files. The command still prints its result, then these errors, and exits with
+//! code 2.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -6,7 +7,7 @@ use crate::trouble::Trouble;
 
 static ERRORS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// The value of a write that succeeded. If it failed, stores the error for [`report`] and returns `None`.
+/// Returns the value of a successful write. On failure, stores the error for [`report`] and returns `None`.
 pub fn defer<T>(written: Result<T, impl Into<Trouble>>) -> Option<T> {
     let Trouble::CannotRun(error) = match written {
         Ok(value) => return Some(value),
@@ -19,7 +20,8 @@ pub fn defer<T>(written: Result<T, impl Into<Trouble>>) -> Option<T> {
     None
 }
 
-/// Like [`defer`], for a check of the path before the work begins: also warns at once, so that the user can interrupt a long job.
+/// Like [`defer`], but also warns immediately. Use it for checks before a long job starts, so that the user can
+/// interrupt the job.
 pub fn defer_and_warn<T>(opened: Result<T, impl Into<Trouble>>) -> Option<T> {
     let opened = opened.map_err(Into::into);
     if let Err(Trouble::CannotRun(error)) = &opened {

@@ -1,4 +1,5 @@
-//! Errors in the command line itself: they name lookalike characters in arguments, and never repeat much of an argument.
+//! Improves command-line error messages: points out Unicode look-alike characters in arguments, and shortens long
+//! quoted arguments.
 
 use std::path::Path;
 
@@ -20,7 +21,8 @@ pub fn parse() -> Cli {
     })
 }
 
-/// An error message, abridged. If it quotes a lookalike character from an argument, a last line names the character.
+/// Shortens an error message. If the message contains a look-alike character from an argument, appends a help line that
+/// names the character.
 pub fn explained(message: &str) -> String {
     let arguments = std::env::args_os().skip(1).filter(|argument| !Path::new(argument).exists());
     let typed: String = arguments.map(|argument| argument.to_string_lossy().into_owned()).collect();

@@ -1,4 +1,4 @@
-//! `squall advise` as its users run it.
+//! End-to-end tests of `squall advise`.
 
 use crate::common::{code, err, folder, json, out, squall};
 
@@ -34,7 +34,7 @@ fn a_starter_file_leads_to_an_answer_and_to_a_comparison() {
     assert!(cheapest.is_some_and(|line| line.contains(label)), "{}{}", out(&compared), err(&compared));
     assert_eq!(document["verification"]["holds"], true);
 
-    // An interrupted study leaves the first lines of its log.
+    // Simulate an interruption by dropping the last five lines of the log.
     let log = std::fs::read_to_string(designs.join("advise.jsonl")).expect("a log");
     let kept: String = log.split_inclusive('\n').take(log.lines().count() - 5).collect();
     std::fs::write(designs.join("advise.jsonl"), kept).expect("a log");

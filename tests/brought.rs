@@ -1,11 +1,11 @@
-//! Files that people bring, as Windows, spreadsheets, editors and scripts save them: the same result, or a message that names the
-//! cause.
+//! Tests of input files saved by Windows, spreadsheets, editors and scripts. Each must give the same result or a
+//! message that names the cause.
 
 use std::path::Path;
 
 use crate::common::{code, err, folder, squall};
 
-/// The same text as others save it, each with a name.
+/// Returns `text` in various encodings and line-ending styles, each with a name.
 fn variants(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let windows = text.replace('\n', "\r\n");
     let wide =
@@ -61,7 +61,7 @@ fn histories_of_other_hands_are_understood_or_refused() {
     std::fs::write(&file, "{:process 0, :type :invoke, :f :read}\n").expect("a file");
     let told = err(&squall(&["run", path(&file)]));
     assert!(told.contains("is a history, not a scenario: squall check"), "{told}");
-    // The first line of our own history is a remark, which tools drop.
+    // The first line of a Squall history is a header comment, which other tools may drop.
     let run =
         squall(&["run", "solo/restart", "--set", "run.duration=100ms", "--out", path(&dir.join("run"))]);
     assert_eq!(code(&run), 0, "{}", err(&run));
@@ -70,7 +70,7 @@ fn histories_of_other_hands_are_understood_or_refused() {
         let (_, unmarked) = text.split_once('\n').expect("a first line");
         assert_eq!(judge(name, unmarked, "key-value").0, 0, "{name}");
     }
-    // Lines by client, with the times of Python's clock or in whole milliseconds.
+    // Lines are grouped by client, with times in fractional seconds (as from Python) or whole milliseconds.
     let event = |process: u8, kind: &str, f: &str, value: &str, time: f64, unit: f64| {
         format!(
             "{{\"process\":{process},\"type\":\"{kind}\",\"f\":\"{f}\",\"value\":{value},\"time\":{}}}\n",
@@ -94,11 +94,11 @@ fn histories_of_other_hands_are_understood_or_refused() {
         "{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":1,\"time\":\"10:00\"}\n",
         "register",
     );
-    assert!(told.contains("times that are no numbers are not used"), "{told}");
-    // Two clients under one number.
+    assert!(told.contains("non-numeric times are not used"), "{told}");
+    // Two clients share one process number.
     let shared = "0 :invoke :write 2\n0 :invoke :read nil\n0 :ok :read 1\n0 :ok :write 2\n";
     let (code, told) = judge("shared.txt", shared, "register");
-    assert!(code == 2 && told.contains("two clients under one number"), "{told}");
+    assert!(code == 2 && told.contains("two clients with the same process number"), "{told}");
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_scenario_and_a_comparison_mean_the_same_in_every_encoding() {
     assert!(told.contains("line 2, column 14: byte 0xE9 is not UTF-8"), "{told}");
 }
 
-/// Users of one service whose arrivals are in a table.
+/// A scenario that replays arrival times from a CSV file.
 const SCENARIO: &str = r#"(about: "a", model: Service(users: (calls: [(to: "f")]),
     services: {"f": (workers: 1, steps: [Work(Fixed("1ms"))])}), cluster: (nodes: 2), network: (),
     clients: [(count: 1, load: ReplayCsv("a.csv"), mix: (operations: [(Invoke(0), 1.0)], keys: 0), routing: Node(0),
@@ -178,7 +178,7 @@ fn arrivals_with_dates_count_from_the_earliest() {
     assert!(found == expected && told.contains("0 s to 2.75 s after 2026-03-01T12:00:00Z"), "{told}");
 }
 
-/// Events by client, with dates that tell their order.
+/// The events are grouped by client, so only their dates give the order.
 #[test]
 fn histories_with_dates_are_ordered_by_them() {
     let file = folder("brought-dated").join("l.jsonl");
@@ -200,7 +200,7 @@ fn histories_with_dates_are_ordered_by_them() {
     assert!(code(&judged) == 0 && err(&judged).contains("ordered by their time"), "{}", err(&judged));
 }
 
-/// A workbook, an archive or a PDF in place of a history, a scenario and a table.
+/// Passes a workbook, an archive or a PDF in place of a history, a scenario or a CSV file.
 #[test]
 fn files_without_text_are_named_with_what_to_do() {
     let dir = folder("brought-binary");

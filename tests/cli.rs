@@ -1,4 +1,4 @@
-//! The command line as its users meet it: exit codes, documents, files, messages.
+//! End-to-end tests of the command line: exit codes, JSON output, files and messages.
 
 use std::path::Path;
 use std::process::Command;
@@ -96,7 +96,7 @@ fn check_replaces_its_own_pictures_and_nobody_elses() {
     }
 }
 
-/// The history of a run is read back to the verdict that the run gave, in both formats, and a violation is drawn.
+/// Checking a run's exported history gives the run's verdict in both formats, and a violation produces a chart.
 #[test]
 fn a_history_that_was_written_is_judged_the_same() {
     for (scenario, exit) in [("raft/minority-partition", 0), ("raft/local-reads", 1)] {
@@ -279,7 +279,7 @@ fn a_reader_that_goes_away_is_no_fault() {
     assert_eq!(code(&output), 0, "{}", err(&output));
 }
 
-/// Names in another letter case, groups, the last part of a name, and directions where a command has options for them.
+/// Covers wrong letter case, group names, partial names, and metric directions in commands that take them as options.
 #[test]
 fn names_are_understood_or_the_nearest_is_named() {
     let sweep = [

@@ -9,7 +9,7 @@ use std::process::{Command, Output};
 
 use crate::common::{code, err, folder, json, squall};
 
-/// Stands for `sbatch`: runs all tasks, the second one twice.
+/// A fake `sbatch` that runs every task, and the second one twice.
 const SBATCH: &str = r#"#!/bin/sh
 last=$(sed -n 's/^#SBATCH --array=0-//p' slurm.sh)
 (for task in $(seq 0 "$last") 1; do
@@ -19,7 +19,7 @@ touch ../running
 echo "7;cluster"
 "#;
 
-/// A folder with an engine, and the words of a command in it.
+/// Installs the fake Slurm commands in `home` and runs `squall` there with `words`.
 fn typed(home: &Path, words: &[&str]) -> Output {
     for (name, text) in [
         ("sbatch", SBATCH),
@@ -70,7 +70,7 @@ fn the_result_is_that_of_one_machine() {
     }
 }
 
-/// The schedule of a cluster with start-up times as measured.
+/// Simulates a cluster's job schedule using measured startup times.
 #[test]
 fn eight_times_the_workers_finish_six_times_as_soon() {
     let until = |workers: u32| {

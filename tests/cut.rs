@@ -1,5 +1,5 @@
-//! Runs that end before their end: by the clock, by Ctrl-C or at a limit. Their folder has what was there, says that it is
-//! not all, and repeats itself.
+//! Tests of runs stopped early by a time limit, Ctrl-C or another limit. The output folder must contain the partial
+//! run, be marked incomplete and be reproducible.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use crate::common::{code, err, folder, squall};
 
-/// Longer than any test.
+/// Arguments for a run too long to finish during a test.
 const LONG: [&str; 4] = ["run", "raft/healthy", "--set", "run.duration=100000s"];
 
 fn text(path: &Path) -> &str {
     path.to_str().expect("a path")
 }
 
-/// The folder has the beginning of the run, and whoever reads it back is told, with the option that ended it.
+/// Asserts that `dir` contains the partial run, and that commands reading it report that `option` cut it short.
 fn is_kept(dir: &Path, option: &str) {
     let record: serde_json::Value =
         serde_json::from_slice(&std::fs::read(dir.join("record.json")).expect("a record"))
@@ -48,7 +48,7 @@ fn the_clock_keeps_what_the_run_has() {
         assert!(err(&output).contains("has the run so far"), "{}", err(&output));
         String::from_utf8(output.stdout).expect("text").replace(text(dir), "")
     };
-    // What is printed does not depend on how fast the machine is.
+    // The output must not depend on machine speed.
     assert_eq!(stopped(&dir), stopped(&folder("cut-clock-again")));
     is_kept(&dir, "--max-time");
 }

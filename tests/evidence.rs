@@ -1,5 +1,5 @@
-//! What checks and metrics say where there is little to see: nothing is no pass, and what is gone is told by the replicas
-//! themselves. Then the guards that let sound scenarios pass and stop others.
+//! Tests of checks and metrics on runs with little evidence: no evidence is not a pass, and data loss is detected from
+//! replica state. Also tests the validation that rejects meaningless scenarios.
 
 use scenarios::checks::services::figures;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -18,7 +18,7 @@ fn words(outcome: &Outcome) -> Vec<(&str, &'static str)> {
     outcome.checks.iter().map(|check| (check.name.as_str(), check.verdict.word())).collect()
 }
 
-/// A thousand acknowledged writes, then every disk is lost, and nobody reads.
+/// A scenario with a thousand acknowledged writes, after which every disk is wiped. No client reads.
 const LOSS: &str = r#"(
     about: "Every disk is lost",
     model: Quorum(n: 3, r: All, w: All),
@@ -86,7 +86,7 @@ fn a_model_without_invariants_has_not_kept_them() {
     assert_eq!((words(&found)[0].1, found.as_expected), ("unknown", true), "{:?}", found.checks);
 }
 
-/// Jobs of two hours behind a topic, asked for within a minute.
+/// A scenario with two-hour jobs behind a topic, all submitted within a minute.
 const JOBS: &str = r#"(
     about: "Long jobs",
     model: Service(
@@ -112,7 +112,7 @@ fn long_jobs_have_their_own_latency_and_rate() {
     let services = figures(&found.record).expect("services").services;
     let worker = services.iter().find(|service| service.name == "worker").expect("a worker");
     assert_eq!(worker.p50_us, Some((7_200_000_000, 7_200_000_000)), "two hours, not 2^32 microseconds");
-    // Four jobs in eight hours, though they were asked for within a minute.
+    // The four jobs take eight hours, although they were submitted within a minute.
     assert_eq!(worker.requests, 4);
     assert!(worker.rate < 5.0 / (6.0 * 3_600.0), "{}", worker.rate);
     assert!(found.metrics["outage_ms_longest"] < 60_000.0, "nobody asked later: {:?}", found.metrics);
@@ -137,7 +137,7 @@ fn guards_know_the_whole_model() {
     }
     let why = may("service/m-m-1", &[busy, "model.Service.services.front.steps=[]"]).expect_err("no work");
     assert!(why.contains("time would not advance"), "{why}");
-    // Clients of all groups are numbered together.
+    // Clients are numbered across all groups.
     let two = "clients=[(count: 1, load: Open(rate: \"1/s\"), mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Own, \
                retry: (timeout: \"1s\", attempts: 1)), (count: 1, load: Open(rate: \"1/s\"), \
                mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Own, retry: (timeout: \"1s\", attempts: 1))]";
@@ -151,14 +151,14 @@ fn guards_know_the_whole_model() {
         Ok(()),
         "the cluster grows with it"
     );
-    // Leaders are elected without clients.
+    // A leadership check is valid without clients.
     assert_eq!(may("raft/healthy", &["clients=[]", "checks=[Steady(3)]"]), Ok(()));
-    // A cluster that an override sets is left as it is.
+    // A cluster size set by an override is not adjusted automatically.
     let why = may("service/m-m-1", &["model.Service.services.front.instances=3", "cluster.nodes=2"]);
     assert!(why.expect_err("2 are too few").contains("this graph has 4 nodes"));
 }
 
-/// A library scenario with these settings and seed, and what its checks say.
+/// Runs a library scenario with overrides and returns each check's name and verdict.
 fn judged(name: &str, seed: u64, set: &[&str]) -> Vec<(String, &'static str)> {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let outcome = run(&load(name, &set).expect(name), seed, &RunOptions::default());
@@ -182,7 +182,7 @@ fn no_effect_is_no_proof_that_none_repeats() {
     assert_eq!(found("network.link.loss=0%"), [("count effect repeated".to_string(), "pass")]);
 }
 
-/// Of a write that was torn by a crash, nobody reads a part as data.
+/// A write torn by a crash must never be read back as data.
 #[test]
 fn a_torn_write_leaves_no_value_that_nobody_wrote() {
     let torn = "faults=[(when: At(\"1s\"), fault: Crash(Torn), lasts: \"100ms\")]";

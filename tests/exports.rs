@@ -14,7 +14,7 @@ fn exported(scenario: &str, format: &str, more: &[&str]) -> String {
     out(&output)
 }
 
-/// Slices of one track may not overlap, and each arrow has both ends.
+/// Slices on one track must not overlap, and each flow arrow must have both ends.
 #[test]
 fn perfetto_has_tracks_without_overlaps_and_whole_arrows() {
     let document: Value =
@@ -37,7 +37,7 @@ fn perfetto_has_tracks_without_overlaps_and_whole_arrows() {
     assert!(tracks.len() > 5 && begun.len() > 100 && begun == ended, "{} tracks", tracks.len());
     for (place, mut slices) in tracks {
         slices.sort_by(|a, b| a.0.total_cmp(&b.0));
-        // Nanoseconds as a fraction of microseconds are not exact.
+        // Allow for rounding, because times are fractional microseconds.
         assert!(slices.windows(2).all(|pair| pair[0].1 <= pair[1].0 + 1e-4), "{place:?} overlaps");
     }
 }
@@ -133,7 +133,7 @@ fn otlp_has_span_kinds_and_services_with_instances() {
             "service/slow-consumer",
             &[("front: front→events", PRODUCER), ("events: events→slow", PRODUCER), ("slow: slow", CONSUMER)],
         ),
-        // The database records no span, and a call to it is still a call.
+        // The database records no span, but the call to it is still a client span.
         ("service/checkout-during-failover", &[("shop: shop→orders", CLIENT)]),
     ] {
         let found = kinds(scenario, &[&traced[..], &["--set", "clients[0].start=0s"]].concat());
@@ -146,7 +146,7 @@ fn otlp_has_span_kinds_and_services_with_instances() {
     assert!(operations.iter().any(|span| span.instance != operations[0].instance));
 }
 
-/// The times in a document, in seconds.
+/// Extracts the timestamps of an exported document, in seconds.
 fn times(format: &str, text: &str) -> Vec<f64> {
     let number = |text: &str| text.parse::<f64>().unwrap_or_else(|_| panic!("{format}: {text}"));
     let items =
@@ -220,14 +220,15 @@ fn perfetto_has_an_arrow_for_each_delivery() {
     assert_eq!(text.matches(r#""ph":"f""#).count(), deliveries);
 }
 
-/// When the first bytes of a long document arrive, the process holds neither the document nor the trace.
+/// When the first bytes of a large export arrive, the process must hold neither the whole document nor the trace in
+/// memory.
 #[cfg(target_os = "linux")]
 #[test]
 fn exports_stream() {
     use std::io::Read;
     use std::process::{Command, Stdio};
 
-    // The process blocks on the full pipe, so it is alive while its peak is read.
+    // The process blocks on the full pipe, so it stays alive while its peak memory is read.
     let peak_kb = |format: &str| {
         let mut child = Command::new(env!("CARGO_BIN_EXE_squall"))
             .args([
@@ -247,7 +248,7 @@ fn exports_stream() {
         let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).expect("a peak");
         peak.trim_end_matches("kB").trim().parse::<u64>().expect("a number")
     };
-    // A history needs only the record. The other documents have 2 to 35 MB.
+    // The history export is the baseline, because it needs only the record. The other documents are 2 to 35 MB.
     let record = peak_kb("jepsen");
     for format in ["perfetto", "otlp", "shiviz", "csv"] {
         let peak = peak_kb(format);
@@ -255,7 +256,7 @@ fn exports_stream() {
     }
 }
 
-/// Each host's own entry grows by one, and no clock goes back.
+/// Each event increments its host's vector clock entry by one, and no entry decreases.
 #[test]
 fn shiviz_has_vector_clocks() {
     let text = exported("raft/minority-partition", "shiviz", &[]);

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::odd_values::{Case, check};
 
-/// An ordinary value of a type without parts, and its extremes.
+/// Returns an ordinary value and the extreme values of the primitive type `name`.
 fn values(name: &str) -> (&'static str, &'static [&'static str]) {
     match name {
         "u8" => ("1", &["0", "255"]),
@@ -40,7 +40,8 @@ fn is_leaf(shape: Shape) -> bool {
 /// A setting with an extreme value: `Type.field=value`, and the text of the value that contains it.
 type Variation = (String, String);
 
-/// The text of an ordinary value of a type, and its variations. `owner` names the field that has the type.
+/// Returns the RON text of an ordinary value of `shape`, and its variations with extreme values. `owner` names the
+/// field that has this type.
 fn texts(shape: Shape, owner: &str, outer: &mut Vec<&'static str>) -> (String, Vec<Variation>) {
     let wrap = |all: Vec<Variation>, before: &str, after: &str| -> Vec<Variation> {
         all.into_iter().map(|(setting, text)| (setting, format!("{before}{text}{after}"))).collect()
@@ -108,10 +109,10 @@ fn fields(members: &[Member], owner: &str, outer: &mut Vec<&'static str>) -> (St
     bracketed(&members.iter().map(part).collect::<Vec<_>>())
 }
 
-/// A part of a struct or a tuple: its label, whether it is optional, and its texts.
+/// A field of a struct or tuple: its label, whether it is optional, and its ordinary and extreme texts.
 type Part = (String, bool, (String, Vec<Variation>));
 
-/// The required parts in brackets, and the same with each variation of each part.
+/// Returns the required fields in parentheses, plus one variation for each extreme value of each field.
 fn bracketed(parts: &[Part]) -> (String, Vec<Variation>) {
     let with = |varied: Option<(usize, &str)>| {
         let text = |(index, (label, is_optional, (ordinary, _))): (usize, &Part)| match varied {
@@ -127,8 +128,8 @@ fn bracketed(parts: &[Part]) -> (String, Vec<Variation>) {
     (with(None), all)
 }
 
-/// One case for each setting of a model and each extreme. The flag is set if the scenario has the setting already: its
-/// other settings then fit, and the run uses the value.
+/// One test case per model setting and extreme value. The flag is true if the scenario already sets it, so the other
+/// settings fit and the run uses the value.
 #[derive(Default)]
 struct Cases {
     found: BTreeMap<(&'static str, String), (bool, Case)>,
@@ -206,7 +207,7 @@ fn cases() -> Vec<Case> {
         let value = serde_json::to_value(&scenario.model).expect("settings are plain data");
         cases.walk(&format!("model.{}", cases.model), shape, cases.model, &value[cases.model]);
     }
-    // A model without a scenario of its own replaces the model of another one.
+    // If no scenario uses a model, substitute it into `solo/restart`.
     for model in
         models.members().iter().filter(|own| scenarios.iter().all(|(_, it)| it.model.name() != own.name))
     {
@@ -228,7 +229,7 @@ fn too_many_sentinels_are_refused_with_the_range() {
 
 #[test]
 fn no_extreme_setting_of_a_sample_panics() {
-    // Arithmetic on counts overflows most often, so the sample has all their maxima.
+    // Counts overflow most often, so the sample includes all their maximum values.
     let is_sampled = |(index, (_, set)): &(usize, Case)| index % 10 == 0 || set.contains("4294967295");
     let sample: Vec<Case> =
         cases().into_iter().enumerate().filter(is_sampled).map(|(_, case)| case).collect();

@@ -1,5 +1,5 @@
-//! The folder of `--out`: what survives kills, other processes, other people's files and a full disk; and that it repeats
-//! itself.
+//! Tests that the `--out` folder survives kills, concurrent processes, foreign files and a full disk, and that its runs
+//! can be reproduced.
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -11,7 +11,7 @@ fn folder(name: &str) -> PathBuf {
     crate::common::folder(&format!("folders/{name}"))
 }
 
-/// Runs with `--out` into a folder.
+/// Runs `squall` with `--out dir`.
 fn into(arguments: &[&str], dir: &Path) -> Output {
     let mut all = arguments.to_vec();
     let text = dir.to_string_lossy();
@@ -63,7 +63,7 @@ const METASTABLE: &[&str] = &[
     "--tolerance",
     "50%",
 ];
-/// Each command with its log.
+/// Each multi-run command with the name of its log file.
 const ALL: [(&str, &[&str]); 4] = [
     ("runs.jsonl", EXPLORE),
     ("worlds.jsonl", COMPARE),
@@ -82,8 +82,8 @@ fn start(arguments: &[&str], dir: &Path) -> Child {
         .expect("squall runs")
 }
 
-/// Kills each command at moments that a seed gives, up to so many in all; no finished run may go, and the end is the same
-/// as if nobody had disturbed it.
+/// Kills the commands at pseudo-random times, about `count` times in total. No finished run may be lost, and the final
+/// files must match an undisturbed run.
 fn kills(count: u64) {
     let mut moment = 0x9e37_79b9_u64;
     for (number, (log, arguments)) in ALL.iter().enumerate() {
@@ -97,7 +97,7 @@ fn kills(count: u64) {
             child.kill().expect("killed, or over already");
             child.wait().expect("it ends");
             let mut after = lines(&killed.join(log));
-            // The last line may be half there.
+            // The last line may be incomplete.
             after.retain(|line| line.ends_with('}'));
             assert!(before.iter().all(|line| after.contains(line)), "{log}, kill {kill}: a run is lost");
             before = after;
@@ -154,7 +154,7 @@ fn merging_keeps_what_was_there() {
     assert!(before.iter().all(|line| after.contains(line)));
 }
 
-/// A file that squall did not write, and one that it cannot read, are no empty logs.
+/// A foreign or unreadable file must not be treated as an empty log.
 #[test]
 fn other_peoples_files_stay() {
     for (number, (log, arguments)) in ALL.iter().enumerate() {
@@ -175,7 +175,7 @@ fn other_peoples_files_stay() {
     let output = into(&["run", "solo/restart", "--set", SHORT], &dir);
     assert!(code(&output) == 2 && err(&output).contains("did not write this file"), "{}", err(&output));
     assert_eq!(lines(&dir.join("history.edn")), ["my notes"]);
-    // Also beside files of squall's, which it makes anew.
+    // Foreign files are also protected in a folder whose other files Squall regenerates.
     let dir = folder("stranger-beside");
     for foreign in
         ["latency.svg", "history.jsonl", "hops.svg", "report.html", "services.csv", "objective-2.csv"]
@@ -200,7 +200,8 @@ fn other_peoples_files_stay() {
     assert!(code(&output) == 2 && err(&output).contains("explore.json"), "{}", err(&output));
 }
 
-/// Of more seeds than any list holds: what has finished is kept, and the exit code says that it is not all.
+/// Stops a command with a huge seed range. Finished runs are kept, and the exit code signals that the result is
+/// incomplete.
 #[cfg(unix)]
 #[test]
 fn a_stopped_command_ends_at_once_with_one() {
@@ -257,14 +258,15 @@ fn a_result_that_cannot_be_written_is_printed() {
     }
 }
 
-/// A panic is squall's own fault: exit code 3, and what panicked is not the best, however good its other worlds are.
+/// A panic is an internal error with exit code 3. A candidate that panicked is never ranked best, however good its
+/// other runs are.
 #[test]
 fn a_world_that_panicked_is_an_internal_error() {
     let not_best = ["1 of 12 runs panicked", "count=3: 1 of 6 runs", "least messages: count=4"];
     for ((log, arguments), not_best) in ALL.iter().zip(not_best) {
         let dir = folder(&format!("panicked-{}", arguments[0]));
         assert!(!out(&into(arguments, &dir)).contains(not_best), "{}", arguments[0]);
-        // The least messages are those of the fewest clients: the scenario of the first candidate.
+        // The first candidate has the fewest clients, and so the fewest messages.
         let campaign: serde_json::Value =
             serde_json::from_slice(&std::fs::read(dir.join("campaign.json")).expect("there"))
                 .expect("a document");
@@ -299,7 +301,7 @@ fn a_world_that_panicked_is_an_internal_error() {
     }
 }
 
-/// On any machine, and after the scenario's file was changed.
+/// An output folder reproduces its runs on any machine, even after the scenario file is edited.
 #[test]
 fn a_folder_repeats_itself() {
     let dir = folder("repeated");
@@ -342,7 +344,7 @@ fn a_folder_repeats_itself() {
     assert_eq!(code(&one), 0, "{}", err(&one));
 }
 
-/// One folder has a run, and explorations of a scenario before and after it was edited.
+/// The folder contains one run, and explorations of a scenario before and after an edit.
 #[test]
 fn each_run_of_a_folder_can_be_chosen() {
     let dir = folder("chosen");
@@ -375,7 +377,7 @@ fn a_folder_says_what_differs() {
         let path = dir.join(name).join(name);
         let text = std::fs::read_to_string(&path).expect("the file");
         let (before, after) = text.split_once("fingerprint").expect("a fingerprint");
-        // Its first two digits, behind the quote, changed.
+        // Corrupt the first two hex digits of the fingerprint.
         let start = after.find(|c: char| c.is_ascii_hexdigit()).expect("digits");
         let other = if &after[start..start + 2] == "00" { "11" } else { "00" };
         let text = format!("{before}fingerprint{}{other}{}", &after[..start], &after[start + 2..]);

@@ -1,8 +1,9 @@
-//! `squall compare --gate` as a script meets it: the exit code follows the gates alone, and a bad gate says what to type.
+//! Tests of `squall compare --gate`: the exit code depends only on the gates, and an invalid gate gives a helpful
+//! message.
 
 use crate::common::{code, err, folder, squall};
 
-/// A link that is twice as slow, or the other way round.
+/// Compares `solo/restart` at the given link latencies, with `gates`.
 fn gated(latencies: &str, gates: &[&str], more: &[&str]) -> std::process::Output {
     let vary = format!("network.link.latency={latencies}");
     let mut arguments = vec!["compare", "solo/restart", "--vary", &vary, "--seeds", "6"];
@@ -11,7 +12,7 @@ fn gated(latencies: &str, gates: &[&str], more: &[&str]) -> std::process::Output
     squall(&arguments)
 }
 
-/// The scenario expects stale reads; whoever chooses between ways to read does not.
+/// The scenario expects stale reads, but a comparison must still not recommend the read mode that causes them.
 #[test]
 fn what_breaks_a_promise_that_another_keeps_is_not_chosen() {
     let ways = "model.Raft.reads=ReadIndex,LeaderLocal";
@@ -33,7 +34,7 @@ fn the_exit_code_says_worse() {
         ("1ms,2ms", &["latency_ms_p50<=+150%", "latency_ms_p50<=+1ms"], 1),
         ("2ms,1ms,3ms", &["latency_ms_p50<=+5%"], 1),
         ("2ms,1ms", &["latency_ms_p50<=-10%", "availability>=-1%"], 0),
-        // A change may change nothing.
+        // Two identical candidates pass a +0% gate.
         ("1ms,1000us", &["latency_ms_p50<=+0%"], 0),
     ] {
         let output = gated(latencies, gates, &[]);
@@ -45,13 +46,14 @@ fn the_exit_code_says_worse() {
 
 #[test]
 fn what_fails_its_own_checks_may_still_be_better() {
-    // Every world of every candidate breaks this, so that without a gate the code is 1.
+    // Every run of every candidate fails this check, so the exit code without a gate is 1.
     let broken = ["--set", "checks=[Latency(share: \"50%\", below: \"1us\")]", "--set", "expect=Holds"];
     assert_eq!(code(&gated("2ms,1ms", &[], &broken)), 1);
     assert_eq!(code(&gated("2ms,1ms", &["latency_ms_p50<=+5%"], &broken)), 0);
 }
 
-/// Nothing is worse than a baseline that answers nobody, and a candidate that answers nobody is no better than one that does.
+/// Any candidate passes against a baseline with no successful operations. A candidate with none fails against a working
+/// baseline.
 #[test]
 fn whoever_answers_at_all_passes() {
     for (losses, expected, says) in

@@ -1,6 +1,6 @@
-//! Golden fingerprints: every library scenario, at three seeds, does what it always did, byte for byte, and is judged
-//! as it always was. SQUALL_UPDATE_GOLDEN=1 writes the files anew, and SQUALL_UPDATE_GOLDEN=raft/healthy that of one
-//! scenario. State the reason in the commit. SQUALL_GOLDEN=raft/ runs only scenarios whose names begin so.
+//! Golden fingerprints: every library scenario must produce exactly the recorded run and verdict on three seeds.
+//! SQUALL_UPDATE_GOLDEN=1 regenerates all files, and SQUALL_UPDATE_GOLDEN=raft/healthy only that scenario's. State the
+//! reason in the commit. SQUALL_GOLDEN=raft/ runs only scenarios with that prefix.
 //!
 //! A debug build checks the first seed; `cargo test --release --test all golden` checks all three. The gate runs both.
 
@@ -13,15 +13,15 @@ use scenarios::verdict::Verdict;
 
 const SEEDS: [u64; 3] = [1, 2, 3];
 
-/// Of clusters larger than this, only the start is run, for time's sake.
+/// Cluster size above which only the start of a run is simulated, to save time.
 const NODES_MAX: u32 = 100_000;
 
-/// One line a seed: seed, fingerprint, events, verdict.
+/// Returns one line per seed with the seed, fingerprint, event count and verdict.
 fn lines(name: &str, seeds: &[u64]) -> String {
     let load = |set: &[String]| scenarios::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
     let mut loaded = load(&[]);
     if loaded.scenario.cluster.nodes > NODES_MAX {
-        // Bounds are for whole runs.
+        // Drop the checks, because their bounds assume a full run.
         loaded = load(&["run.duration=\"12s\"".to_string(), "checks=[]".to_string()]);
     }
     let mut text = String::new();
@@ -47,7 +47,7 @@ fn file(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(format!("{name}.txt"))
 }
 
-/// Tests run side by side, and so do these parts of the library.
+/// Number of parts into which the library is split, so that they run as parallel tests.
 const PARTS: usize = 4;
 
 #[expect(clippy::disallowed_methods, reason = "a developer's switch, not a run's")]

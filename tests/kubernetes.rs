@@ -1,4 +1,4 @@
-//! `squall cluster` where `kubectl` is the only engine. A script stands in for it, and no test reaches a cluster.
+//! Tests of `squall cluster` on Kubernetes, with a script in place of `kubectl`. No test contacts a real cluster.
 
 #![cfg(target_os = "linux")]
 
@@ -8,7 +8,8 @@ use std::process::{Command, Output, Stdio};
 
 use crate::common::{code, err, folder, out};
 
-/// Logs its arguments. A job runs at once, or stays pending until its pods have been listed if the file `stuck` exists.
+/// A fake `kubectl` that logs its arguments and runs jobs immediately. If the file `stuck` exists, a job stays pending
+/// until its pods have been listed.
 const KUBECTL: &str = r#"#!/bin/sh
 PATH=/usr/bin:/bin
 home=$(dirname "$KUBECONFIG")
@@ -36,7 +37,7 @@ esac
 
 const JOB: &str = "explore solo/restart --seeds 1 --set run.duration=300ms";
 
-/// A folder with `kubectl` and `squall`, whose current context is `production`.
+/// Creates a folder with the fake `kubectl` and `squall`. The current context is `production`.
 fn home(name: &str) -> PathBuf {
     let home = folder(name);
     std::fs::create_dir(home.join("bin")).expect("a folder");
@@ -62,7 +63,7 @@ fn cluster(home: &Path, options: &str) -> Output {
     command(home, env!("CARGO_BIN_EXE_squall")).args(words.split_whitespace()).output().expect("squall runs")
 }
 
-/// The calls of `kubectl` that would reach a cluster.
+/// Returns the logged `kubectl` calls that would have contacted a cluster.
 fn calls(home: &Path) -> Vec<String> {
     let text = std::fs::read_to_string(home.join("calls")).unwrap_or_default();
     text.lines().filter(|line| !line.starts_with("config ")).map(str::to_string).collect()

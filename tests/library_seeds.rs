@@ -1,8 +1,8 @@
-//! Every library scenario gives its expected result over many seeds.
+//! Tests that every library scenario gives its expected result over many seeds.
 //!
-//! Each scenario gets a budget of events, so cheap scenarios run with many seeds and expensive ones with few. The golden
-//! files tell the events of a run, and already hold the verdicts of seeds 1 to 3. The full campaign takes about an hour
-//! of CPU time: `cargo test --release --test all -- --ignored library_seeds`.
+//! Each scenario gets a budget of events, so cheap scenarios run with many seeds and expensive ones with few. The
+//! golden files give each run's event count and already cover seeds 1 to 3. The full campaign takes about an hour of
+//! CPU time: `cargo test --release --test all -- --ignored library_seeds`.
 
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -14,10 +14,10 @@ use scenarios::explore::explore;
 
 /// The first seed after those of the golden files.
 const FIRST_SEED: u64 = 4;
-/// Minimum number of seeds for judging the share of violations, and marks that occur only sometimes.
+/// Minimum number of seeds needed to check violation rates and marks that occur only sometimes.
 const SEEDS_FOR_SHARES: u64 = 30;
 
-/// Events of a scenario's run with seed 1.
+/// Returns the number of events in the scenario's run with seed 1, from its golden file.
 fn events(name: &str) -> u64 {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{name}.txt"));
     let golden = std::fs::read_to_string(path).expect("a golden file");

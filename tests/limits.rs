@@ -1,4 +1,4 @@
-//! Limits on whole runs, guards on what they are made of, and texts of users that reach a terminal, a shell or a closed pipe.
+//! Tests of run limits, input size validation, and output of user text to a terminal, a shell or a closed pipe.
 
 use std::process::Command;
 
@@ -9,7 +9,7 @@ fn json(arguments: &[&str]) -> (serde_json::Value, i32) {
     (serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", err(&output))), code(&output))
 }
 
-/// The detail of the check that says which limit was reached.
+/// Returns the message that names the limit a run reached.
 fn limit(run: &serde_json::Value) -> String {
     let checks = run["checks"].as_array().expect("checks");
     let limit = checks.iter().find(|check| check["name"] == "limit").expect("a limit was reached");
@@ -74,7 +74,7 @@ fn a_fault_that_triggers_itself_at_one_instant_ends() {
     assert!(limit(&run).contains("simulated time does not advance"), "{}", limit(&run));
 }
 
-/// Values at the end of their types, and clusters that no machine holds.
+/// Covers maximum values of numeric types, and clusters too large for any machine.
 #[test]
 fn figures_at_their_limits_are_no_fault_of_the_program() {
     for (scenario, set, told) in [
@@ -98,7 +98,7 @@ fn figures_at_their_limits_are_no_fault_of_the_program() {
     }
 }
 
-/// Neither the files nor the exit code of a violation depend on whether somebody reads what is printed.
+/// Closing standard output changes neither the output files nor the exit code of a violation.
 #[test]
 fn a_reader_that_has_gone_changes_nothing() {
     let out = folder("gone");
@@ -134,7 +134,7 @@ fn names_command_neither_a_terminal_nor_a_shell() {
     assert!(code(&output) < 2, "{}", err(&output));
     assert!(!told.contains('\u{1b}') && !err(&output).contains('\u{1b}'), "{told}");
     assert!(told.contains("␛]0;title␇"), "{told}");
-    // The command that is printed runs the same file.
+    // The printed command must rerun the same file.
     let again = told.lines().find_map(|line| line.strip_prefix("again        squall ")).expect("a command");
     let mut command = Command::new("bash");
     let script = format!("\"$0\" {again}");

@@ -1,11 +1,11 @@
-//! `squall check` without `--model`, and the workloads of Maelstrom.
+//! Tests of model inference in `squall check`, and of Maelstrom's workloads.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::common::{code, err, folder, json, out, squall};
 
-/// One operation after another: process, outcome, `:f`, the invocation's value and the completion's.
+/// An operation of a sequential history: process, outcome, `:f`, invocation value and completion value.
 type Operation<'a> = (u32, &'a str, &'a str, &'a str, &'a str);
 
 fn write(folder: &Path, operations: &[Operation<'_>]) -> PathBuf {
@@ -18,7 +18,7 @@ fn write(folder: &Path, operations: &[Operation<'_>]) -> PathBuf {
     file
 }
 
-/// The model that was inferred, and the verdict or the name of the violation.
+/// Runs `squall check` on `path`. Returns the inferred model, and the anomaly's name or the verdict.
 fn judge(path: &Path) -> (String, String) {
     let output = squall(&["check", path.to_str().expect("a path"), "--json"]);
     let file = &json(&output)["files"][0];

@@ -1,8 +1,8 @@
-//! Odd values in every field of every library scenario: each run ends, with a result, a message or a stated limit. None
-//! panics, runs out of memory or goes on for ever.
+//! Fuzzes the fields of library scenarios with unusual values. Each run must end with a result, an error message or a
+//! reported limit, and never panic, exhaust memory or hang.
 //!
-//! A few are tried with every test run. Ten thousand take an hour or more:
-//! `SQUALL_ODD=10000 cargo test --test all odd_values -- --ignored --nocapture`.
+//! A few cases run with every test run. Ten thousand take an hour or more: `SQUALL_ODD=10000 cargo test --test all
+//! odd_values -- --ignored --nocapture`.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::Command;
@@ -11,10 +11,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use scenarios::paths::{FieldPath, of_scenario};
 use scenarios::{library, load};
 
-/// A case: the scenario and the override.
+/// A test case: a scenario name and an override.
 pub(crate) type Case = (&'static str, String);
 
-/// SplitMix64: the same cases on every machine.
+/// A SplitMix64 generator, so that every machine tests the same cases.
 struct Draws(u64);
 
 impl Draws {
@@ -30,7 +30,7 @@ impl Draws {
     }
 }
 
-/// An odd value for a field, by what may stand there.
+/// Returns an unusual value that suits the field's type.
 fn odd(field: &FieldPath, draws: &mut Draws) -> String {
     let of = field.of.as_str();
     let any = ["[]", "()", "None", "\"\"", "-1", "1e999", "{}"];
@@ -80,10 +80,10 @@ fn cases(count: usize) -> Vec<Case> {
     (0..count).map(case).collect()
 }
 
-/// The signal that ends a process at its limit of time.
+/// The signal sent when a process exceeds its CPU time limit.
 const SIGXCPU: i32 = 24;
 
-/// Runs a case with at most 4 GB and 30 s of a processor's time; the fault, if there is one.
+/// Runs a case with limits of 4 GB and 30 s of CPU time. Returns a description if it crashes or hangs.
 fn fault((name, set): &Case, options: &str) -> Option<String> {
     let script = format!(
         "ulimit -v 4000000; ulimit -c 0; ulimit -S -t 30; exec \"$0\" run \"$1\" --set \"$2\" {options}"

@@ -1,10 +1,10 @@
-//! Folders that another build of Squall stored.
+//! Tests with output folders written by a different build of Squall.
 
 use std::path::Path;
 
 use crate::common::{code, err, folder, out, squall};
 
-/// Rewrites the files of a folder as if another build had stored them, one that measured another availability.
+/// Rewrites the files in `dir` with a different build ID and a different availability value.
 fn relabel(dir: &Path) {
     let version = format!("{}+", env!("CARGO_PKG_VERSION"));
     for entry in std::fs::read_dir(dir).expect("a folder") {

@@ -1,4 +1,4 @@
-//! Failures that are kept beside a scenario, and tests printed for them.
+//! Tests of regression capsules saved next to a scenario, and of the Rust tests generated for them.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,7 +10,7 @@ use squall::testing::{check, check_capsule};
 
 use crate::common::{code, err, folder, squall};
 
-/// One server that acknowledges writes before its disk has them, and loses power.
+/// A scenario with one server that acknowledges writes before syncing them and then loses power.
 const FORGETFUL: &str = r#"(
     about: "A server that forgets",
     model: Solo(durable: false),
@@ -23,7 +23,7 @@ const FORGETFUL: &str = r#"(
     checks: [Linearizable],
 )"#;
 
-/// A scenario's file, and the one beside it.
+/// Writes the scenario file. Returns its path and the path of its `.capsules` file.
 fn files(name: &str) -> (PathBuf, PathBuf) {
     let path = folder(name).join("mine.ron");
     std::fs::write(&path, FORGETFUL).expect("a file");
@@ -31,7 +31,7 @@ fn files(name: &str) -> (PathBuf, PathBuf) {
     (path, beside)
 }
 
-/// The message of a test that fails.
+/// Runs `test`, which must panic, and returns the panic message.
 fn fails(test: impl FnOnce()) -> String {
     let cause = catch_unwind(AssertUnwindSafe(test)).expect_err("the test fails");
     cause.downcast_ref::<String>().expect("a message").clone()
@@ -48,11 +48,11 @@ fn a_test_keeps_its_failure_and_runs_it_first() {
     let first = format!("{}:1", text(&beside));
     assert!(found.contains(&format!("kept:             {first}")), "{found}");
     let kept = std::fs::read_to_string(&beside).expect("the file");
-    // No other seed is needed to find it again, and nothing is kept twice.
+    // The saved run reproduces the failure with no other seeds, and is not saved twice.
     let again = fails(|| drop(check::<Solo>(&text(&path), &[], 0)));
     assert!(again.contains(&format!("a kept run still fails: {first}")), "{again}");
     assert_eq!(std::fs::read_to_string(&beside).expect("the file"), kept);
-    // An experiment has no part in it.
+    // Saved runs are skipped when overrides are given.
     check::<Solo>(&text(&path), &["model.Solo.durable=true"], 20);
     std::fs::write(&path, FORGETFUL.replace("durable: false", "durable: true")).expect("a file");
     check::<Solo>(&text(&path), &[], 20);
@@ -73,7 +73,7 @@ fn a_hunt_keeps_its_failures_and_explore_does_not_know_them() {
     assert_eq!(document["kept"][0]["file"], format!("{}:1", text(&beside)), "{document}");
     let after = squall(&["explore", &path, "--seeds", "5", "--json"]);
     assert_eq!(before.stdout, after.stdout, "explore reads nothing");
-    // The run is a scenario for every command.
+    // Commands accept a saved run in place of a scenario.
     let replayed = squall(&["run", &format!("{}:1", text(&beside))]);
     assert!(code(&replayed) < 2, "{}", err(&replayed));
     let missing = squall(&["run", &format!("{}:9", text(&beside))]);
@@ -96,7 +96,7 @@ fn a_printed_test_fails_until_the_mistake_is_gone() {
     raft(&capsule.replace("LeaderLocal", "ReadIndex"));
 }
 
-/// The names under which printed tests find the models are those of types.
+/// The model paths in generated tests must name real Rust types.
 #[test]
 fn a_printed_test_names_models_as_rust_does() {
     macro_rules! paths {

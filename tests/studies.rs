@@ -1,5 +1,5 @@
-//! Comparisons, sweeps and searches as their users meet them: interrupted and gone on with, done in parts and merged,
-//! refused where parts do not fit, with pictures and pages.
+//! End-to-end tests of comparisons, sweeps and searches: resuming, sharding and merging, rejecting mismatched shards,
+//! and reports.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -10,7 +10,7 @@ fn folder(name: &str) -> PathBuf {
     crate::common::folder(&format!("studies/{name}"))
 }
 
-/// Runs with `--out` into a folder; answers the folder as text.
+/// Runs `squall` with `--out dir`. Returns the folder's path as a string, and the output.
 fn into(arguments: &[&str], dir: &Path) -> (String, Output) {
     let text = dir.to_string_lossy().into_owned();
     let mut all = arguments.to_vec();
@@ -19,7 +19,7 @@ fn into(arguments: &[&str], dir: &Path) -> (String, Output) {
     (text, output)
 }
 
-/// Every file of a folder by name, the manifest aside.
+/// Returns the name and contents of every file in `dir`, sorted by name.
 fn contents(dir: &Path) -> Vec<(String, Vec<u8>)> {
     let mut all: Vec<(String, Vec<u8>)> = std::fs::read_dir(dir)
         .expect("the folder")
@@ -81,7 +81,8 @@ const METASTABLE: &[&str] = &[
     "50%",
 ];
 
-/// A log cut off in the middle of its third line, as by a kill, is gone on with to the same bytes; so with one job.
+/// Resuming from a log truncated in its third line, as after a kill, gives identical files. So does running with one
+/// job.
 #[test]
 fn what_was_interrupted_gives_the_same_bytes() {
     for (name, log, arguments) in [
@@ -106,7 +107,7 @@ fn what_was_interrupted_gives_the_same_bytes() {
     }
 }
 
-/// The shards of a job, each in a folder, as `merge` takes them.
+/// Runs each of `of` shards into its own folder and returns the folders, for `merge`.
 fn shards(name: &str, arguments: &[&str], of: usize) -> Vec<String> {
     (0..of)
         .map(|i| {
@@ -140,7 +141,7 @@ fn parts_merged_are_the_bytes_of_one_machine() {
         let (_, output) = into(&all, &merged);
         assert_eq!(code(&output), 0, "{}", err(&output));
         if name != "explore" {
-            // The words of an exploration name its folder.
+            // The output of `explore` includes the folder's name, so it would differ.
             assert_eq!(output.stdout, one.stdout, "{name}");
         }
         same(&whole, &merged);
@@ -163,7 +164,7 @@ fn merge_refuses_what_does_not_fit() {
     refused(&[parts[0].clone(), others[1].clone()], "differ in scenario");
     let manifests = [0, 1].map(|i| Path::new(&parts[i]).join("shard.json"));
     let texts = manifests.each_ref().map(|path| std::fs::read_to_string(path).expect("the manifest"));
-    // Another build of the same version: other sources, another hash behind the plus.
+    // Simulate another build of the same version by changing the source hash after the `+`.
     let version = format!("\"version\": \"{}+", env!("CARGO_PKG_VERSION"));
     let elsewhere = texts.each_ref().map(|text| text.replace(&version, &format!("{version}0")));
     assert_ne!(texts, elsewhere);
@@ -181,7 +182,7 @@ fn merge_refuses_what_does_not_fit() {
     refused(&parts, "is not finished");
 }
 
-/// What is a finding alone is none to a scheduler, which would try a failed shard again.
+/// A shard exits with 0 despite a violation, because a scheduler would otherwise retry it.
 #[test]
 fn a_shard_that_finds_a_violation_exits_0() {
     let found = ["explore", "solo/restart", "--set", "checks=[Metric(\"messages\",0,1)]", "--seeds", "2"];
@@ -193,7 +194,7 @@ fn a_shard_that_finds_a_violation_exits_0() {
     shards("finding-compare", &compared, 2);
 }
 
-/// `squall compare NAME` alone runs what the file asks, and so does a file of one's own; options override it.
+/// `squall compare NAME` runs a comparison file from the library or from disk. Command-line options override the file.
 #[test]
 fn a_comparison_that_is_written_down_runs_by_its_name() {
     let found = |arguments: &[&str]| -> serde_json::Value {
@@ -230,7 +231,7 @@ fn a_comparison_that_is_written_down_runs_by_its_name() {
     assert!(err(&output).contains("squall compare compare/jitter"), "{}", err(&output));
 }
 
-/// Whoever is better by breaking its checks is not chosen, by a comparison or by a sweep, and the seed that shows it is told.
+/// Neither a comparison nor a sweep recommends a candidate that fails its checks, and the failing seed is reported.
 #[test]
 fn what_breaks_its_checks_is_not_chosen() {
     let set =
@@ -245,7 +246,7 @@ fn what_breaks_its_checks_is_not_chosen() {
         text.contains("count=4: 8 of 8 runs had an unexpected result") && text.contains("--seed 1"),
         "{text}"
     );
-    // Nor is the baseline, if it is the one that breaks them.
+    // The baseline is not recommended either if it fails the checks.
     let turned: Vec<&str> = compared.iter().copied().chain(["--baseline", "count=4"]).collect();
     let output = squall(&turned);
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -258,7 +259,7 @@ fn what_breaks_its_checks_is_not_chosen() {
     assert!(text.contains("most operations: count=2") && text.contains("8 unexpected results"), "{text}");
 }
 
-/// One world has no interval, and nothing is chosen by it.
+/// A single run has no confidence interval, so no candidate is recommended.
 #[test]
 fn of_one_world_there_is_no_interval() {
     let one = ["compare", "solo/restart", "--vary", "clients[0].count=2,4", "--seeds", "1", "--json"];
@@ -272,7 +273,7 @@ fn of_one_world_there_is_no_interval() {
     assert_eq!(code(&output), 1);
 }
 
-/// What has been finished stays, whatever is asked for next.
+/// Finished runs stay in the log when a different command reuses the folder.
 #[test]
 fn what_was_finished_stays() {
     let other_runs = ["explore", "solo/restart", "--seeds", "2"];
@@ -412,7 +413,7 @@ fn what_cannot_be_studied_is_refused_with_the_nearest_name() {
     }
 }
 
-/// The shell asks, and squall answers with the fields of the scenario on the line.
+/// Shell completion offers the fields of the scenario named on the command line.
 #[test]
 fn the_shell_completes_fields() {
     let output = Command::new(env!("CARGO_BIN_EXE_squall"))

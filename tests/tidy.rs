@@ -1,5 +1,5 @@
-//! The house kept in order by a machine: sizes of files and functions, crate arrows, module docs, banned words, and the
-//! opening comment of every library scenario.
+//! Repository lint tests: file and function lengths, crate dependencies, module docs, banned words and the header
+//! comments of library scenarios.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -12,7 +12,7 @@ fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// All files below the given folders with this ending, sorted.
+/// Returns the sorted paths under `folders` that end in `ending`.
 fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut left: Vec<PathBuf> = folders.iter().map(|folder| root().join(folder)).collect();
@@ -43,7 +43,7 @@ fn shown(path: &Path) -> String {
     path.strip_prefix(root()).unwrap_or(path).display().to_string()
 }
 
-/// Fails with all complaints at once.
+/// Asserts that there are no complaints, and prints all of them otherwise.
 fn none(complaints: Vec<String>) {
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
 }
@@ -57,7 +57,8 @@ fn files_are_short() {
     none(long.collect());
 }
 
-/// The name and length of every function: from its `fn` line to the closing brace of the same indentation.
+/// Returns the name, line and length of every function. A function ends at the closing brace with the same indentation
+/// as its `fn` line.
 fn functions(text: &str) -> Vec<(String, usize, usize)> {
     let lines: Vec<&str> = text.lines().collect();
     let mut found = Vec::new();
@@ -143,7 +144,7 @@ fn crates_depend_one_way() {
     none(complaints);
 }
 
-/// The other top-level modules of a crate that a file names, its tests aside.
+/// Returns the top-level modules that `text` refers to through `crate::`, outside tests and comments.
 fn modules_named(text: &str) -> BTreeSet<String> {
     let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or("");
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
@@ -162,7 +163,7 @@ fn modules_of_scenarios_depend_one_way() {
         arrows.entry(module.clone()).or_default().extend(named.into_iter().filter(|name| *name != module));
     }
     arrows.remove("lib");
-    // Takes away what needs nothing that is left; a circle stays.
+    // Repeatedly remove modules with no remaining dependencies. Anything left is in a cycle or depends on one.
     while let Some(free) =
         arrows.iter().find(|(_, needs)| !needs.iter().any(|n| arrows.contains_key(n))).map(|(m, _)| m.clone())
     {
@@ -189,7 +190,7 @@ fn there_is_one_clippy_file_and_no_glob_import() {
 
 #[test]
 fn unfinished_work_is_not_left_lying() {
-    // Written apart, so that this file does not find itself.
+    // The words are split so that this file does not match itself.
     let banned = [
         concat!("TO", "DO"),
         concat!("FIX", "ME"),
@@ -211,7 +212,7 @@ fn unfinished_work_is_not_left_lying() {
     none(complaints);
 }
 
-/// The book's pages and `squall explain` come from these comments; `scenarios/tests/book.rs` tries what they suggest.
+/// The book and `squall explain` use these header comments. `scenarios/tests/book.rs` tests the commands they suggest.
 #[test]
 fn every_scenario_and_comparison_opens_with_a_comment_in_three_parts() {
     let mut complaints = Vec::new();
@@ -227,7 +228,7 @@ fn every_scenario_and_comparison_opens_with_a_comment_in_three_parts() {
     none(complaints);
 }
 
-/// What happened in a real system is of use only with its source, and with the way out.
+/// A scenario of a real-world bug must cite its source and give its fix.
 #[test]
 fn every_bug_of_the_library_names_its_source_and_its_fix() {
     let mut complaints = Vec::new();
@@ -278,7 +279,8 @@ fn every_test_file_runs() {
     none(forgotten);
 }
 
-/// `squall new --crate` writes the example `store`. A package has no files of other packages, so the binary takes a copy.
+/// `squall new --crate` writes the `store` example. A package cannot include another package's files, so the binary
+/// embeds a copy from `template/`.
 #[test]
 fn the_template_of_a_crate_is_the_example() {
     for file in ["src/lib.rs", "src/main.rs", "tests/failover.rs", "failover.ron"] {
@@ -287,7 +289,7 @@ fn the_template_of_a_crate_is_the_example() {
     }
 }
 
-/// The files that a source includes, its tests aside.
+/// Returns the paths that `text` passes to `include_str!`, outside tests and comments.
 fn included(text: &str) -> Vec<String> {
     let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or("");
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));

@@ -1,4 +1,4 @@
-//! Errors name common typing mistakes, and never repeat much input.
+//! Tests that error messages point out common typos and quote only a little of the input.
 
 use std::fs;
 
@@ -8,7 +8,7 @@ const SCENARIO: &str = "(\n about: \"x\",\n cluster: (nodes: 3),\n run: (duratio
 const HISTORY: &str = "{:process 0, :type :invoke, :f :write, :value \"a\"}\n\
                        {:process 0, :type :ok, :f :write, :value \"a\"}\n";
 
-/// The command fails with a short message that contains `part`.
+/// Asserts that the command fails with a short message that contains `part`.
 fn check(arguments: &[&str], part: &str) {
     let output = squall(arguments);
     let message = err(&output);

@@ -2,7 +2,7 @@
 
 use crate::common::{code, err, folder, out, squall};
 
-/// Runs a command with and without an option that names a path below a file.
+/// Runs `command` with and without `option`, which is given an unwritable path below a regular file.
 fn check(command: &str, option: &str) {
     let arguments: Vec<&str> = command.split(' ').collect();
     let file = folder(&format!("unwritten-{}{option}", arguments[0])).join("in-the-way");

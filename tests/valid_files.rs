@@ -1,4 +1,4 @@
-//! Validation and default limits let valid scenarios run to their end.
+//! Tests that validation and default limits let valid scenarios run to completion.
 
 use scenarios::run::{Outcome, RunOptions, run};
 use scenarios::{Loaded, limits, load};
@@ -15,7 +15,7 @@ fn completed(name: &str, set: &[&str]) -> Outcome {
     outcome
 }
 
-/// `clients` of a service, from the number, load and routing of each group.
+/// Builds a `clients=` override from each group's count, load and routing.
 fn groups(groups: &[(u32, &str, &str)]) -> String {
     let group = |(count, load, routing): &(u32, &str, &str)| {
         format!(

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-/// Golden runs of more events take too long on WebAssembly.
+/// Maximum events per golden run; longer runs are too slow on WebAssembly.
 const EVENTS_MAX: u64 = 100_000;
 
 /// Prints the fingerprint of each scenario named, with seed 1: `node … ENGINE NAME…`.
@@ -34,7 +34,7 @@ fn missing() -> Option<&'static str> {
     node.map_or(true, |output| !output.status.success()).then_some("node is not installed")
 }
 
-/// A line for each scenario, with its golden fingerprint for seed 1.
+/// Returns one line per scenario with its golden fingerprint for seed 1.
 fn golden() -> Vec<String> {
     let mut list = Vec::new();
     for name in scenarios::library::names() {

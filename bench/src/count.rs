@@ -1,8 +1,8 @@
-//! Counted instructions: small fixed runs of Squall under `valgrind --tool=callgrind`, which counts alike on a quiet
-//! machine and a noisy one, against the figures committed in `instructions.json`.
+//! Counts instructions per event in small fixed runs and compares them with the baseline in `instructions.json`. Counts
+//! come from `valgrind --tool=callgrind`, so machine load does not affect them.
 //!
-//! Each figure is the difference of two runs of different lengths over the difference of their events, so that what a
-//! program does before and after its run is not in it.
+//! Each workload runs at two lengths. The difference in instructions is divided by the difference in events, which
+//! cancels out startup and shutdown.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,10 +12,12 @@ use sim_core::network::Draws;
 
 use crate::squall;
 
-/// By how much a figure may differ from its baseline. One that is far better is as suspicious: what is not done takes nothing.
+/// Allowed relative difference from the baseline. A large improvement fails too, because it may mean that work is being
+/// skipped.
 const TOLERANCE: f64 = 0.03;
 
-/// The runs: a name, the workload, its size, and the two lengths: simulated milliseconds, or worlds for S and R.
+/// The runs to count: name, workload, size and two lengths. Lengths are simulated milliseconds, or numbers of runs for
+/// workloads S and R.
 const RUNS: [(&str, &str, &str, [&str; 2]); 10] = [
     ("H 100", "H", "100", ["20000", "80000"]),
     ("H 10000", "H", "10000", ["1000", "2500"]),
@@ -29,10 +31,10 @@ const RUNS: [(&str, &str, &str, [&str; 2]); 10] = [
     ("R 1000 keys", "R", "1000", ["1", "2"]),
 ];
 
-/// Runs a fixed stretch and prints its number of events.
+/// Runs a workload for a fixed length and prints the number of events.
 ///
 /// # Errors
-/// A workload that is not of the table above.
+/// Fails if the workload is not in `RUNS`.
 pub fn fixed(workload: &str, size: u32, amount: u64) -> Result<(), String> {
     let span_ns = amount * 1_000_000;
     let events = match workload {
@@ -51,7 +53,7 @@ pub fn fixed(workload: &str, size: u32, amount: u64) -> Result<(), String> {
     Ok(())
 }
 
-/// Instructions an event of each run.
+/// Measures instructions per event for each entry of `RUNS`.
 fn figures() -> Result<BTreeMap<String, f64>, String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     let mut figures = BTreeMap::new();
@@ -65,7 +67,7 @@ fn figures() -> Result<BTreeMap<String, f64>, String> {
     Ok(figures)
 }
 
-/// Instructions and events of one run.
+/// Runs `program` under callgrind and returns its instruction and event counts.
 fn run(program: &Path, arguments: &[&str]) -> Result<(f64, f64), String> {
     let mut command = Command::new("valgrind");
     command.args(["--tool=callgrind", "--callgrind-out-file=/dev/null"]).arg(program).args(arguments);
@@ -76,10 +78,10 @@ fn run(program: &Path, arguments: &[&str]) -> Result<(f64, f64), String> {
     counted.zip(events).ok_or_else(|| format!("valgrind counted nothing: {log}"))
 }
 
-/// Compares with the baseline; prints every figure.
+/// Prints each instruction count and compares it with the baseline.
 ///
 /// # Errors
-/// A figure that differs from its baseline by more than the tolerance or is in one of the two only, or a count that could not be made.
+/// Fails if a count is outside the tolerance, is missing on either side, or cannot be measured.
 pub fn compare(home: &Path) -> Result<(), String> {
     let path = home.join("instructions.json");
     let text = std::fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
@@ -105,10 +107,10 @@ pub fn compare(home: &Path) -> Result<(), String> {
     }
 }
 
-/// Writes the baseline anew.
+/// Regenerates the baseline.
 ///
 /// # Errors
-/// What [`compare`] says, apart from the comparison.
+/// Fails if a count cannot be measured or the file cannot be written.
 pub fn write(home: &Path) -> Result<(), String> {
     let text = serde_json::to_string_pretty(&figures()?).map_err(|error| error.to_string())?;
     std::fs::write(home.join("instructions.json"), text + "\n").map_err(|error| error.to_string())

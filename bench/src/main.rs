@@ -1,8 +1,8 @@
-//! Squall and its peers on the same workloads, side by side.
+//! Benchmarks Squall against other simulators ("peers") on the same workloads.
 //!
-//! `cargo run --release` builds the peers, runs every workload on every engine in turn, several rounds, each measurement
-//! in a process of its own, and prints the medians, spreads, ratios and peak memory; `--json FILE` writes them too.
-//! `cargo run --release -- count` counts instructions instead and compares with the committed baseline.
+//! `cargo run --release` builds the peers and runs every workload on every engine for several rounds, with one process
+//! per measurement. It prints medians, ranges, ratios and peak memory; `--json FILE` also saves them.
+//! `cargo run --release -- count` instead compares instruction counts with the committed baseline.
 
 mod bare;
 mod count;
@@ -45,12 +45,12 @@ fn main() -> ExitCode {
     }
 }
 
-/// The folder of the benchmarks.
+/// Returns the benchmark crate's directory.
 fn home() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Measures everything in turn and reports.
+/// Measures each selected engine on each selected case and prints the results.
 fn compare(options: &Compare) -> Result<(), String> {
     options.check()?;
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
@@ -93,7 +93,7 @@ fn compare(options: &Compare) -> Result<(), String> {
     if results.failed.is_empty() { Ok(()) } else { Err("not everything was measured".into()) }
 }
 
-/// Runs one worker to its end.
+/// Runs one worker process and parses its measurement.
 fn measure(engine: &Engine, case: Case, seconds: f64) -> Result<Measured, String> {
     let (program, first) = engine.command.split_first().ok_or("no command")?;
     let mut command = process::Command::new(program);
@@ -110,7 +110,7 @@ fn measure(engine: &Engine, case: Case, seconds: f64) -> Result<Measured, String
     if measured.seconds > 0.0 { Ok(measured) } else { Err("it took no time that can be measured".into()) }
 }
 
-/// What a worker does: one measurement, written as a line of JSON.
+/// Worker entry point: takes one measurement and prints it as a line of JSON.
 fn work(engine: &str, workload: &str, size: u32, budget: f64) -> Result<(), String> {
     let measured = match (engine, workload) {
         ("squall", "H") => squall::hold(size, budget),

@@ -1,4 +1,4 @@
-//! What the program can be asked for.
+//! Command-line options of the benchmark.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use clap::{Args, Parser, Subcommand};
 use crate::plan::{CASES, Case, ENGINES};
 use crate::report::Report;
 
-/// Measures Squall, its peers and a bare loop on the same workloads, in turn, each measurement in a process of its own.
+/// Benchmarks Squall, other simulators and a bare event loop on the same workloads, with one process per measurement.
 #[derive(Debug, Parser)]
 #[command(name = "squall-bench", version, args_conflicts_with_subcommands = true)]
 pub struct Options {
@@ -21,13 +21,13 @@ pub struct Options {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Counts instructions an event under valgrind and compares them with the committed baseline
+    /// Counts instructions per event under valgrind and compares them with the committed baseline
     Count {
-        /// Writes the baseline anew instead
+        /// Regenerates the baseline instead of comparing
         #[arg(long)]
         write: bool,
     },
-    /// One measurement, as a line of JSON
+    /// Takes one measurement and prints it as a line of JSON
     #[command(hide = true)]
     Worker {
         engine: String,
@@ -37,13 +37,13 @@ pub enum Command {
         #[arg(value_parser = seconds)]
         seconds: f64,
     },
-    /// A run of a fixed length, for `count`
+    /// Runs a workload for a fixed length; used by `count`
     #[command(hide = true)]
     Fixed {
         workload: String,
         #[arg(value_parser = clap::value_parser!(u32).range(2..))]
         size: u32,
-        /// Simulated milliseconds, or worlds for S and R
+        /// Simulated milliseconds, or the number of runs for workloads S and R
         #[arg(value_parser = clap::value_parser!(u64).range(..=1_000_000))]
         amount: u64,
     },
@@ -51,43 +51,43 @@ pub enum Command {
 
 #[derive(Args, Debug)]
 pub struct Compare {
-    /// How often everything is measured
+    /// Number of times to repeat each measurement
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     pub rounds: u32,
-    /// The time of one measurement
+    /// Duration of each measurement, in seconds
     #[arg(long, default_value_t = 0.4, value_parser = seconds, allow_negative_numbers = true)]
     pub seconds: f64,
-    /// Workloads, or one of their sizes, separated by commas
+    /// Comma-separated workloads to measure, each with an optional size
     #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(cases()))]
     pub only: Vec<String>,
-    /// Engines, separated by commas
+    /// Comma-separated engines to measure
     #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(ENGINES))]
     pub engines: Vec<String>,
-    /// Includes the sizes that take a peer gigabytes or minutes
+    /// Includes sizes at which other simulators need gigabytes or minutes
     #[arg(long)]
     pub full: bool,
-    /// Writes the results as JSON too, after each round
+    /// Also writes the results as JSON after each round
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
 }
 
 impl Compare {
-    /// Whether an engine is asked for.
+    /// Returns whether `--engines` selects `engine`.
     #[must_use]
     pub fn wants(&self, engine: &str) -> bool {
         self.engines.is_empty() || self.engines.iter().any(|one| one == engine)
     }
 
-    /// Whether a case is asked for.
+    /// Returns whether `--only` selects `case`.
     #[must_use]
     pub fn asks(&self, case: Case) -> bool {
         self.only.is_empty() || self.only.iter().any(|one| one == case.workload || *one == case.name())
     }
 
-    /// Whether the results can be written, before they are measured. What is there stays until there are some.
+    /// Checks that the `--json` path is writable, without touching an existing file.
     ///
     /// # Errors
-    /// Why not.
+    /// Fails if the path is not a regular file or its directory is not writable.
     pub fn check(&self) -> Result<(), String> {
         let Some(path) = &self.json else { return Ok(()) };
         if path.exists() && !path.is_file() {
@@ -98,10 +98,10 @@ impl Compare {
         tried.map_err(|error| format!("{}: {error}", path.display()))
     }
 
-    /// Writes what is known so far, whole or not at all, so that a run cut short leaves its whole rounds.
+    /// Writes the results so far atomically, so an interrupted benchmark keeps its completed rounds.
     ///
     /// # Errors
-    /// Why it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn write(&self, report: &Report) -> Result<(), String> {
         let Some(path) = &self.json else { return Ok(()) };
         let text = serde_json::to_string_pretty(report).map_err(|error| error.to_string())?;
@@ -111,14 +111,14 @@ impl Compare {
     }
 }
 
-/// Where a file is written before it takes its name.
+/// Returns the temporary path that is written and then renamed to `path`.
 fn beside(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".part");
     name.into()
 }
 
-/// What `--only` may name.
+/// Returns the valid values of `--only`.
 fn cases() -> BTreeSet<String> {
     CASES.iter().flat_map(|case| [case.workload.to_string(), case.name()]).collect()
 }

@@ -1,26 +1,27 @@
-//! The peers outside this program: each is built if what it needs is there, and left out, saying so, if not.
+//! Builds the simulators that run as separate programs. A simulator whose dependencies are missing is skipped and
+//! reported.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde::Serialize;
 
-/// A peer's name, and how it is started.
+/// A simulator's name and the command that starts it.
 pub type Built = (&'static str, Vec<PathBuf>);
 
-/// A peer that could not be built.
+/// A simulator that could not be built.
 #[derive(Clone, Debug, Serialize)]
 pub struct LeftOut {
-    /// Who.
+    /// The simulator's name.
     pub engine: &'static str,
-    /// Why.
+    /// The build error.
     pub why: String,
 }
 
-/// How one of them is built, and then started.
+/// A simulator's name and a function that builds it and returns its start command.
 type Build<'a> = (&'static str, &'a dyn Fn() -> Result<Vec<PathBuf>, String>);
 
-/// Builds those that are wanted; answers how each that could be built is started, and why the others could not.
+/// Builds the selected simulators. Returns their start commands and the build failures.
 #[must_use]
 pub fn build(home: &Path, wanted: impl Fn(&str) -> bool) -> (Vec<Built>, Vec<LeftOut>) {
     let out = home.join("target/peers");
@@ -50,14 +51,15 @@ fn run(command: &mut Command) -> Result<(), String> {
         return Ok(());
     }
     let text = String::from_utf8_lossy(&output.stderr).into_owned();
-    // A linker's own words stand before what it comes to.
+    // The linker prints the real error before the final `collect2` line.
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let before = text.lines().take_while(|line| !line.starts_with("collect2")).last();
     let said = lines.find(|line| line.contains("rror") && !line.starts_with("collect2")).or(before);
     Err(said.unwrap_or("it does not build").trim().to_string())
 }
 
-/// madsim replaces the system's clock in whatever it is linked into, so it has a program of its own.
+/// Builds the madsim worker. It is a separate program because madsim replaces the system clock in any binary that links
+/// it.
 fn madsim(home: &Path) -> Result<Vec<PathBuf>, String> {
     let folder = home.join("peers/madsim");
     eprintln!("building madsim …");
@@ -68,7 +70,7 @@ fn madsim(home: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(vec![folder.join("target/release/madsim-worker")])
 }
 
-/// simpy comes from PyPI into a virtual environment.
+/// Installs simpy from PyPI into a virtual environment.
 fn simpy(home: &Path, out: &Path) -> Result<Vec<PathBuf>, String> {
     let python = out.join("venv/bin/python");
     let import = |python: &Path| run(Command::new(python).args(["-c", "import simpy"]));
@@ -80,7 +82,7 @@ fn simpy(home: &Path, out: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(vec![python, home.join("peers/simpy_worker.py")])
 }
 
-/// Debian names the library after its version.
+/// Returns the compiler flags for ns-3. Debian puts the version in the library's name.
 fn ns3_flags() -> Vec<String> {
     let folders = ["/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib"];
     let names = folders.iter().filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();
@@ -91,7 +93,7 @@ fn ns3_flags() -> Vec<String> {
     let library = library.unwrap_or_else(|| "ns3-core".into());
     let version = library.split('-').next().unwrap_or("ns3").to_string();
     let mut flags = vec![format!("-l{library}")];
-    // `ns3` itself must not be searched: it has a `string.h`.
+    // Keep the `ns3` directory itself off the include path: it contains a `string.h`.
     if Path::new("/usr/include").join(&version).join("ns3").is_dir() {
         flags.push(format!("-I/usr/include/{version}"));
     }

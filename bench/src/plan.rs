@@ -1,4 +1,4 @@
-//! What is measured: engines, workloads, sizes, and how each worker is started.
+//! The benchmark matrix: engines, workloads, sizes and worker commands.
 
 use std::path::{Path, PathBuf};
 
@@ -7,19 +7,19 @@ use std::path::{Path, PathBuf};
 pub struct Case {
     /// `H`, `P`, `P-link`, `S`, `S*` (on all cores) or `R`.
     pub workload: &'static str,
-    /// Pending timers, nodes; five for S; the keys for R.
+    /// Pending timers for H, nodes for P and S, keys for R.
     pub size: u32,
 }
 
 impl Case {
-    /// The workload and its size in one word.
+    /// Returns the workload and size as one word, such as `H100`.
     #[must_use]
     pub fn name(&self) -> String {
         format!("{}{}", self.workload, self.size)
     }
 }
 
-/// All engines by their names: those of [`inside`] and [`outside`].
+/// Names of all engines from [`inside`] and [`outside`].
 pub const ENGINES: [&str; 10] = [
     "squall",
     "bare-heap",
@@ -33,7 +33,7 @@ pub const ENGINES: [&str; 10] = [
     "SimGrid",
 ];
 
-/// All cases, in the order of the table. The peers have nothing to set beside R.
+/// All cases, in table order. Only Squall runs the Raft workload R.
 pub const CASES: [Case; 12] = [
     Case { workload: "H", size: 100 },
     Case { workload: "H", size: 10_000 },
@@ -49,21 +49,21 @@ pub const CASES: [Case; 12] = [
     Case { workload: "R", size: 1_000 },
 ];
 
-/// Who is measured.
+/// A simulator or bare event loop to measure.
 #[derive(Clone, Debug)]
 pub struct Engine {
-    /// Its name in the table.
+    /// Name in the results table.
     pub name: &'static str,
-    /// What its worker is started with before the workload, the size and the budget.
+    /// The worker command. The workload, size and time budget are appended.
     pub command: Vec<String>,
-    /// The workloads it is measured on, each with the largest size by default and the largest at all.
+    /// Supported workloads, each with its maximum size by default and with `--full`.
     pub workloads: &'static [(&'static str, u32, u32)],
-    /// Whether it is one of the bare loops, which are the limit rather than peers.
+    /// True for a bare event loop, which marks the speed limit and is not a competitor.
     pub bare: bool,
 }
 
 impl Engine {
-    /// Whether it is measured on a case.
+    /// Returns whether this engine runs `case`.
     #[must_use]
     pub fn takes(&self, case: Case, full: bool) -> bool {
         let within = |&(workload, usual, most): &(&str, u32, u32)| {
@@ -75,7 +75,7 @@ impl Engine {
 
 const ALL: u32 = u32::MAX;
 
-/// The engines inside this program: Squall, the bare loops, and the peers that are libraries of Rust.
+/// Returns the engines linked into this program: Squall, the bare loops and the other Rust simulators.
 #[must_use]
 pub fn inside(program: &Path) -> Vec<Engine> {
     let engine = |name: &'static str, workloads, bare| Engine {
@@ -106,7 +106,7 @@ pub fn inside(program: &Path) -> Vec<Engine> {
     ]
 }
 
-/// The engines outside, if they could be built: their programs, by name.
+/// Returns the engines for the external programs that were built.
 #[must_use]
 pub fn outside(programs: Vec<(&'static str, Vec<PathBuf>)>) -> Vec<Engine> {
     let workloads = |name: &str| -> &'static [(&'static str, u32, u32)] {
@@ -114,7 +114,7 @@ pub fn outside(programs: Vec<(&'static str, Vec<PathBuf>)>) -> Vec<Engine> {
             "madsim" => &[("H", ALL, ALL), ("P", 1_000, ALL), ("S", ALL, ALL)],
             "simpy" => &[("H", 10_000, ALL), ("P", 10_000, ALL), ("S", ALL, ALL)],
             "ns-3" => &[("H", ALL, ALL)],
-            // Routes are its users' to give, a square of them.
+            // SimGrid needs an explicit route for every pair of nodes, which limits the size.
             _ => &[("H", ALL, ALL), ("P", 1_000, 1_000)],
         }
     };

@@ -1,4 +1,4 @@
-//! What was measured, in a table and in JSON.
+//! Formats benchmark results as a table and as JSON.
 
 use std::collections::BTreeMap;
 
@@ -8,49 +8,43 @@ use crate::outside::LeftOut;
 use crate::plan::{CASES, Case, Engine};
 use crate::worker::Measured;
 
-/// One engine on one case.
+/// The result of one engine on one workload and size.
 #[derive(Clone, Debug, Serialize)]
 pub struct Row {
-    /// The workload.
     pub workload: &'static str,
-    /// Its size.
     pub size: u32,
-    /// Who.
     pub engine: &'static str,
-    /// Events (worlds for S) a second: the median of the rounds, the least and the greatest.
+    /// Events per second (runs per second for workload S): median, minimum and maximum over the rounds.
     pub rate: [f64; 3],
-    /// The greatest peak of resident memory, in KiB.
+    /// Highest peak resident memory of any round, in KiB.
     pub peak_kib: u64,
-    /// How many rounds there were.
+    /// Number of rounds measured.
     pub rounds: usize,
     bare: bool,
 }
 
-/// A measurement that came to nothing.
+/// A measurement that failed.
 #[derive(Clone, Debug, Serialize)]
 pub struct Failed {
-    /// The workload.
     pub workload: &'static str,
-    /// Its size.
     pub size: u32,
-    /// Who.
     pub engine: &'static str,
-    /// Why.
+    /// The error message.
     pub why: String,
 }
 
-/// What is told at the end, and written after each round.
+/// The benchmark results, printed at the end and saved after each round.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     /// The version of this format.
     pub schema: u32,
-    /// Who was measured on what.
+    /// One row per engine and case.
     pub rows: Vec<Row>,
-    /// Squall beside the others.
+    /// Squall's speed relative to the other engines.
     pub ratios: Vec<Ratio>,
-    /// Peers that are not there.
+    /// Simulators that could not be built.
     pub left_out: Vec<LeftOut>,
-    /// Measurements that came to nothing.
+    /// Measurements that failed.
     pub failed: Vec<Failed>,
 }
 
@@ -58,17 +52,17 @@ pub struct Report {
 #[derive(Debug, Default)]
 pub struct Results {
     measured: BTreeMap<(usize, usize), Vec<Measured>>,
-    /// Measurements that came to nothing.
+    /// Measurements that failed.
     pub failed: Vec<Failed>,
 }
 
 impl Results {
-    /// Keeps a measurement.
+    /// Records a measurement.
     pub fn add(&mut self, case: usize, engine: usize, measured: Measured) {
         self.measured.entry((case, engine)).or_default().push(measured);
     }
 
-    /// All of it.
+    /// Builds the report from all measurements so far.
     #[must_use]
     pub fn report(&self, engines: &[Engine], left_out: &[LeftOut]) -> Report {
         let rows = self.rows(engines);
@@ -76,7 +70,7 @@ impl Results {
         Report { schema: 2, rows, ratios, left_out: left_out.to_vec(), failed: self.failed.clone() }
     }
 
-    /// A row for each engine and case.
+    /// Returns one row per engine and case.
     fn rows(&self, engines: &[Engine]) -> Vec<Row> {
         let row = |(&(case, engine), list): (&(usize, usize), &Vec<Measured>)| {
             let mut rates: Vec<f64> = list.iter().map(Measured::rate).collect();
@@ -98,7 +92,7 @@ impl Results {
     }
 }
 
-/// What is counted in a second.
+/// Returns the unit of a workload's rate.
 fn unit(workload: &str) -> &'static str {
     match workload {
         "S" | "S*" => "worlds a second",
@@ -107,12 +101,12 @@ fn unit(workload: &str) -> &'static str {
     }
 }
 
-/// A rate in its unit.
+/// Formats a rate in the workload's unit.
 fn rate(workload: &str, rate: f64) -> String {
     if matches!(workload, "H" | "P" | "P-link") { format!("{:.3}", rate / 1e6) } else { format!("{rate:.0}") }
 }
 
-/// The table, with Squall's ratios to the best of the others, and who is not in it.
+/// Renders the results table, including Squall's ratios to the fastest other engines and the engines left out.
 #[must_use]
 pub fn table(report: &Report) -> String {
     let (rows, mut text) = (&report.rows, String::new());
@@ -143,22 +137,19 @@ pub fn table(report: &Report) -> String {
     text
 }
 
-/// Squall beside another: how many times as fast it is.
+/// Squall's speed relative to another engine.
 #[derive(Clone, Debug, Serialize)]
 pub struct Ratio {
-    /// The workload.
     pub workload: &'static str,
-    /// Its size.
     pub size: u32,
-    /// `best peer`, `best bare loop`; `speed of one core` for all cores.
+    /// The kind of baseline: `best peer`, `best bare loop`, or `speed of one core` for the all-cores workload.
     pub beside: &'static str,
-    /// Who that is.
+    /// The baseline engine's name.
     pub engine: &'static str,
-    /// Squall's median over that one's.
+    /// Squall's median rate divided by the baseline's.
     pub ratio: f64,
 }
 
-/// All ratios.
 fn ratios(rows: &[Row]) -> Vec<Ratio> {
     let squall = rows.iter().filter(|row| row.engine == "squall");
     squall.flat_map(|squall| ratios_of(squall, rows)).collect()

@@ -1,36 +1,36 @@
-//! One measurement in a process of its own: what it found goes to standard output as one line of JSON.
+//! Timing helpers for worker processes. Each worker takes one measurement and prints it as a line of JSON.
 
 use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
-/// What a worker measured.
+/// The result of one worker process.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct Measured {
-    /// Events handled, or worlds run, in the time measured.
+    /// Number of events handled, or of runs completed.
     pub events: u64,
-    /// The time they took: of the processor, or of the wall where all cores worked.
+    /// CPU time used, or wall time if the workload ran on all cores.
     pub seconds: f64,
-    /// The most memory the process ever had resident.
+    /// Peak resident memory of the process.
     #[serde(default)]
     pub peak_kib: u64,
 }
 
 impl Measured {
-    /// Events over seconds; the peak is that of the process so far.
+    /// Creates a measurement with the process's peak memory so far.
     #[must_use]
     pub fn new(events: u64, seconds: f64) -> Measured {
         Measured { events, seconds, peak_kib: peak_kib() }
     }
 
-    /// Events (or worlds) a second.
+    /// Returns events (or runs) per second.
     #[must_use]
     pub fn rate(&self) -> f64 {
         self.events as f64 / self.seconds
     }
 }
 
-/// The peak of this process' resident memory; 0 where the system does not tell.
+/// Returns this process's peak resident memory, or 0 if the OS does not report it.
 #[must_use]
 pub fn peak_kib() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
@@ -38,8 +38,8 @@ pub fn peak_kib() -> u64 {
     line.and_then(|line| line.split_whitespace().next()?.parse().ok()).unwrap_or(0)
 }
 
-/// The processor time of the main thread in seconds, which does the work; that of the wall where the system does not
-/// tell. On a machine shared with others it is what the work took.
+/// Returns the main thread's CPU time in seconds, which is reliable on a shared machine. Falls back to wall time since
+/// `start` if the OS does not report it.
 #[must_use]
 pub fn cpu_s(start: Instant) -> f64 {
     let text = std::fs::read_to_string("/proc/self/schedstat").unwrap_or_default();
@@ -47,7 +47,7 @@ pub fn cpu_s(start: Instant) -> f64 {
     ns.map_or_else(|| start.elapsed().as_secs_f64(), |ns| ns / 1e9)
 }
 
-/// Simulated time in slices: a few to warm up, then as many as fit into the budget of wall time.
+/// A measurement schedule: a warm-up, then slices of simulated time until the wall-time budget is spent.
 #[derive(Clone, Copy, Debug)]
 pub struct Slices {
     /// Simulated nanoseconds before anything is measured.
@@ -57,7 +57,7 @@ pub struct Slices {
 }
 
 impl Slices {
-    /// For H: timers of one second on average. A slice holds 10,000 events or more.
+    /// Returns the schedule for workload H, whose timers average one second. A slice covers at least 10,000 events.
     #[must_use]
     pub fn hold(pending: u32) -> Slices {
         let slice_ns = 1_000_000_000 * 10_000 / u64::from(pending);
@@ -65,14 +65,14 @@ impl Slices {
         Slices { warm_up_ns: slice_ns.max(1_000_000_000), slice_ns }
     }
 
-    /// For P: messages of 5.5 ms on average. A slice holds 10,000 events or more.
+    /// Returns the schedule for workload P, whose latencies average 5.5 ms. A slice covers at least 10,000 events.
     #[must_use]
     pub fn ping(nodes: u32) -> Slices {
         let slice_ns = 5_500_000 * 10_000 / u64::from(nodes);
         Slices { warm_up_ns: 20_000_000, slice_ns: slice_ns.max(1_000_000) }
     }
 
-    /// Runs slices; `advance` runs one of a length and answers how many events it held.
+    /// Runs slices for `budget_s` seconds. `advance` simulates the given nanoseconds and returns the number of events.
     pub fn measure(self, budget_s: f64, mut advance: impl FnMut(u64) -> u64) -> Measured {
         advance(self.warm_up_ns);
         let (start, mut events) = (Instant::now(), 0);
@@ -86,7 +86,8 @@ impl Slices {
     }
 }
 
-/// Runs worlds by seed until the budget is used; `world` answers its number of deliveries, which must be 5,000.
+/// Calls `world` with successive seeds for `budget_s` seconds. Each call returns its number of deliveries, which must
+/// be 5,000.
 pub fn worlds(budget_s: f64, mut world: impl FnMut(u64) -> u64) -> Measured {
     assert_eq!(world(u64::MAX), 5_000);
     let (start, mut done) = (Instant::now(), 0);

@@ -1,5 +1,5 @@
-//! Squall's checks under the name that they have in programs outside this repository: `checks = { path = "…/checks" }`, or the same
-//! by git. Registries have them as `squall-checks`.
+//! Re-exports `squall-checks` under the name `checks`, for programs that depend on it by path or git:
+//! `checks = { path = "…/checks" }`.
 
 pub use squall_checks::{
     Named, bounds, check, critical, evidence, foreign, format, graph, linearizability, metrics, property,

@@ -1,7 +1,7 @@
-//! `#[derive(Describe)]`: a type's members and their comments as constant data. `sim_core::describe` has the trait and the tests.
+//! `#[derive(Describe)]`, which exposes a type's fields, variants and doc comments as constant data. The trait and its
+//! tests are in `sim_core::describe`.
 //!
-//! A JSON schema would hold the same, but `schemars` builds it with code for every member, and cannot tell a RON variant from
-//! a field.
+//! We do not use `schemars`: it generates code for every member, and cannot distinguish a RON variant from a field.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -65,14 +65,14 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
     })
 }
 
-/// The shape of a struct or an enum. A function makes it, because a type may contain itself.
+/// Generates the `Shape` of a struct or enum. The description is behind a function because types can be recursive.
 fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
     quote! {
         sim_core::describe::Shape::Named(|| const { sim_core::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
     }
 }
 
-/// The shape of values without names: one value stands for itself.
+/// Generates the `Shape` of tuple fields. A newtype has the shape of its only field.
 fn unnamed(fields: &Fields) -> TokenStream {
     let shape = |of: &syn::Type| quote!(<#of as sim_core::describe::Describe>::SHAPE);
     match fields.iter().map(|field| shape(&field.ty)).collect::<Vec<_>>().as_slice() {
@@ -91,7 +91,7 @@ fn fields(fields: &Fields, have_defaults: bool) -> Result<Vec<TokenStream>> {
     Ok(members)
 }
 
-/// The content of an item's attributes.
+/// The name, doc comment and serde options of a type, field or variant.
 struct Notes {
     name: String,
     text: String,
@@ -164,7 +164,7 @@ fn also_accepted(aliases: &[String]) -> String {
     format!("Also accepted: `{}`.", aliases.join("`, `"))
 }
 
-/// The text in `name = "text"`.
+/// Returns the string value of a `name = "text"` attribute.
 fn text_of(meta: &Meta) -> Option<String> {
     match &meta.require_name_value().ok()?.value {
         Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),

@@ -1,16 +1,16 @@
-//! Limits on how much input a message repeats.
+//! Truncation of error messages that quote very long input.
 
 use std::borrow::Cow;
 
-/// Longest run of characters without a space that a message keeps whole. Paths are the longest ordinary words.
+/// Maximum length of a word (characters without a space) before it is truncated. Large enough for file paths.
 const WORD_MAX: usize = 240;
-/// Longest line that a message keeps whole. Lists of valid names are the longest ordinary lines.
+/// Maximum length of a line before it is truncated. Large enough for lists of valid names.
 const LINE_MAX: usize = 1000;
-/// Most lines that a message keeps whole.
+/// Maximum number of lines in a message before it is truncated.
 const LINES_MAX: usize = 16;
 
-/// `text` with at most `max` characters: a longer one keeps its start and its end, and says how much is missing between them.
-/// `max` should be at least 80, to leave room for that remark.
+/// Truncates `text` to at most `max` characters by replacing its middle with a count of the omitted characters. `max`
+/// should be at least 80, to leave room for the count.
 #[must_use]
 pub fn clipped(text: &str, max: usize) -> Cow<'_, str> {
     let length = text.chars().count();
@@ -23,7 +23,7 @@ pub fn clipped(text: &str, max: usize) -> Cow<'_, str> {
     Cow::Owned(format!("{head}…[{} more characters]…{tail}", length - 2 * kept))
 }
 
-/// A message without huge words, huge lines or many lines, whatever input it quotes. Ordinary messages stay unchanged.
+/// Truncates overlong words and lines in `message`, and omits the middle lines if there are too many.
 #[must_use]
 pub fn abridged(message: &str) -> String {
     let lines: Vec<&str> = message.split('\n').collect();
@@ -35,7 +35,7 @@ pub fn abridged(message: &str) -> String {
     abridged_lines(&format!("{head}\n…[{} more lines]…\n{tail}", lines.len() - 2 * kept))
 }
 
-/// A text without huge words or huge lines. It keeps all its lines.
+/// Truncates overlong words and lines in `text`, without removing any line.
 #[must_use]
 pub fn abridged_lines(text: &str) -> String {
     let line = |line: &str| {

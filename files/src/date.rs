@@ -1,16 +1,16 @@
-//! Instants with a date, in the form of ISO 8601 and RFC 3339, and as loggers vary it: `2026-03-01T12:00:00.250Z`,
+//! Timestamp parsing for ISO 8601, RFC 3339 and common log formats: `2026-03-01T12:00:00.250Z`,
 //! `2026-03-01 12:00:00,250`.
 
-/// An instant on the calendar.
+/// A parsed date and time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// Nanoseconds since 1970, in UTC where a zone is stated.
+    /// Nanoseconds since the Unix epoch. In UTC if the text has a time zone.
     pub ns: i64,
-    /// Whether the text states its zone.
+    /// True if the text has a time zone.
     pub has_zone: bool,
 }
 
-/// Reads an instant whose year comes first. `None` for anything else, such as `01/02/2026`, which people read in two ways.
+/// Parses a timestamp that starts with the year. Returns `None` for other formats, such as the ambiguous `01/02/2026`.
 #[must_use]
 pub fn moment(text: &str) -> Option<Moment> {
     let mut rest = text.trim().as_bytes();
@@ -27,28 +27,28 @@ pub fn moment(text: &str) -> Option<Moment> {
         && (1..=days_in(year, month)).contains(&day)
         && hour < 24
         && minute < 60
-        // A leap second is the last of its minute.
+        // Allow 60 for a leap second.
         && second <= 60;
     let seconds = days(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second - offset.unwrap_or(0);
     let ns = seconds.checked_mul(1_000_000_000)?.checked_add(fraction)?;
     is_sound.then_some(Moment { ns, has_zone: offset.is_some() })
 }
 
-/// Exactly so many digits.
+/// Consumes exactly `digits` decimal digits and returns their value.
 fn number(rest: &mut &[u8], digits: usize) -> Option<i64> {
     let (own, behind) = rest.split_at_checked(digits)?;
     *rest = behind;
     own.iter().try_fold(0, |sum, byte| byte.is_ascii_digit().then(|| sum * 10 + i64::from(byte - b'0')))
 }
 
-/// Two digits behind one of these signs.
+/// Consumes a separator from `signs` and two digits, and returns the value of the digits.
 fn after(rest: &mut &[u8], signs: &[u8]) -> Option<i64> {
     let (sign, behind) = rest.split_first()?;
     *rest = behind;
     if signs.contains(sign) { number(rest, 2) } else { None }
 }
 
-/// The nanoseconds behind a decimal sign; 0 where there is none. Digits beyond the ninth are dropped.
+/// Consumes fractional seconds and returns them as nanoseconds, or 0 if there are none. Ignores digits after the ninth.
 fn fraction(rest: &mut &[u8]) -> Option<i64> {
     let Some(behind) = rest.strip_prefix(b".").or(rest.strip_prefix(b",")) else { return Some(0) };
     let count = behind.iter().take_while(|byte| byte.is_ascii_digit()).count();
@@ -58,7 +58,8 @@ fn fraction(rest: &mut &[u8]) -> Option<i64> {
     (count > 0).then(|| (0..9).fold(0, |sum, place| sum * 10 + digit(place)))
 }
 
-/// Seconds to take off for the zone; the inner `None` where none is stated.
+/// Parses a time zone into its UTC offset in seconds. Returns `Some(None)` if there is no zone, and `None` if it is
+/// invalid.
 fn zone(rest: &[u8]) -> Option<Option<i64>> {
     let mut rest = rest.trim_ascii();
     match rest {
@@ -89,15 +90,16 @@ fn days_in(year: i64, month: i64) -> i64 {
     }
 }
 
-/// Days from 1970 to a date of the Gregorian calendar. A year that begins in March has its leap day last.
+/// Returns the days from 1970-01-01 to a Gregorian date. Internally the year starts in March, so the leap day comes
+/// last.
 fn days(year: i64, month: i64, day: i64) -> i64 {
     let year = if month <= 2 { year - 1 } else { year };
     let (month, leap_days) = ((month + 9) % 12, year / 4 - year / 100 + year / 400);
-    // The days before a month that counts from March, and those from the March of year 0 to 1970.
+    // (153 * month + 2) / 5 is the days from March 1 to the month; 719_468 is the days from 0000-03-01 to 1970-01-01.
     365 * year + leap_days + (153 * month + 2) / 5 + day - 1 - 719_468
 }
 
-/// The day of an instant, in UTC, as `2026-03-01`; `seconds` count from 1970.
+/// Formats a Unix time in seconds as a UTC date, such as `2026-03-01`.
 #[must_use]
 pub fn day(seconds: u64) -> String {
     let all = i64::try_from(seconds / 86_400).unwrap_or(i64::MAX).min(days(9999, 12, 31));

@@ -1,12 +1,13 @@
-//! Files that hold no plain text, known by how they begin, each with the way to one that does.
+//! Detection of non-text file formats by their magic bytes, with advice on how to convert each to text.
 
-/// What a file is, and what to do with it; `None` for what may be text.
+/// Returns an error message that names the file's format and how to convert it, or `None` if the file may be plain
+/// text.
 pub(crate) fn of(bytes: &[u8]) -> Option<&'static str> {
     let begins = |mark: &[u8]| bytes.starts_with(mark);
     if begins(b"PK\x03\x04") || begins(b"PK\x05\x06") {
         return Some(in_zip(bytes));
     }
-    // A tar archive has its mark behind the first file's name and rights.
+    // The tar magic is at offset 257, after the first file's name and permissions.
     if bytes.get(257..262) == Some(b"ustar") {
         return Some("this is a tar archive; unpack it with `tar -xf` and name the file inside");
     }
@@ -21,7 +22,7 @@ pub(crate) fn of(bytes: &[u8]) -> Option<&'static str> {
 
 const PICTURE: &str = "this is a picture; name the file with the data";
 
-/// First bytes, as the formats' own documents state them.
+/// Magic bytes from each format's specification, with the error message for that format.
 const KINDS: [(&[u8], &str); 15] = [
     (b"%PDF-", "this is a PDF; save the data as text or CSV in the program that it comes from"),
     (b"{\\rtf", "this is rich text (RTF); save it as plain text (TextEdit: Format, Make Plain Text)"),
@@ -49,7 +50,8 @@ const KINDS: [(&[u8], &str); 15] = [
     (b"\x7fELF", "this is a program; name the file with the data"),
 ];
 
-/// What a zip archive is, by the names of the files in it, which it has uncompressed.
+/// Identifies a zip-based format by the file names in the archive, which are stored uncompressed. Returns its error
+/// message.
 fn in_zip(bytes: &[u8]) -> &'static str {
     const CONTENTS: [(&[u8], &str); 5] = [
         (b"xl/", "this is an Excel workbook; save the sheet as CSV"),
@@ -58,7 +60,7 @@ fn in_zip(bytes: &[u8]) -> &'static str {
         (b"opendocument.text", "this is an OpenDocument text; save it as plain text"),
         (b"Index/Tables/", "this is a Numbers spreadsheet; export it as CSV"),
     ];
-    // The first names, and the directory at the end.
+    // Search only the first entries and the central directory at the end.
     const EACH: usize = 1 << 16;
     let ends = [&bytes[..bytes.len().min(EACH)], &bytes[bytes.len().saturating_sub(EACH)..]];
     let has = |name: &[u8]| ends.iter().any(|part| part.windows(name.len()).any(|own| own == name));

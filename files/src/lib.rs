@@ -1,7 +1,8 @@
-//! The door for files that people bring: bytes into text, and text into tables, however Windows, spreadsheets, editors and
-//! scripts have saved them. It knows nothing of what the files mean.
+//! Tolerant parsing of input files: decodes bytes to text and text to tables, as saved by Windows tools, spreadsheets,
+//! editors and scripts. The crate does not interpret the contents.
 //!
-//! A guess is made only where a file leaves no doubt. Otherwise the error names the place, the text and the fix.
+//! A format is inferred only when it is unambiguous. Otherwise the error gives the position, the offending text and the
+//! fix.
 
 mod abridge;
 mod date;

@@ -1,6 +1,6 @@
 //! Characters that word processors, web pages and input methods put in place of ASCII ones.
 
-/// What the character is and what to type instead, if it is invisible or only looks like ASCII syntax.
+/// Returns an error message with a fix if `c` is invisible or resembles ASCII punctuation.
 #[must_use]
 pub fn lookalike(c: char) -> Option<String> {
     let code = format!("U+{:04X}", u32::from(c));

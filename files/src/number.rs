@@ -1,6 +1,6 @@
 //! Numbers as spreadsheets write them: `0.25`, `0,25`, `1,200.5`, `1.200,5`.
 
-/// The decimal sign of a column.
+/// The decimal separator of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sign {
     Point,
@@ -21,18 +21,19 @@ impl Sign {
     }
 }
 
-/// Whether a text is meant as a number, right or wrong: it begins with a digit, perhaps behind a sign or a decimal sign.
+/// Returns true if `text` starts with a digit, optionally after a sign or decimal separator. It need not be a valid
+/// number.
 pub(crate) fn is_meant(text: &str) -> bool {
     text.trim_start_matches(['-', '+', '.', ',']).starts_with(|c: char| c.is_ascii_digit())
 }
 
-/// The decimal sign that this number proves; `None` if it could be read both ways, or has no sign at all.
+/// Infers the decimal separator from one number. Returns `None` if the number is ambiguous or has no separator.
 pub(crate) fn proof(text: &str) -> Option<Sign> {
     let last = text.rfind([',', '.'])?;
     let sign = Sign::of(text[last..].chars().next()?);
     let before = &text[..last];
     if before.contains(sign.own()) {
-        // Twice the same: it parts thousands.
+        // A character that occurs twice is the thousands separator.
         return Some(Sign::of(sign.other()));
     }
     let is_group = text[last + 1..].bytes().take_while(u8::is_ascii_digit).count() == 3;
@@ -42,7 +43,7 @@ pub(crate) fn proof(text: &str) -> Option<Sign> {
     is_certain.then_some(sign)
 }
 
-/// The number, if it is one under this decimal sign. The other sign may part thousands.
+/// Parses a number with the decimal separator `sign`. The other separator may group thousands.
 pub(crate) fn parse(text: &str, sign: Sign) -> Option<f64> {
     let (whole, fraction) = match text.split_once(sign.own()) {
         Some((_, "")) if sign == Sign::Comma => return None,

@@ -1,29 +1,30 @@
-//! Instants in a table: one column of seconds or of dates, whatever parts the columns and the decimals, below titles and a
-//! heading.
+//! Parsing of a column of arrival times (seconds or dates) from a CSV-like table. Detects the delimiter and the decimal
+//! separator, and skips title and header rows.
 
 use crate::date::moment;
 use crate::number::{self, Sign};
 use crate::table::{Misread, Row, at, rows, separator};
 
-/// The instants of a table, in the order of its rows.
+/// The arrival times read from a table, in row order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Seconds {
     /// Seconds, 0 or more.
     pub values: Vec<f64>,
-    /// The heading of their column, if the table has one.
+    /// The header of the time column, if the table has one.
     pub heading: Option<String>,
-    /// The instant that counts as second 0, where the table has dates: its earliest.
+    /// The earliest timestamp, which becomes second 0. `None` unless the column contains dates.
     pub origin: Option<String>,
 }
 
-/// Instants from here on count from 1970, not from the start of anything.
+/// Values of at least this many seconds are taken to be Unix times rather than offsets, and are rejected.
 const EPOCH: f64 = 1e9;
 
-/// Reads the instants of a table: seconds in the first column whose heading says so, else in the first. A heading may name
-/// another unit (`time_ms`). Dates such as `2026-03-01T12:00:00Z` become seconds since the earliest of them.
+/// Parses arrival times from the first column whose header names a time, or else from the first column. The default
+/// unit is seconds; a header such as `time_ms` selects another. Dates such as `2026-03-01T12:00:00Z` become seconds
+/// since the earliest date.
 ///
 /// # Errors
-/// The first place that is no instant, or that could be read in two ways.
+/// Returns the position of the first invalid or ambiguous value.
 pub fn seconds(text: &str) -> Result<Seconds, Misread> {
     let lines: Vec<&str> = text.lines().collect();
     let (separator, skipped) = separator(&lines);
@@ -42,7 +43,7 @@ pub fn seconds(text: &str) -> Result<Seconds, Misread> {
         one_column(&mut rows, &names, &lines)?;
     }
     whole(&rows, &names, &lines)?;
-    // `response_time` beside `time` says how long something took.
+    // Prefer `time` to a header such as `response_time`, which is a duration.
     let column = names.iter().position(|name| is_plainly_time(name));
     let column = column.or(names.iter().position(|name| is_time(name))).unwrap_or(0);
     let heading = names.get(column).filter(|name| !name.is_empty()).cloned();
@@ -76,7 +77,8 @@ pub fn seconds(text: &str) -> Result<Seconds, Misread> {
     Ok(Seconds { values: cells.iter().map(value).collect::<Result<_, _>>()?, heading, origin: None })
 }
 
-/// Seconds since the earliest of these dates, and that one. `first` is any cell that is a date.
+/// Converts dates to seconds since the earliest date, and also returns that date. `first` is any cell with a valid
+/// date.
 fn dates(
     cells: &[(usize, &str)],
     first: &str,
@@ -101,13 +103,13 @@ fn dates(
     let instants: Vec<i64> = cells.iter().map(read).collect::<Result<_, _>>()?;
     let earliest = instants.iter().zip(cells).min_by_key(|(ns, _)| **ns);
     let Some((&start, (_, origin))) = earliest else { return Ok((Vec::new(), None)) };
-    // Across all years that fit, the difference may not.
+    // The difference of two i64 timestamps can overflow i64.
     let since = |ns: &i64| (i128::from(*ns) - i128::from(start)) as f64 / 1e9;
     Ok((instants.iter().map(since).collect(), Some((*origin).to_owned())))
 }
 
-/// The row of the heading, if there is one, and the first row of data. Titles of one cell may stand above the heading; a row
-/// below it is data, whatever it holds, and so is one whose first cell is a missing or damaged number.
+/// Returns the index of the header row, if any, and of the first data row. Single-cell title rows may precede the
+/// header. Fails if a title or header starts with what looks like a missing or mistyped number.
 fn heading(rows: &[Row], lines: &[&str]) -> Result<(Option<usize>, usize), Misread> {
     const MISSING: [&str; 9] = ["nan", "n/a", "na", "null", "none", "nil", "inf", "infinity", "-"];
     let is_text = |row: &Row| !row.cells.iter().any(|cell| number::is_meant(cell));
@@ -140,15 +142,15 @@ fn heading(rows: &[Row], lines: &[&str]) -> Result<(Option<usize>, usize), Misre
     Ok((heading, data))
 }
 
-/// `o.25` or `x0.5`: at most two letters around decimals.
+/// Returns true for a mistyped decimal number with at most two letters, such as `o.25` or `x0.5`.
 fn is_almost_number(cell: &str) -> bool {
     let decimals = cell.rsplit(['.', ',']).next().filter(|end| end.len() < cell.len());
     decimals.is_some_and(|end| !end.is_empty() && end.bytes().all(|byte| byte.is_ascii_digit()))
         && cell.chars().filter(|c| c.is_alphabetic()).count() <= 2
 }
 
-/// Rows such as `0,25` and `1,200.5` are one number each below a heading of one column, two columns below one of two, and
-/// without a heading nobody can tell.
+/// Resolves rows such as `0,25` or `1,200.5` by the header: one number under a one-column header, two cells under a
+/// wider header. Without a header they are ambiguous, which is an error.
 fn one_column(rows: &mut [Row], names: &[String], lines: &[&str]) -> Result<(), Misread> {
     let whole = |row: &Row| lines.get(row.line - 1).map_or("", |line| line.trim()).to_owned();
     let is_number = |row: &Row| {
@@ -172,8 +174,8 @@ fn one_column(rows: &mut [Row], names: &[String], lines: &[&str]) -> Result<(), 
     Ok(())
 }
 
-/// Whether the first two cells of all rows look like one number whose decimal sign parted them, as in `0,25,/a`: digits alone,
-/// and those of the second rise wherever the first stays.
+/// Returns true if the first two cells of every row look like one number split at its decimal comma, as in `0,25,/a`.
+/// Both cells must be digits, and the joined numbers must increase.
 fn are_torn(rows: &[Row]) -> bool {
     let digits = |cell: &String| cell.parse::<u32>().ok();
     let parts = |row: &Row| match row.cells.as_slice() {
@@ -188,7 +190,8 @@ fn are_torn(rows: &[Row]) -> bool {
         && (parts.len() == 1 || parts.windows(2).any(stays))
 }
 
-/// Whether the first two cells of all rows look like the date and the milliseconds of a log, as in `12:00:00,250,/a`.
+/// Returns true if the first two cells of every row look like a log timestamp split before its milliseconds, as in
+/// `12:00:00,250,/a`.
 fn are_torn_dates(rows: &[Row]) -> bool {
     let is_torn = |row: &Row| match row.cells.as_slice() {
         [date, millis, ..] => {
@@ -202,7 +205,7 @@ fn are_torn_dates(rows: &[Row]) -> bool {
     rows.iter().all(is_torn)
 }
 
-/// A row of more cells than the heading has, and a quotation mark that never ends.
+/// Rejects an unclosed quotation mark, and rows with more cells than the header.
 fn whole(rows: &[Row], names: &[String], lines: &[&str]) -> Result<(), Misread> {
     let filled = |row: &Row| row.cells.iter().rposition(|cell| !cell.is_empty()).map_or(0, |last| last + 1);
     let is_open = |row: &&Row| row.cells.last().is_some_and(|cell| cell.contains('\n'));
@@ -223,19 +226,19 @@ fn whole(rows: &[Row], names: &[String], lines: &[&str]) -> Result<(), Misread> 
 const TIME: [&str; 12] =
     ["time", "timestamp", "ts", "t", "at", "seconds", "second", "sec", "s", "arrival", "arrivals", "offset"];
 
-/// Whether a heading is that of instants.
+/// Returns true if a column header contains a word for time.
 fn is_time(name: &str) -> bool {
     words(name).any(|word| TIME.contains(&word.as_str()))
 }
 
-/// Whether a heading says nothing but that, perhaps with a unit.
+/// Returns true if a column header consists only of words for time and an optional unit.
 fn is_plainly_time(name: &str) -> bool {
     let is_plain =
         |word: String| word.is_empty() || TIME.contains(&word.as_str()) || known_unit(&word).is_some();
     is_time(name) && words(name).all(is_plain)
 }
 
-/// How many seconds the unit of a heading has.
+/// Returns the length in seconds of the unit that a header names, or 1 if it names none.
 fn unit(heading: &str) -> f64 {
     words(heading).find_map(|word| known_unit(&word)).unwrap_or(1.0)
 }
@@ -252,7 +255,7 @@ fn known_unit(word: &str) -> Option<f64> {
     }
 }
 
-/// The words of a heading such as `time_ms`, `Time (ms)` or `timeMs`.
+/// Splits a header such as `time_ms`, `Time (ms)` or `timeMs` into lowercase words.
 fn words(name: &str) -> impl Iterator<Item = String> {
     let begins = |(at, c): (usize, char)| c.is_uppercase() && name[..at].ends_with(char::is_lowercase);
     let humps = name.char_indices().filter(|own| begins(*own)).map(|(at, _)| at);
@@ -263,14 +266,14 @@ fn words(name: &str) -> impl Iterator<Item = String> {
     parts.flat_map(|part| part.split(|c: char| !c.is_alphanumeric())).map(str::to_lowercase)
 }
 
-/// The decimal sign that the column proves, or else the other columns of its rows.
+/// Infers the decimal separator from the time column, or failing that from the other columns.
 fn sign(cells: &[(usize, &str)], rows: &[Row], separator: u8, lines: &[&str]) -> Result<Sign, Misread> {
     let mut found: Option<(Sign, &str)> = None;
     for &(line, cell) in cells {
         let Some(sign) = number::proof(cell) else { continue };
         match found {
             Some((other, before)) if other != sign => {
-                let reason = format!("\"{cell}\" has another decimal sign than \"{before}\"");
+                let reason = format!("\"{cell}\" uses a different decimal separator from \"{before}\"");
                 return Err(at(line, cell, lines, reason));
             }
             _ => found = Some((sign, cell)),
@@ -286,11 +289,11 @@ fn sign(cells: &[(usize, &str)], rows: &[Row], separator: u8, lines: &[&str]) ->
     match (found, cells.iter().find(|(_, cell)| cell.contains(','))) {
         (Some((sign, _)), _) => Ok(sign),
         (None, None) => Ok(Sign::Point),
-        // Semicolons part the columns where the comma parts the decimals.
+        // Locales that delimit columns with semicolons use a decimal comma.
         (None, Some(_)) if separator == b';' => Ok(Sign::Comma),
         (None, Some(&(line, cell))) => {
             let reason =
-                format!("\"{cell}\" may have thousands or decimals behind its comma; write a decimal point");
+                format!("\"{cell}\" is ambiguous: the comma may separate thousands or decimals; write a decimal point");
             Err(at(line, cell, lines, reason))
         }
     }
@@ -370,7 +373,7 @@ mod tests {
             ("0,25,/a\n", "line 1, column 1: \"0,25\" is one number or two columns"),
             ("0,25,/a\n0,75,/b\n2,5,/c\n", "line 1, column 1: \"0,25\" is one number or two columns"),
             ("\"1,200\",/a\n", "thousands or decimals"),
-            ("0,25;/a\n1,200.5;/b\n", "line 2, column 1: \"1,200.5\" has another decimal sign than \"0,25\""),
+            ("0,25;/a\n1,200.5;/b\n", "line 2, column 1: \"1,200.5\" uses a different decimal separator from \"0,25\""),
             ("url,time\n/a,0.25\n/b,-1\n", "line 3, column 4: expected seconds"),
             ("2024-12-18 10:00:00,250\n", "is one number or two columns"),
             ("2024-12-18 10:00:00,250,/a\n2024-12-18 10:00:00,750,/b\n", "is one number or two columns"),

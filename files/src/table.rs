@@ -1,17 +1,17 @@
-//! The rows of a table as spreadsheets, scripts and people save them: what parts the columns, and where in the text a cell stands.
+//! Splitting of CSV-like text into rows and cells, with delimiter detection and error positions.
 
 use std::fmt;
 
 use crate::number;
 
-/// A table that cannot be read, and the place where that shows.
+/// A table parse error and its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misread {
-    /// The line, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
-    /// The column in characters, from 1.
+    /// Column in characters, starting at 1.
     pub column: usize,
-    /// What is wrong there, and what to write instead.
+    /// Description of the problem and how to fix it.
     pub reason: String,
 }
 
@@ -21,13 +21,14 @@ impl fmt::Display for Misread {
     }
 }
 
-/// One row with something in it.
+/// A non-empty row.
 pub(crate) struct Row {
     pub(crate) line: usize,
     pub(crate) cells: Vec<String>,
 }
 
-/// What parts the columns, and how many lines only say so: a spreadsheet's `sep=;`, or else what follows the first number.
+/// Returns the column delimiter and the number of lines to skip. Uses a spreadsheet's `sep=;` line if present, or else
+/// the character after the first number.
 pub(crate) fn separator(lines: &[&str]) -> (u8, usize) {
     const OTHERS: [char; 3] = [';', '\t', '|'];
     if let Some(&[separator]) = lines.first().and_then(|line| line.strip_prefix("sep=")).map(str::as_bytes) {
@@ -42,19 +43,20 @@ pub(crate) fn separator(lines: &[&str]) -> (u8, usize) {
                 line.trim_start_matches(|c: char| c.is_ascii_digit() || ".,eE+- ".contains(c)).chars().next()
             }
         },
-        // Another column comes first.
+        // No line starts with a number, so take the first delimiter found.
         None => lines.iter().find_map(|line| line.chars().find(|c| OTHERS.contains(c) || *c == ',')),
     };
     (next.filter(|c| OTHERS.contains(c)).map_or(b',', |c| c as u8), 0)
 }
 
-/// Whether a line begins with a date whose year comes first.
+/// Returns true if `line` starts with a year-first date.
 fn is_date(line: &str) -> bool {
     let start = line.as_bytes().get(..5);
     start.is_some_and(|start| start[..4].iter().all(u8::is_ascii_digit) && matches!(start[4], b'-' | b'/'))
 }
 
-/// What follows a date and time at the start of a line. A comma may be a decimal sign: then the next separator counts.
+/// Returns the character after the timestamp that starts `line`. Skips a decimal comma if another delimiter follows its
+/// digits.
 fn behind_date(line: &str) -> Option<char> {
     let rest = line.trim_start_matches(|c: char| c.is_ascii_digit() || "-/: TtZz.+UGMC".contains(c));
     let decimals = rest.strip_prefix(',').map(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()));
@@ -69,7 +71,7 @@ pub(crate) fn rows(text: &str, separator: u8, skipped: usize) -> Vec<Row> {
         .delimiter(separator)
         .trim(csv::Trim::All)
         .from_reader(text.as_bytes());
-    // Text in memory can neither fail to be read nor be no UTF-8.
+    // Reading from a `&str` has no I/O or UTF-8 errors.
     let records = reader.records().flatten().skip(skipped);
     let rows = records.map(|record| Row {
         line: record.position().map_or(1, |position| position.line() as usize),
@@ -78,12 +80,12 @@ pub(crate) fn rows(text: &str, separator: u8, skipped: usize) -> Vec<Row> {
     rows.filter(|row| row.cells.iter().any(|cell| !cell.is_empty())).collect()
 }
 
-/// A cell as one types it: without the spaces and minus signs that typesetting programs put there.
+/// Trims a cell and replaces no-break spaces and Unicode minus signs with ASCII.
 fn clean(cell: &str) -> String {
     cell.replace('\u{a0}', " ").replace('\u{2212}', "-").trim().to_owned()
 }
 
-/// What is wrong with a cell, where it stands.
+/// Builds an error that points at `cell` in the given line.
 pub(crate) fn at(line: usize, cell: &str, lines: &[&str], reason: String) -> Misread {
     let text = lines.get(line - 1).copied().unwrap_or("");
     let column = text.find(cell).map_or(1, |before| text[..before].chars().count() + 1);

@@ -1,4 +1,4 @@
-//! Bytes into text: gzip, byte-order marks, UTF-16 and line ends.
+//! Decoding of file contents to text: handles gzip, byte-order marks, UTF-16 and line endings.
 
 use std::borrow::Cow;
 use std::io::{Error, ErrorKind, Read, Result};
@@ -9,7 +9,7 @@ use crate::kind;
 /// Reads a file as text.
 ///
 /// # Errors
-/// Those of the system, and those of [`text`]. A directory is no file.
+/// Fails on an I/O error, if `path` is a directory, or if [`text`] cannot decode the contents.
 pub fn read(path: &Path) -> Result<String> {
     if path.is_dir() {
         return Err(Error::new(ErrorKind::IsADirectory, "is a directory; name a file in it"));
@@ -18,11 +18,11 @@ pub fn read(path: &Path) -> Result<String> {
     text(&bytes).map(Cow::into_owned)
 }
 
-/// The text that these bytes hold, gzipped or not, in UTF-8 or UTF-16, with lines that end in `\n`.
+/// Decodes UTF-8 or UTF-16 bytes, optionally gzipped, and normalizes line endings to `\n`.
 ///
 /// # Errors
-/// What the file is where it holds no text, and how to get one that does; else the place of the first byte that is in
-/// neither encoding, what it may have been, and how to convert the file.
+/// Fails on a non-text format or an invalid encoding. The error names the format or the first invalid byte, and says
+/// how to convert the file.
 pub fn text(bytes: &[u8]) -> Result<Cow<'_, str>> {
     if bytes.starts_with(&[0x1f, 0x8b]) {
         let mut unpacked = Vec::with_capacity(bytes.len().saturating_mul(8).min(1 << 28));
@@ -35,13 +35,13 @@ pub fn text(bytes: &[u8]) -> Result<Cow<'_, str>> {
     decoded(bytes)
 }
 
-/// The line and the column of a byte in a text, both counted from 1; columns count characters.
+/// Returns the 1-based line and column of byte offset `at`. Columns count characters.
 #[must_use]
 pub fn line_and_column(text: &[u8], at: usize) -> (usize, usize) {
     let before = &text[..at.min(text.len())];
     let start = before.iter().rposition(|&byte| byte == b'\n').map_or(0, |end| end + 1);
     let line = 1 + before.iter().filter(|&&byte| byte == b'\n').count();
-    // The first byte of a character is none of the form 10xxxxxx.
+    // Count characters by skipping UTF-8 continuation bytes (10xxxxxx).
     (line, 1 + before[start..].iter().filter(|&&byte| byte & 0xc0 != 0x80).count())
 }
 
@@ -62,15 +62,15 @@ fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
     Ok(with_plain_line_ends(text))
 }
 
-/// The name of an order of bytes, and how it makes a unit of two.
+/// A UTF-16 byte order: its name, and the function that turns two bytes into a code unit.
 type Utf16 = (&'static str, fn([u8; 2]) -> u16);
 const UTF_16LE: Utf16 = ("UTF-16LE", u16::from_le_bytes);
 const UTF_16BE: Utf16 = ("UTF-16BE", u16::from_be_bytes);
 
-/// The characters of the bytes from 0x80 to 0x9F in Windows-1252. All other bytes are those of Unicode.
+/// The Windows-1252 characters for bytes 0x80 to 0x9F. All other bytes equal their Unicode code point.
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
-/// The encoding whose mark is there; without a mark, the one that has every second byte of ASCII zero.
+/// Detects UTF-16 by its byte-order mark or, without a mark, by the zero in every second byte of ASCII text.
 fn utf_16(bytes: &[u8]) -> Option<Utf16> {
     match bytes {
         [0xff, 0xfe, ..] => return Some(UTF_16LE),
@@ -88,9 +88,10 @@ fn utf_16(bytes: &[u8]) -> Option<Utf16> {
     }
 }
 
-/// Bytes that are no UTF-8: most likely a code page of Windows, but nothing says which.
+/// Builds the error for invalid UTF-8 at offset `at`. The file most likely uses a Windows code page, but we cannot tell
+/// which.
 fn legacy(bytes: &[u8], at: usize) -> Error {
-    // No code page has a use for zero bytes in text.
+    // Text in a code page never contains zero bytes.
     if bytes.iter().take(1 << 13).any(|&byte| byte == 0) {
         return unreadable("this is a binary file; name a text file".to_owned());
     }
@@ -108,7 +109,7 @@ fn unreadable(reason: String) -> Error {
     Error::new(ErrorKind::InvalidData, reason)
 }
 
-/// `\r\n` becomes `\n`, and so does `\r` in a text that has no other line ends.
+/// Replaces `\r\n` with `\n`. Also replaces `\r` if the text has no other line endings.
 fn with_plain_line_ends(text: Cow<'_, str>) -> Cow<'_, str> {
     if !text.contains('\r') {
         text

@@ -1,5 +1,6 @@
-//! A million requests through a chain of ten services, for timing: `cargo run --release -p squall-models --example bench_service`.
-//! `-- N` asks for N thousands of requests instead. It prints what was done; how long it took is for the shell's `time` to say.
+//! Benchmark that sends a million requests through a chain of ten services:
+//! `cargo run --release -p squall-models --example bench_service`. Add `-- N` for N thousand requests. It prints only
+//! counts; use the shell's `time` to time it.
 
 use models::model::{Cluster, Model};
 use models::service::Service;

@@ -1,8 +1,8 @@
-//! Time and memory of a rumor that reaches everyone, by the number of nodes: `gossip_scale [push|pull|push-pull]
-//! [cycles|freely] [nodes…]`, from 10⁴ to 10⁷ nodes if none are given: some three minutes and 2.5 GB. Build it with
-//! `--release`.
+//! Measures the time and memory needed to spread a rumor to all nodes:
+//! `gossip_scale [push|pull|push-pull] [cycles|freely] [nodes…]`. The default sizes, 10⁴ to 10⁷ nodes, take about three
+//! minutes and 2.5 GB. Build with `--release`.
 //!
-//! Each size runs in a process of its own, so that its peak memory is its own.
+//! Each size runs in a separate process to isolate its peak memory.
 
 use models::gossip::rumor::{Exchange, Feedback, Interest, Pace, Rumor};
 use models::model::{Cluster, Model};
@@ -106,7 +106,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
     );
 }
 
-/// The peak of this process's resident memory, where the system tells.
+/// Returns this process's peak resident memory, or 0 if the OS does not report it.
 fn peak_kb() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));

@@ -1,4 +1,5 @@
-//! What every protocol for agreement promises: nodes that learn the value of a place in an order learn the same one.
+//! The agreement invariant of consensus protocols: all nodes that learn a value for a log position learn the same
+//! value.
 
 use std::hash::Hash;
 use std::ops::ControlFlow;
@@ -10,12 +11,12 @@ use sim_core::record::Violation;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
-/// What nodes have learned so far.
+/// Checks that no two nodes learn different values for the same log position.
 #[derive(Clone, Debug, Default)]
 pub struct Agreement {
-    /// For each place, the digest of its value, and the first node that learned it.
+    /// For each log position, the digest of its value and the first node that learned it.
     known: SortedMap<u64, (u64, Peer)>,
-    /// For each node, the last place that has been compared.
+    /// For each node, the last log position checked.
     compared: SortedMap<Peer, u64>,
     involved: Option<Involved>,
 }
@@ -27,8 +28,9 @@ impl Agreement {
         self.involved.clone()
     }
 
-    /// Compares what a node has learned since the last time: all places up to `last`. `value` returns the value of a place, unless
-    /// the node keeps it no more, and `told` says it in words: `write x1 5 in instance 7`.
+    /// Checks the values that `node` has learned since the previous call, up to position `last`. `value` returns the
+    /// value at a position, or `None` if the node has discarded it. The last argument describes a value for the
+    /// violation message, such as `write x1 5 in instance 7`.
     pub fn compare<V: Hash>(
         &mut self,
         (at, node): (Time, Peer),
@@ -37,7 +39,7 @@ impl Agreement {
         told: impl Fn(u64, V) -> String,
     ) -> ControlFlow<Violation> {
         let compared = self.compared.insert(node, last).unwrap_or(0);
-        // A node that knows less than before has restarted.
+        // If the last position went backwards, the node has restarted: check it again from the start.
         let first = if last < compared { 1 } else { compared + 1 };
         for place in first..=last {
             let Some(value) = value(place) else { continue };

@@ -1,6 +1,6 @@
-//! A hash of numbers that are keys or names.
+//! Hash functions for integer keys and IDs.
 
-/// A mixing of 64 bits with good avalanche (the finaliser of SplitMix64).
+/// Mixes 64 bits with good avalanche behaviour (the finaliser of SplitMix64).
 pub(crate) fn mix(mut x: u64) -> u64 {
     x = x.wrapping_add(0x9e37_79b9_7f4a_7c15);
     x = (x ^ (x >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -8,7 +8,7 @@ pub(crate) fn mix(mut x: u64) -> u64 {
     x ^ (x >> 31)
 }
 
-/// A number in 0..1 that belongs to a key.
+/// Hashes a key to a number in `0.0..1.0`.
 pub(crate) fn unit(key: u64) -> f64 {
     (mix(key) >> 11) as f64 / (1_u64 << 53) as f64
 }

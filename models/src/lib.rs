@@ -1,6 +1,6 @@
-//! Squall's models: protocols and services as state machines over the engine, one folder each.
+//! Squall's models: protocols and services, written as state machines that run on the engine. Each has its own folder.
 //!
-//! A model knows the engine and nothing else: no scenario, no checker, no file.
+//! A model depends only on the engine, never on scenarios, checkers or files.
 
 pub mod agreement;
 pub mod chain;

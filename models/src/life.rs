@@ -1,32 +1,33 @@
-//! Numbers that tell the lives of a node apart: an answer to a question of an earlier life must not answer one of this life.
+//! Request IDs that stay unique across a node's restarts, and detection of duplicate messages.
 //!
-//! A clock cannot give them, since it may stand still while the node restarts. They also tell a message from its copies, which
-//! a link may deliver.
+//! A reply to a request from before a restart must not match a new request. The clock cannot supply such IDs, because
+//! it may not advance during a restart.
 
 use std::collections::VecDeque;
 
 use sim_core::random::Rng;
 
-/// Further ahead in its stream than a node ever draws.
+/// An offset in a node's random stream beyond anything that the node will ever draw.
 const FAR: u64 = 1 << 48;
 
-/// Where the numbers of a life begin: random, in 0..2⁶², so that the ranges of two lives do not meet. To be taken once at
-/// each boot; a boot must draw something besides, or the next one gets the same number. No draw of the node moves.
+/// Returns the first ID for this boot. It is random in 0..2⁶², so the ranges of two boots almost certainly do not
+/// overlap. Call it once per boot. It does not advance `rng`, so the node must also draw a value, or its next boot gets
+/// the same ID.
 #[must_use]
 pub(crate) fn first_number(rng: &Rng) -> u64 {
     rng.peek(FAR) >> 2
 }
 
-/// How many numbers are remembered: copies come soon after each other.
+/// Number of recent IDs to remember. A short window suffices, because duplicates arrive close together.
 const REMEMBERED: usize = 128;
 
-/// The numbers of the latest messages of a dialogue. Its steps answer each other, so each copy that is answered would bring a
-/// dialogue of its own.
+/// The IDs of recently received messages, for dropping duplicates. In a multi-step exchange, replying to a duplicate
+/// would start a second exchange.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Heard(VecDeque<u64>);
 
 impl Heard {
-    /// Whether a number is new, which it is no longer.
+    /// Records `number`, and returns whether it was new.
     pub(crate) fn is_new(&mut self, number: u64) -> bool {
         if self.0.contains(&number) {
             return false;

@@ -1,8 +1,7 @@
-//! What a model is to the rest of the house: a node type, its configuration as scenario files write it, and the
-//! properties that must hold at every step of a run.
+//! The `Model` trait, which connects a simulated system to the rest of Squall: its node type, its scenario settings,
+//! and the invariants that must hold at every step.
 //!
-//! A model says everything about itself here. Built-in models and those of other crates implement the same trait, and
-//! what a model leaves out has a default.
+//! Built-in models and models in other crates implement the same trait. Most of its members have defaults.
 
 use std::ops::ControlFlow;
 
@@ -32,7 +31,8 @@ use crate::spans::SpanKind;
 pub use crate::state_view::{NodeState, StateView};
 use crate::survivors::Survivors;
 
-/// Runs a world until an instant, and watches its invariants if there are any.
+/// An event loop specialised for model `M`. It runs the simulation until the given time, and checks the invariants if
+/// any are passed.
 pub type Loop<M> =
     fn(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>;
 
@@ -54,25 +54,25 @@ pub trait Model:
 {
     // Required
 
-    /// The node that runs it.
+    /// The state machine that each node runs.
     type Node: Node;
 
-    /// The properties that are watched while it runs; `()` for none.
+    /// The invariants checked during a run; `()` for none.
     type Invariants: Observer<Self::Node> + Default + 'static;
 
-    /// The name in scenario files and listings, that of the settings' type: `Raft` for `model: Raft(…)`.
+    /// The model's name in scenario files and listings, which matches the settings type: `Raft` for `model: Raft(…)`.
     const NAME: &'static str;
 
-    /// One sentence on what it is, with its source.
+    /// A one-sentence description of the model, with its source.
     const SUMMARY: &'static str;
 
-    /// The nodes, group by group.
+    /// Returns the cluster's node groups, each with its boot configuration.
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<Self::Node as Node>::Config>>;
 
     // Names and state
 
-    /// The words that its nodes use of themselves, for scenarios that wait for one or strike at one; `None` where they
-    /// are not all known beforehand.
+    /// The roles, marks and message kinds that the nodes use. Scenarios refer to these names in fault triggers and
+    /// targets. `None` if they are not all known in advance.
     const WORDS: Option<Words> = <Self::Node as Node>::WORDS;
 
     /// The classes of its roles and the labels of its messages. Default: names have their conventional meaning.
@@ -87,7 +87,7 @@ pub trait Model:
         crate::frozen::views::inspect(state, view);
     }
 
-    /// The kind of each span that the nodes recorded, in the same order. Default: all are internal.
+    /// Returns the kind of each trace span in `spans`, in the same order. Default: all are internal.
     fn span_kinds(&self, _cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
         vec![SpanKind::Internal; spans.len()]
     }
@@ -111,74 +111,77 @@ pub trait Model:
         self.check_settings(cluster).map_err(|error| (error.path, error.message))
     }
 
-    /// Whether the settings make sense on this network.
+    /// Validates the settings against the network configuration.
     ///
     /// # Errors
-    /// As of [`Model::validate`].
+    /// Returns the invalid field and the reason, like [`Model::validate`].
     fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
         let _ = network;
         Ok(())
     }
 
-    /// Checks whether nodes can have other settings than these (`cluster.versions`).
+    /// Checks that these settings allow a mixed-version cluster, in which other nodes have different settings
+    /// (`cluster.versions`).
     ///
     /// # Errors
-    /// The field that all nodes must share, and why.
+    /// Returns the field that all nodes must share, and the reason.
     fn validate_versions(&self) -> Result<(), (String, String)> {
         Ok(())
     }
 
-    /// Settings that are valid and hardly meant: `heartbeat` and why, for whoever runs the scenario.
+    /// Returns a warning about a setting that is valid but probably unintended: the field, such as `heartbeat`, and the
+    /// reason.
     fn doubtful(&self) -> Option<(&'static str, String)> {
         None
     }
 
-    /// Number of nodes, where the settings determine it.
+    /// Returns the number of nodes, if the settings determine it.
     fn size(&self) -> Option<u32> {
         None
     }
 
-    /// About how many bytes its nodes take on the heap from their start on. A cluster that takes more than the run's limit
-    /// is refused; 0 where that does not grow faster than the cluster.
+    /// Estimates the heap bytes that all nodes allocate at startup. Squall rejects a cluster whose estimate exceeds the
+    /// run's memory limit. Return 0 if memory grows at most linearly with the cluster.
     fn memory(&self, cluster: &Cluster) -> u64 {
         let _ = cluster;
         0
     }
 
-    /// Whether simulated time passes during an operation although neither links nor processors take any. A client that
-    /// asks again at once would otherwise never see the end of the run.
+    /// Returns whether an operation takes simulated time even when links and CPUs have no delay. If not, a client
+    /// without think time would keep the run at one instant forever.
     fn time_passes(&self, delays: &Delays) -> bool {
         delays.syncs || delays.waits
     }
 
     // Clients
 
-    /// Whether clients may ask for a level with each request ([`sim_core::client::level`]).
+    /// Whether clients may choose a consistency level for each request ([`sim_core::client::level`]).
     const LEVELS: bool = false;
 
-    /// Whether clients are told values, which checks can judge; a service graph only tells how a call ended.
+    /// Whether replies contain values that checks can verify. A service graph, for example, reports only the outcome of
+    /// each call.
     const VALUES: bool = true;
 
-    /// Whether nodes carry out calls of this kind. A run in which clients issue any other call does not pass: its check
-    /// `workload` is unknown. Default: all calls.
+    /// Returns whether nodes support this kind of call. If clients issue an unsupported call, the run's `workload`
+    /// check is unknown and the run does not pass. Default: all calls.
     fn offers(&self, call: &Call) -> bool {
         let _ = call;
         true
     }
 
-    /// Whether clients ask nodes that can answer, for operations that the model offers.
+    /// Checks that clients send supported operations to nodes that can serve them.
     ///
     /// # Errors
-    /// The field, as a path in the scenario (`clients[0].routing`), and what is wrong with it.
+    /// Returns the invalid field as a path in the scenario (`clients[0].routing`), and the reason.
     fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         let _ = (cluster, clients);
         Ok(())
     }
 
-    /// Whether a client may ask for this level, where the model knows levels.
+    /// Checks that clients may request this consistency level, for models that support levels.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Returns the reason why the level is invalid.
     fn validate_level(&self, cluster: &Cluster, level: Level) -> Result<(), String> {
         let _ = (cluster, level);
         Ok(())
@@ -186,29 +189,29 @@ pub trait Model:
 
     // Checks and metrics
 
-    /// The properties, fresh for one run.
+    /// Creates the invariant checker for one run.
     fn invariants(&self, cluster: &Cluster) -> Self::Invariants {
         let _ = cluster;
         Self::Invariants::default()
     }
 
-    /// Adds the checks and metrics that belong to the model: `squall::add!(MyCheck, MyMetrics)`. Called whenever a program adds
-    /// the model, so that its commands and tests know them too.
+    /// Registers the model's checks and metrics: `squall::add!(MyCheck, MyMetrics)`. Squall calls this whenever a
+    /// program adds the model, so its commands and tests can use them too.
     fn extend() {}
 
-    /// Whether it has replicas that must come to be alike, which [`Model::replicas`] compares.
+    /// Whether the model has replicas that must converge, which [`Model::replicas`] compares.
     const REPLICATED: bool = false;
 
-    /// What the live nodes hold, compared with each other; `None` where the model has no replicas that must come to be
-    /// alike. The nodes are in the order of their indices.
+    /// Compares the data of the running nodes, which are given in index order. Returns `None` if the model has no
+    /// replicas that must converge.
     #[must_use]
     fn replicas(nodes: &[(Peer, &Self::Node)], at: Time) -> Option<Replicas> {
         let _ = (nodes, at);
         None
     }
 
-    /// Every object that the system holds, with the values of its versions; an absent object is held nowhere. A model with
-    /// [`Model::replicas`] returns what its replicas will converge to.
+    /// Returns every object that the system stores, with the values of its versions. An omitted object is stored
+    /// nowhere. A model with [`Model::replicas`] returns the state that its replicas will converge to.
     #[must_use]
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>) -> Option<Held>
     where
@@ -218,7 +221,8 @@ pub trait Model:
         None
     }
 
-    /// Which writes of clients the system still has, where the log that it goes on with tells.
+    /// Returns the client writes that survive in the system's authoritative log, or `None` if the model cannot
+    /// determine them.
     #[must_use]
     fn survivors<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>, at: Time) -> Option<Survivors>
     where
@@ -228,8 +232,9 @@ pub trait Model:
         None
     }
 
-    /// The jobs that the system has accepted and still holds: the value of each, with a node that has yet to handle it. Checks
-    /// and metrics report them as late, not lost. Called at the end of a run if all nodes are up; `None` if the model cannot tell.
+    /// Returns the accepted jobs that are still queued, as (node that must handle the job, job value). Checks and
+    /// metrics report them as late, not lost. Called at the end of a run if all nodes are up. Returns `None` if the
+    /// model cannot determine them.
     #[must_use]
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>) -> Option<Vec<(Peer, i64)>>
     where
@@ -239,13 +244,13 @@ pub trait Model:
         None
     }
 
-    /// Work that the settings plan and that clients may notice, such as the replacement of an instance: its name, which its
-    /// parts share, its beginning and its end.
+    /// Returns the scheduled maintenance that clients may notice, such as replacing an instance, as (name, start, end).
+    /// The steps of one activity share a name.
     fn planned(&self) -> Vec<(String, Span, Span)> {
         Vec::new()
     }
 
-    /// What the run has cost until `at`, by prices in the settings; `None` without any. The metric `cost` has it.
+    /// Returns the run's cost up to `at`, for the `cost` metric. Returns `None` if the settings contain no prices.
     #[must_use]
     fn cost<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>, at: Time) -> Option<f64>
     where
@@ -257,13 +262,14 @@ pub trait Model:
 
     // Speed
 
-    /// The loop of worlds with its nodes alone, if the speed of its runs is promised. The function has no type parameters, so
-    /// the loop is compiled in the model's crate. Other models share one loop.
+    /// An event loop specialised for this model's node type, for models whose speed is critical. The function must not
+    /// be generic, so that it is compiled in the model's crate. Other models share one type-erased loop.
     const FAST: Option<Loop<Self>> = None;
 
     // Deprecated
 
-    /// A node as it is at this moment, in the protocol's own terms, in a few lines; empty where the model has none.
+    /// Describes a node's current state in a few lines, in the protocol's terms. Returns an empty string if the model
+    /// has no view.
     #[must_use]
     #[doc(hidden)]
     #[deprecated(note = "implement or call `Model::inspect`")]
@@ -272,7 +278,8 @@ pub trait Model:
         String::new()
     }
 
-    /// The same for programs: an object whose fields are the protocol's own; `None` where the model has no view.
+    /// Describes a node's current state as a JSON object with protocol-specific fields. Returns `None` if the model has
+    /// no view.
     #[must_use]
     #[doc(hidden)]
     #[deprecated(note = "implement or call `Model::inspect`")]
@@ -281,15 +288,16 @@ pub trait Model:
         None
     }
 
-    /// What a node shows of itself after each of its steps: few fields, cheap to make, in the protocol's own terms. Nothing
-    /// where the model has none.
+    /// Fills in the snapshot of a node's state that is recorded after each of its steps. Use a few cheap fields in the
+    /// protocol's terms. The default adds nothing.
     #[doc(hidden)]
     #[deprecated(note = "implement or call `Model::inspect`")]
     fn glance(node: &Self::Node, glance: &mut Glance) {
         let _ = (node, glance);
     }
 
-    /// What a node that is down would boot from, by its disk; `None` where the model keeps nothing there.
+    /// Describes the disk contents from which a crashed node would recover. Returns `None` if the model stores nothing
+    /// on disk.
     #[must_use]
     #[doc(hidden)]
     #[deprecated(note = "implement or call `Model::inspect`")]
@@ -299,88 +307,88 @@ pub trait Model:
     }
 }
 
-/// The moment at which a node is looked at, and the clock by which the node takes it for another.
+/// The time at which a node is inspected, with the node's clock for converting it to local time.
 #[derive(Clone, Debug)]
 pub struct Moment {
-    /// True time.
+    /// Simulated time, free of clock error.
     pub at: Time,
-    /// The node's clock.
+    /// The inspected node's clock.
     pub clock: Clock,
 }
 
-/// Delays in a scenario apart from those of links and processors.
+/// A scenario's sources of delay other than links and CPUs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Delays {
-    /// Syncs of a disk take time.
+    /// Whether disk syncs take time.
     pub syncs: bool,
-    /// The client waits before it retries.
+    /// Whether clients wait before they retry.
     pub waits: bool,
-    /// Every client group writes.
+    /// Whether every client group issues writes.
     pub writes: bool,
 }
 
-/// What a disk holds, in the protocol's own terms.
+/// A description of a node's disk contents, in the protocol's terms.
 #[derive(Clone, Debug)]
 pub struct Stored {
-    /// For people, in a few lines.
+    /// A few lines of human-readable text.
     pub text: String,
-    /// For programs.
+    /// The same information as JSON.
     pub json: serde_json::Value,
 }
 
-/// Objects with the values of their versions.
+/// The objects that a system stores, each with the values of its versions.
 pub type Held = Vec<(Option<Key>, Vec<Value>)>;
 
-/// The replicas of a system at one instant, compared with each other.
+/// The result of comparing a system's replicas at one instant.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Replicas {
-    /// How many objects are not alike at all their replicas, or have a replica that is down.
+    /// Number of objects that differ between their replicas, or that have a replica that is down.
     pub unsettled: u64,
-    /// The objects that are alike, each with the values of its versions; nothing for a tombstone.
+    /// The objects on which all replicas agree, each with the values of its versions. A tombstone has no values.
     pub agreed: Vec<(Option<Key>, Vec<Value>)>,
-    /// Each live replica.
+    /// Convergence statistics for each running replica.
     pub states: Vec<(Peer, ReplicaState)>,
 }
 
-/// One replica.
+/// Convergence statistics for one replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReplicaState {
-    /// How many objects it lacks something of.
+    /// Number of objects for which this replica lacks an update.
     pub behind: u64,
-    /// The most versions it holds of one object: more than one are siblings.
+    /// Largest number of versions that this replica stores for one object. More than one means that there are siblings.
     pub versions: u64,
 }
 
-/// The machines a model is put on.
+/// The machines on which a model runs.
 #[derive(Clone, Debug)]
 pub struct Cluster {
-    /// How many nodes.
+    /// Number of nodes.
     pub nodes: u32,
-    /// What their work costs.
+    /// CPU model of each node: workers, queue and processing costs.
     pub processor: ProcessorConfig,
-    /// How fast their disks are.
+    /// Disk model of each node.
     pub disk: DiskConfig,
-    /// How wrong their clocks are.
+    /// Clock error of each node.
     pub clock: ClockConfig,
-    /// Their zones in turn; spread over all zones if empty.
+    /// Zones to which nodes are assigned in rotation. If empty, nodes are spread over all zones.
     pub places: Vec<String>,
 }
 
 impl Cluster {
-    /// The bytes of a cluster whose nodes keep so many of each node.
+    /// Returns the total bytes needed if every node stores `each` bytes about every node.
     #[must_use]
     pub fn squared(&self, each: u64) -> u64 {
         let nodes = u64::from(self.nodes);
         (nodes * nodes).saturating_mul(each)
     }
 
-    /// All nodes in one group, each with this configuration.
+    /// Returns a single group that contains all nodes, each with `config`.
     #[must_use]
     pub fn alike<C>(&self, config: C) -> Vec<NodeGroup<C>> {
         vec![self.group("n", self.nodes, config)]
     }
 
-    /// A group of some of the machines: `locks0`, `locks1` and so on for the name `locks`.
+    /// Returns a group of `count` nodes. For the name `locks`, they are called `locks0`, `locks1` and so on.
     #[must_use]
     pub fn group<C>(&self, name: &str, count: u32, config: C) -> NodeGroup<C> {
         NodeGroup {

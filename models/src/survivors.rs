@@ -1,32 +1,30 @@
-//! Which writes of clients a system still has, where the log that it goes on with tells.
+//! The client writes that survive in a system's log, used to detect lost writes.
 
 use sim_core::sorted::SortedSet;
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
 
-/// A client's write: its process, and its number within the process.
+/// Identifies a client's write: (process, serial number within the process).
 pub type WriteId = (u32, u32);
 
 /// An acknowledged write.
 #[derive(Clone, Debug)]
 pub struct Acknowledged {
-    /// Its name.
     pub write: WriteId,
-    /// The object.
+    /// The key that was written, if the operation has one.
     pub key: Option<Key>,
-    /// What was written.
     pub value: Value,
-    /// When it was asked for.
+    /// Time at which the client invoked the write.
     pub asked: Time,
-    /// When it was acknowledged.
+    /// Time at which the write was acknowledged.
     pub at: Time,
 }
 
 /// The writes that a system still has, overwritten ones included.
 #[derive(Clone, Debug, Default)]
 pub struct Survivors {
-    /// Those in its log.
+    /// The writes found in the system's log.
     pub writes: SortedSet<WriteId>,
-    /// What was acknowledged; `None` if the clients' history tells.
+    /// The acknowledged writes, or `None` to take them from the client history.
     pub acknowledged: Option<Vec<Acknowledged>>,
 }

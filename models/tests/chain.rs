@@ -1,4 +1,4 @@
-//! Chain replication by the sections of its paper.
+//! Tests of chain replication, organised by the sections of the paper.
 
 use models::chain::{Chain, Timer};
 use sim_core::node::Reply;
@@ -8,7 +8,7 @@ use sim_core::value::Value;
 
 use crate::common::stage::{Stage, done};
 
-/// The first order of the master has reached all servers.
+/// Returns a chain whose servers have all received the master's initial configuration.
 fn chain(servers: u32) -> Stage<Chain> {
     let mut stage = Stage::new(&Chain::default(), servers + 1);
     stage.deliver();
@@ -16,7 +16,7 @@ fn chain(servers: u32) -> Stage<Chain> {
     stage
 }
 
-/// Time passes, and all messages arrive.
+/// Advances by `time`, firing heartbeats and delivering all messages every 100 ms.
 fn pass(stage: &mut Stage<Chain>, nodes: u32, time: Span) {
     for _ in 0..time.0 / Span::ms(100).0 {
         stage.advance(Span::ms(100));
@@ -37,7 +37,7 @@ fn section_3_updates_enter_at_the_head_and_the_tail_replies() {
     let update = stage.write(0, 7);
     stage.deliver();
     assert_eq!(stage.replies_to(update), [(2, done(Value::Nil))]);
-    // Two links, and an acknowledgement for each.
+    // One forward and one acknowledgement on each of the two links.
     assert_eq!((stage.sent["forward"], stage.sent["ack"]), (2, 2));
     let (query, at_head, at_tail) = (stage.read(2), stage.read(0), stage.write(2, 8));
     assert_eq!(stage.replies_to(query), [(2, done(7))]);
@@ -99,7 +99,7 @@ fn section_3_1_a_new_tail_answers_once_it_has_everything() {
         stage.deliver();
     }
     stage.crash(1);
-    // Of the newcomer's confirmations none arrives, so the old tail goes on.
+    // The new server's acknowledgements are held back, so the old tail keeps serving.
     for _ in 0..20 {
         stage.advance(Span::ms(100));
         [0, 2, 3, 4].into_iter().for_each(|node| stage.fire(node, Timer::Heartbeat));
@@ -107,7 +107,7 @@ fn section_3_1_a_new_tail_answers_once_it_has_everything() {
     }
     let (old, new) = (stage.read(2), stage.read(3));
     assert_eq!((stage.replies_to(old), stage.replies_to(new)), (vec![(2, done(5))], vec![(3, ask(2))]));
-    // They do, and a query waits at the old tail until the master has changed the chain.
+    // Once the acknowledgements arrive, a query waits at the old tail until the master has reconfigured the chain.
     stage.deliver_if(|_, _, kind| kind == "ack");
     let waiting = stage.read(2);
     assert_eq!(stage.replies_to(waiting), []);

@@ -1,4 +1,4 @@
-//! The study of backoff and jitter, reproduced.
+//! Reproduces the AWS study "Exponential Backoff and Jitter".
 
 use models::contention::{Contention, ContentionNode};
 use models::policy::{Backoff, Jitter};
@@ -7,7 +7,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::time::{Span, Time};
 use sim_core::world::{World, WorldConfig};
 
-/// Mean completion in milliseconds and mean calls of ten contenders, over many seeds.
+/// Returns the mean completion time in ms and the mean number of calls for ten contenders, over 1,000 seeds.
 fn study(backoff: Backoff) -> (f64, f64) {
     let (mut time, mut calls) = (0.0, 0.0);
     let runs = 1000;

@@ -1,4 +1,4 @@
-//! Leases in models that use them: one node at a time has one that has not ended, whatever the network and the machines do.
+//! Tests that at most one node holds an unexpired lease at any time, under network and machine faults.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use sim_core::world::{ClockConfig, World, WorldConfig};
 
 use crate::common::{clients, network_chaos};
 
-/// A fault that strikes the primary every two seconds on average.
+/// Returns a fault that is injected into the primary every two seconds on average.
 fn strikes(fault: Fault) -> FaultLine {
     let rate = Rate::per_second(0.5).expect("a rate");
     let when = Trigger::Randomly { rate, from: Span::ZERO, until: None };
@@ -24,7 +24,7 @@ fn strikes(fault: Fault) -> FaultLine {
     line
 }
 
-/// Nodes that were the primary of a run under a lease that had not ended.
+/// Returns the nodes that were primary with an unexpired lease during the run.
 fn primaries(seed: u64) -> BTreeSet<u32> {
     let model = Replication {
         commit: Commit::Synchronous { replicas: 1 },

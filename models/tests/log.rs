@@ -1,4 +1,4 @@
-//! A partitioned log by the rules of Kafka's documentation and proposals.
+//! Tests of the partitioned log against Kafka's documentation and improvement proposals (KIPs).
 
 use models::log::cleanup::config::Cleanup;
 use models::log::{Acks, PartitionedLog, Timer, Truncation};
@@ -8,7 +8,7 @@ use sim_core::value::Value;
 
 use crate::common::stage::{Stage, done};
 
-/// Nodes 0 to 2 are brokers; node 0 is the leader at first.
+/// The controller's node. Nodes 0 to 2 are brokers, and node 0 is the initial leader.
 const CONTROLLER: u32 = 3;
 const APPLICATION: u32 = 4;
 
@@ -23,7 +23,7 @@ fn cluster(settings: &PartitionedLog) -> Cluster {
     stage
 }
 
-/// A client appends a record, and the producer sends it.
+/// Appends a record and makes the producer send it. Returns the request number.
 fn append(stage: &mut Cluster, value: i64) -> u32 {
     let request = stage.append(APPLICATION, value);
     stage.advance(Span::ms(5));
@@ -31,7 +31,7 @@ fn append(stage: &mut Cluster, value: i64) -> u32 {
     request
 }
 
-/// Followers ask again for records.
+/// Makes each running follower fetch again.
 fn poll(stage: &mut Cluster) {
     stage.advance(Span::ms(500));
     (0..3).filter(|node| stage.is_up(*node)).collect::<Vec<u32>>().into_iter().for_each(|node| {
@@ -40,7 +40,7 @@ fn poll(stage: &mut Cluster) {
     stage.deliver();
 }
 
-/// Time passes, with heartbeats, until the sessions of brokers that are down have ended.
+/// Advances time, with heartbeats, until the sessions of crashed brokers expire.
 fn fail_over(stage: &mut Cluster) {
     for _ in 0..6 {
         stage.advance(Span::secs(2));
@@ -51,14 +51,14 @@ fn fail_over(stage: &mut Cluster) {
         stage.fire(CONTROLLER, Timer::Session);
         stage.deliver();
     }
-    // The application asks each broker in turn.
+    // The application tries each broker in turn.
     for _ in 0..3 {
         stage.fire(APPLICATION, Timer::Read(0));
         stage.deliver();
     }
 }
 
-/// What a consumer finds.
+/// Reads the log as a consumer and returns the replies.
 fn read(stage: &mut Cluster) -> Vec<(u32, Reply)> {
     let request = stage.read(APPLICATION);
     stage.deliver();
@@ -73,7 +73,7 @@ fn records(values: &[i64]) -> Vec<(u32, Reply)> {
 fn a_record_is_committed_once_all_in_sync_replicas_have_it() {
     let mut stage = cluster(&PartitionedLog::default());
     let request = append(&mut stage, 7);
-    // One follower does not say that it has the record.
+    // Hold back broker 2's fetches, so it never confirms the record.
     stage.deliver_if(|from, _, kind| from != 2 || kind != "fetch");
     assert_eq!(stage.replies_to(request), []);
     let early = stage.read(APPLICATION);
@@ -107,7 +107,7 @@ fn a_leader_without_enough_in_sync_replicas_refuses_records() {
     let after = append(&mut stage, 8);
     stage.deliver();
     assert_eq!((stage.replies_to(before), stage.replies_to(after)), (vec![], vec![]));
-    // A follower returns, has everything, and is in sync again.
+    // A follower restarts, catches up and rejoins the in-sync replicas.
     stage.boot(1);
     fail_over(&mut stage);
     poll(&mut stage);
@@ -118,7 +118,7 @@ fn a_leader_without_enough_in_sync_replicas_refuses_records() {
     assert_eq!(stage.replies_to(after), [(APPLICATION, done(1))]);
 }
 
-/// KIP-101: the second leader crashes before the last broker has copied again what it discarded.
+/// Sets up the KIP-101 case: the second leader crashes before the last broker has refetched the records it truncated.
 fn two_failovers(truncation: Truncation) -> Cluster {
     let mut stage = cluster(&PartitionedLog { truncation, ..PartitionedLog::default() });
     let request = append(&mut stage, 7);
@@ -225,7 +225,7 @@ fn a_follower_begins_where_its_leader_has_removed_what_it_lacks() {
     fail_over(&mut stage);
     append(&mut stage, 7);
     stage.deliver();
-    // Each of these takes 12 s.
+    // Each `fail_over` takes 12 s.
     (0..6).for_each(|_| fail_over(&mut stage));
     append(&mut stage, 8);
     stage.deliver();
@@ -237,7 +237,7 @@ fn a_follower_begins_where_its_leader_has_removed_what_it_lacks() {
     poll(&mut stage);
     poll(&mut stage);
     assert_eq!(stage.sent.get("expired"), Some(&1));
-    // The others fail, and it has everything that is left.
+    // After the other brokers crash, broker 2 still has every retained record.
     [0, 1].into_iter().for_each(|node| stage.crash(node));
     fail_over(&mut stage);
     assert_eq!(read(&mut stage), records(&[8]));

@@ -1,4 +1,4 @@
-//! Multi-Paxos by the sections of "Paxos Made Simple".
+//! Tests of Multi-Paxos, organised by the sections of "Paxos Made Simple".
 
 use models::paxos::{Bug, Paxos, Proposers, Timer};
 use sim_core::node::Reply;
@@ -7,7 +7,7 @@ use sim_core::value::Value;
 
 use crate::common::stage::{Stage, done};
 
-/// Servers, of which the first leads if there is to be a leader.
+/// Returns `count` servers. With `Proposers::Leader`, server 0 is elected leader.
 fn servers(count: u32, proposers: Proposers, bug: Option<Bug>) -> Stage<Paxos> {
     let mut stage = Stage::new(&Paxos { proposers, bug, ..Paxos::default() }, count);
     if proposers == Proposers::Leader {
@@ -85,7 +85,8 @@ fn section_2_2_to_accept_a_proposal_is_to_promise_its_number() {
         stage.lose_if(|_, to, _| to > 2);
         stage.deliver_if(phase_1);
         stage.lose_if(|_, to, kind| to != 4 || kind != "accept");
-        // n1 does with n2 and n3. n2 and n4 accept its value, n4 without a prepare request.
+        // n1 completes phase 1 with n2 and n3. Then n2 and n4 accept its value, n4 without having seen the prepare
+        // request.
         let second = stage.write(1, 2);
         stage.lose_if(|from, to, _| from == 1 && (to == 0 || to == 4));
         stage.deliver_if(phase_1);
@@ -93,7 +94,7 @@ fn section_2_2_to_accept_a_proposal_is_to_promise_its_number() {
         stage.deliver_if(|from, _, kind| from != 0 && kind != "chosen");
         assert_eq!(stage.replies_to(second), [(1, done(Value::Nil))]);
         stage.lose_if(|from, _, _| from == 1);
-        // The late request arrives at n4. Then n3 asks n0 and n4.
+        // The late request arrives at n4. Then n3 reads, with n0 and n4 as its quorum.
         stage.deliver_if(|from, _, _| from == 0);
         stage.lose();
         let read = stage.read(3);
@@ -111,14 +112,14 @@ fn section_2_4_two_proposers_can_keep_each_other_from_success() {
     let phase_1 = |_, _, kind| kind == "prepare" || kind == "promise";
     let writes = [stage.write(0, 1), stage.write(1, 2)];
     for round in 0..50 {
-        // One completes phase 1, so the accept requests of the other come too late.
+        // One proposer completes phase 1, so the other's accept requests come too late.
         stage.fire(round % 2, Timer::Stand);
         stage.deliver_if(phase_1);
         stage.deliver_if(|from, _, _| from != round % 2);
         assert!(stage.replies.is_empty(), "round {round}");
     }
     assert!(stage.marks.iter().filter(|mark| **mark == "leader elected").count() >= 50);
-    // With pauses between them, both succeed.
+    // When the proposers take turns without interruption, both succeed.
     for node in [0, 1, 0] {
         stage.fire(node, Timer::Stand);
         stage.deliver();
@@ -140,7 +141,7 @@ fn section_3_a_new_leader_fills_gaps_with_nothing() {
     stage.deliver_if(|_, to, _| to != 0);
     let (read, other) = (stage.read(1), stage.read(2));
     stage.deliver_if(|_, to, _| to != 0);
-    // The first write is lost with its leader, the second is not.
+    // The first write is lost with its leader; the second survives.
     assert_eq!(stage.replies_to(read), [(1, done(2))]);
     assert_eq!(stage.replies_to(other), [(2, Reply::Redirect(Some(Peer::node(1))))]);
     assert_eq!(stage.replies_to(second), []);

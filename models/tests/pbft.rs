@@ -1,4 +1,5 @@
-//! PBFT by the sections of the paper. The first 3f + 1 nodes are replicas, and the next one is the library of a client.
+//! Tests of PBFT, organised by the sections of the paper. The first 3f + 1 nodes are replicas, and the next node runs
+//! the client library.
 
 use models::pbft::{Liar, Lie, Pbft, Timer};
 use sim_core::node::Reply;
@@ -12,10 +13,10 @@ fn stage(faulty: u32, liars: &[(u32, Lie)]) -> Stage<Pbft> {
     Stage::new(&Pbft { faulty, liars, checkpoint: 8, ..Pbft::default() }, 3 * faulty + 2)
 }
 
-/// The library of a client, with one fault.
+/// The node that runs the client library when f = 1.
 const LIBRARY: u32 = 4;
 
-/// The client asks all replicas, and these lose patience with the primary.
+/// Triggers a view change: the client broadcasts `request`, then `replicas` time out on the primary.
 fn change_view(stage: &mut Stage<Pbft>, request: u32, replicas: &[u32]) {
     stage.fire(LIBRARY, Timer::Unanswered(request));
     stage.deliver();
@@ -48,7 +49,7 @@ fn section_4_1_a_client_believes_what_f_plus_1_replicas_say() {
         stage.write(LIBRARY, 7);
         stage.deliver();
         let read = stage.read(LIBRARY);
-        // The answers of the last replicas arrive first.
+        // Deliver the replies in reverse replica order.
         stage.deliver_if(|_, _, kind| kind != "result");
         (0..LIBRARY).rev().for_each(|replica| stage.deliver_if(|from, _, _| from == replica));
         stage.replies_to(read)
@@ -63,7 +64,7 @@ fn section_4_4_replicas_replace_a_silent_primary() {
     let write = stage.write(LIBRARY, 7);
     change_view(&mut stage, write, &[1, 2, 3]);
     assert_eq!(stage.replies_to(write), [(LIBRARY, done(Value::Nil))]);
-    // The client knows the next primary from the answers.
+    // The client learns the new primary from the replies.
     stage.sent.clear();
     let read = stage.read(LIBRARY);
     stage.deliver();

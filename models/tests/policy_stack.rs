@@ -1,5 +1,5 @@
-//! Policies composed, against a callee that answers by a script: `10+` after 10 ms with success, `10-` with failure,
-//! `?` never. What went out and how the call ended is told as text.
+//! Tests of composed policies against a scripted callee: `10+` succeeds after 10 ms, `10-` fails after 10 ms, `?` never
+//! replies. Attempts and outcomes are compared as text.
 
 use std::collections::BTreeMap;
 
@@ -20,8 +20,8 @@ enum Due {
     Begin(u64, u64),
 }
 
-/// Begins calls at the times given (ms, key), of use until `deadline`, and plays the script, one item an attempt; the
-/// last repeats.
+/// Starts `calls` (ms, key) with a common `deadline` and returns the event log. Each attempt uses the next item of
+/// `script`; the last item repeats.
 fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) -> String {
     let script: Vec<&str> = script.split_whitespace().collect();
     let (mut stack, mut rng, mut acts) = (Stack::new(layers), Rng::from_key(1), Acts::default());
@@ -105,7 +105,7 @@ fn check(layers: &[Layer], calls: &[(u64, u64)], script: &str, expected: &str) {
     assert_eq!(play(layers, calls, Time::NEVER, script), expected);
 }
 
-/// The same for calls that are of no use after so many milliseconds.
+/// Checks the event log for calls with a deadline at `ms` milliseconds.
 fn check_until(ms: u64, layers: &[Layer], calls: &[(u64, u64)], script: &str, expected: &str) {
     assert_eq!(play(layers, calls, Time(ms * 1_000_000), script), expected);
 }
@@ -136,13 +136,13 @@ fn a_callers_own_deadline_goes_on_and_ends_the_call() {
     check_until(50, &[], one, "?", "0:send0.1<50 50:late 50:end0 timeout");
     check_until(50, &[], one, "10+", "0:send0.1<50 10:end0 ok");
     check_until(50, &[], &[(50, 0), (60, 0)], "?", "50:end0 timeout 60:end1 timeout");
-    // Each attempt is told what its own timeout leaves, and none is begun that would come too late.
+    // Each attempt carries the earlier of its timeout and the deadline. No attempt starts after the deadline.
     let expected = "0:send0.1<30 30:late 35:send0.2<50 50:late 50:end0 timeout";
     check_until(50, &[retry(5, 5), timeout(30)], one, "?", expected);
     check_until(50, &[retry(5, 25)], one, "10- 10- 10-", "0:send0.1<50 35:send0.2<50 45:end0 failed");
     let margin = Layer::Deadline { margin: Span::ms(20) };
     check_until(50, &[margin], one, "?", "0:send0.1<30 50:late 50:end0 timeout");
-    // Who waits for a place gives it up; whoever comes later gets it.
+    // A call queued in the bulkhead also times out at its deadline.
     let one_place = Layer::Bulkhead(BulkheadConfig { places: 1, waiting: 5 });
     check_until(
         50,
@@ -151,7 +151,7 @@ fn a_callers_own_deadline_goes_on_and_ends_the_call() {
         "?",
         "0:send0.1<50 50:late 50:end0 timeout 50:end1 timeout",
     );
-    // Who asks for the same ends with the first one's deadline, which is their own here.
+    // Coalesced calls end at the first call's deadline, which here is also their own.
     let shared = "0:send0.1<50 50:late 50:end0 timeout 50:end1 timeout";
     check_until(50, &[Layer::Coalesce], &[(0, 7), (10, 7)], "?", shared);
 }
@@ -175,14 +175,14 @@ fn a_hedge_takes_the_first_answer() {
     check(&[hedge(true)], &[(0, 0)], "50+ 5+", &format!("{two} 15:take back 15:end0 ok"));
     check(&[hedge(true)], &[(0, 0)], "5+", "0:send0.1 alone 5:end0 ok");
     check(&[hedge(true)], &[(0, 0)], "30- 25+", &format!("{two} 35:end0 ok"));
-    // One copy is called off by the other, which then answers, or fails.
+    // One tied request cancels the other and then succeeds or fails.
     check(&[hedge(true)], &[(0, 0)], "20b 40+", &format!("{two} 50:end0 ok"));
     check(&[hedge(true)], &[(0, 0)], "20- 30b", &format!("{two} 40:end0 failed"));
 }
 
 #[test]
 fn what_is_called_off_is_no_failure() {
-    // Neither a breaker nor a limit inside hears of a copy that was taken back: the third call still passes.
+    // An inner breaker or limit does not count a cancelled hedge, so the third call still passes.
     let hedge = Layer::Hedge(HedgeConfig { after: After::Fixed(Span::ms(1)), copies: 1, tied: true });
     let calls = [(0, 0), (20, 0), (40, 0)];
     let told = play(&[hedge, breaker()], &calls, Time::NEVER, "5b 4+");
@@ -199,7 +199,7 @@ fn a_bulkhead_lets_some_wait() {
         "10+",
         "0:send0.1 2:end2 limited 10:end0 ok 10:send1.1 20:end1 ok",
     );
-    // Who gives up waiting leaves no hole.
+    // A call that times out in the queue does not leak a bulkhead slot.
     check(
         &[timeout(5), bulkhead],
         &calls,
@@ -217,7 +217,7 @@ fn calls_for_one_key_share_an_answer() {
         "10+",
         "0:send0.1 2:send2.1 10:end0 ok 10:end1 ok 12:end2 ok 30:send3.1 40:end3 ok",
     );
-    // The leader gives up; one who waits takes over.
+    // The first call times out, and a waiting call takes over.
     check(
         &[timeout(5), Layer::Coalesce],
         &[(0, 7), (3, 7)],

@@ -1,4 +1,4 @@
-//! A task queue by the rules of the guides of RabbitMQ and Amazon SQS.
+//! Tests of the task queue against the RabbitMQ and Amazon SQS guides.
 
 use models::queue::{Acknowledge, Promote, Queue, TaskQueue, Timer};
 use sim_core::node::Reply;
@@ -9,11 +9,11 @@ use crate::common::stage::{Stage, done};
 
 type Cluster = Stage<TaskQueue>;
 
-/// One broker, two workers, the store.
+/// The worker nodes. Node 0 is the broker and node 3 the store.
 const WORKERS: [u32; 2] = [1, 2];
 const STORE: u32 = 3;
 
-/// The first delivery of a leader's epoch, and those behind it.
+/// Returns the ID of delivery `number` of `task` in a leader's `epoch`.
 fn delivery(task: u64, epoch: u64, number: u64) -> (u64, u64) {
     (task, (epoch << 32) + number)
 }
@@ -23,14 +23,14 @@ fn classic() -> TaskQueue {
     TaskQueue { queue, workers: 2, ..TaskQueue::default() }
 }
 
-/// A cluster whose workers consume.
+/// Returns a cluster whose workers have subscribed.
 fn cluster(settings: &TaskQueue) -> Cluster {
     let mut stage = Stage::new(settings, 4);
     stage.deliver();
     stage
 }
 
-/// A worker carries out the task of a delivery, up to its acknowledgement.
+/// Makes a worker finish and acknowledge a delivered task.
 fn work(stage: &mut Cluster, worker: u32, own: (u64, u64)) {
     stage.fire(worker, Timer::Work(own));
     stage.deliver();
@@ -100,7 +100,7 @@ fn a_task_that_always_fails_becomes_a_dead_letter() {
     assert_eq!((failures, stage.marks.last()), (2, Some(&"dead letter")));
 }
 
-/// Two brokers, a worker that is down, the store.
+/// Returns a cluster of two brokers, a crashed worker and the store.
 fn mirrored(settings: TaskQueue) -> Cluster {
     let mut stage = Stage::new(&TaskQueue { workers: 1, ..settings }, 4);
     stage.crash(2);
@@ -108,7 +108,7 @@ fn mirrored(settings: TaskQueue) -> Cluster {
     stage
 }
 
-/// Some ticks pass.
+/// Advances `count` seconds, firing the brokers' tick timers each second.
 fn ticks(stage: &mut Cluster, count: u32) {
     for _ in 0..count {
         stage.advance(Span::secs(1));
@@ -144,7 +144,7 @@ fn a_mirror_that_restarted_lacks_the_tasks_that_were_there() {
         assert!(stage.marks.contains(&"mirror promoted"), "{:?}", stage.marks);
         assert_eq!(stage.marks.contains(&"unsynchronised mirror promoted"), !synchronise);
         let delivered = |stage: &Cluster| stage.sent.get("deliver").copied().unwrap_or(0);
-        // What the first leader had sent to a worker that is down does not count.
+        // Ignore deliveries that the first leader sent while the worker was down.
         let before = delivered(&stage);
         stage.boot(2);
         // The worker looks for the leader.

@@ -1,4 +1,5 @@
-//! Many seeds at once, for release builds: `cargo test --release -p squall-models --test all raft_bulk -- --ignored --nocapture`.
+//! Raft tests over many seeds, for release builds: `cargo test --release -p squall-models --test all raft_bulk --
+//! --ignored --nocapture`.
 
 use crate::common::{Sum, chaos, clients, cluster, run};
 use models::raft::{Raft, Reads};
@@ -17,7 +18,7 @@ fn the_core_over_thousands_of_seeds() {
     println!("{sum:?}");
 }
 
-/// Five servers, a thousand operations a second, a minute: what a run costs with all invariants on.
+/// Times one simulated minute of five servers at 1,000 operations per second, with all invariants checked.
 #[test]
 #[ignore = "tells a speed, which only a release build has"]
 #[expect(clippy::disallowed_methods, reason = "a speed is told to a person, and nothing hangs on it")]

@@ -1,10 +1,10 @@
-//! Every mistake that Raft can be told to make is found under random faults, by the property that it breaks. Those that
-//! chance finds too rarely are found by scripts: `figure_8_by_counting`, `forgotten_vote`, `early_change`.
+//! Tests that random faults expose each deliberate Raft bug through the property it violates. Bugs that are too rare
+//! for this have scripts: `figure_8_by_counting`, `forgotten_vote`, `early_change`.
 
 use crate::common::{chaos, cluster, run};
 use models::raft::{Bug, Raft};
 
-/// The property that is broken first in most of a few dozen runs.
+/// Runs 30 seeds with `bug`. Returns the most frequently violated property and its count.
 fn found(bug: Bug) -> (usize, String) {
     let mut counts: std::collections::BTreeMap<String, usize> = std::collections::BTreeMap::new();
     for seed in 0..30 {

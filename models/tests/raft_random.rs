@@ -1,5 +1,5 @@
-//! Raft under random faults: over many seeds no property is violated, every history is linearizable, the cluster gets
-//! going again, and what should happen sometimes does. And what is wrong on purpose is found by the checker.
+//! Tests of Raft under random faults. Over many seeds, invariants must hold, histories must be linearizable, the
+//! cluster must recover, and expected events must occur. Deliberate bugs must be detected.
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};
 use models::raft::{Action, Admin, Persistence, Raft, Reads, Scheme, Snapshots};
@@ -8,7 +8,7 @@ use sim_core::client::workload::Ask;
 use sim_core::fault::{Crash, Fault, FaultLine, Shape, Target, Trigger};
 use sim_core::time::Span;
 
-/// The core with its options in many combinations.
+/// Runs core Raft with many combinations of options.
 #[test]
 fn nothing_is_violated_over_many_seeds() {
     let mut sum = Sum::default();
@@ -50,13 +50,14 @@ fn line(at_ms: u64, action: Action) -> Admin {
     Admin { at: Span::ms(at_ms), action, by: None }
 }
 
-/// Three of seven servers grow to five, shrink, are replaced, hand over, all under faults (D 3.10, D 4).
+/// Returns a run in which three voters out of seven servers grow to five, shrink, are replaced and transfer leadership
+/// under faults (dissertation §3.10, §4).
 fn grow_and_shrink(seed: u64) -> Config {
     let raft = Raft {
         voters: Some(3),
         scheme: if seed.is_multiple_of(2) { Scheme::Single } else { Scheme::Joint },
         pre_vote: !seed.is_multiple_of(3),
-        // Without it the removed servers disrupt for ever (D 4.2.3).
+        // Without leader stickiness, removed servers disrupt the cluster forever (dissertation §4.2.3).
         leader_stickiness: true,
         reads: [Reads::Log, Reads::ReadIndex, Reads::Follower][(seed % 3) as usize],
         snapshots: Some(Snapshots { every_entries: 60, keep_entries: 10, chunk_bytes: 200 }),
@@ -98,7 +99,7 @@ fn membership_changes_over_thousands_of_seeds() {
     println!("{sum:?}");
 }
 
-/// Leases under everything but clocks that drift beyond the bound (D 6.4.1).
+/// Tests lease reads under all faults except clock drift beyond the bound (dissertation §6.4.1).
 #[test]
 fn leases_hold_while_clocks_keep_the_bound() {
     let mut sum = Sum::default();
@@ -112,7 +113,7 @@ fn leases_hold_while_clocks_keep_the_bound() {
     sum.says(&["read under lease"]);
 }
 
-/// In how many of these runs the checker finds a violation.
+/// Returns how many of `seeds` runs are not linearizable.
 fn found(seeds: u64, config: impl Fn(u64) -> Config) -> usize {
     (0..seeds).filter(|seed| not_linearizable(&run(config(*seed))).is_some()).count()
 }
@@ -139,8 +140,8 @@ fn wrong_reads_and_lost_sessions_are_found() {
     assert!(found(20, forgetful) > 10);
 }
 
-/// A leader whose clock runs at a tenth of the true rate thinks that its lease lasts while another is elected
-/// (D 6.4.1): beyond the bound the checker finds stale reads, within it none.
+/// A leader whose clock runs at a tenth of the true rate still trusts its lease after another is elected (dissertation
+/// §6.4.1). The checker must find stale reads only if the drift exceeds the configured bound.
 #[test]
 fn a_lease_beyond_its_bound_is_found() {
     let with = |drift_ppm: f64| {

@@ -1,9 +1,9 @@
-//! Raft by scripts: what the paper and the dissertation show, told step by step. Each script is a file in `scripts/`,
-//! what came of it a snapshot beside it; `INSTA_UPDATE=always` writes them anew, to be read in review.
+//! Scripted Raft tests that replay cases from the paper and the dissertation. Each script is a file in `scripts/`, and
+//! its transcript is a snapshot. `INSTA_UPDATE=always` regenerates the snapshots for review.
 
 use crate::common::script::play;
 
-/// One test a script.
+/// Defines one test per script.
 macro_rules! scripts {
     ($($name:ident),+ $(,)?) => {
         $(

@@ -1,4 +1,4 @@
-//! A client's deadline goes through a graph of services: each call tells what is left of it, and nothing is begun for
+//! Tests of deadline propagation through a service graph. Each call carries the remaining time, and no work starts for
 //! a client that has given up (Google SRE book, ch. 22, "Deadline propagation"; gRPC does the same).
 
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::record::Violation;
 use sim_core::time::{Span, Time};
 
-/// What calls say how long their callers wait, by the node that gets them; `None` if they say nothing.
+/// The remaining time in ms carried by each call, by receiving node. `None` means no deadline.
 #[derive(Default)]
 struct Told(BTreeMap<usize, Vec<Option<u64>>>);
 
@@ -41,7 +41,7 @@ fn patience(ms: u64, margin: Option<u64>) -> Vec<Layer> {
     [Some(Layer::Timeout(Span::ms(ms))), deadline].into_iter().flatten().collect()
 }
 
-/// Users, a front, orders and a database in a row, one node each.
+/// Returns the graph users → front → orders → db, with one node each.
 fn chain(front: &str, orders: &str, db: &str) -> String {
     format!(
         "(users: (calls: [(to: \"front\")]), window: \"1s\", services: {{
@@ -67,26 +67,26 @@ fn each_call_tells_what_is_left() {
         let mut told = Told::default();
         let record = run.observed(&graph(policies), &mut told);
         assert!(success(&record, 0, 2) > 0.999);
-        // Every call to a node says the same.
+        // All calls to a node carry the same remaining time.
         [1, 2, 3].map(|node| {
             let all = &told.0[&node];
             assert!(!all.is_empty() && all.iter().all(|one| *one == all[0]), "{node}: {all:?}");
             all[0]
         })
     };
-    // 1 s less a margin of 100 ms less 10 ms on the way to the users' node; then less the work of each service.
+    // 1 s minus a 100 ms margin minus 10 ms of latency to the users' node. Each service then subtracts its own work.
     assert_eq!(told(Some(100), "[]"), [Some(890), Some(840), Some(770)]);
-    // A timeout on the way tightens it; a long one does not loosen it.
+    // A short timeout tightens the deadline; a long one does not extend it.
     assert_eq!(told(Some(100), "[Timeout(\"200ms\")]"), [Some(890), Some(840), Some(200)]);
     assert_eq!(told(Some(100), "[Timeout(\"9s\")]"), [Some(890), Some(840), Some(770)]);
-    // A client that says nothing, and a timeout that is nobody's but its owner's.
+    // Without a client deadline, a service's own timeout is not propagated.
     assert_eq!(told(None, "[Timeout(\"200ms\")]"), [None, None, None]);
 }
 
 #[test]
 fn what_is_too_late_is_not_done_three_services_further_on() {
-    // The database does ten a second and is asked twenty times: the queue grows by ten a second. Who asks it keeps back
-    // the time that the database takes.
+    // The database serves 10 calls per second and receives 20, so its queue grows by 10 per second. Its caller reserves
+    // a margin for the database's service time.
     let graph = chain(
         "(workers: 900, steps: [Call((to: \"orders\"))])",
         "(workers: 900, steps: [Call((to: \"db\", policies: [Deadline(margin: \"110ms\")]))])",
@@ -104,7 +104,7 @@ fn what_is_too_late_is_not_done_three_services_further_on() {
 
 #[test]
 fn a_call_ends_with_the_deadline_and_no_other_follows() {
-    // The first call takes 1 s, of which the client waits for .3; then there would be a second one.
+    // The first call takes 1 s, but the client waits only 0.3 s. A second call would follow.
     let graph = |front: &str, orders: &str| {
         chain(
             &format!(
@@ -129,14 +129,14 @@ fn a_call_ends_with_the_deadline_and_no_other_follows() {
     assert_eq!(mark(&told, "stopped"), 0, "who has begun goes on, unless it is to stop");
     let stops = run(Some(10), "", "abandoned: Stops,");
     assert_eq!(mark(&stops, "stopped"), asked as u64);
-    // Ten of twenty workers are busy for 1 s each; for .29 s if they stop with the deadline.
+    // Each call occupies one of 20 workers for 1 s, or for 0.29 s if work stops at the deadline.
     let busy = |record| total(record, "utilisation %", 5, 20) as f64 / 15.0;
     println!("busy: told {}%, stops {}%", busy(&told), busy(&stops));
     assert!((49.0..=51.0).contains(&busy(&told)), "{}", busy(&told));
     assert!((14.0..=15.5).contains(&busy(&stops)), "{}", busy(&stops));
 }
 
-/// When work was stopped.
+/// The times at which work was stopped.
 #[derive(Default)]
 struct Stops(Vec<Time>);
 
@@ -150,11 +150,11 @@ impl Observer<ServiceNode> for Stops {
 
 #[test]
 fn who_stands_still_stops_nothing_until_it_goes_on() {
-    // Work is stopped by the client's deadline, or by a caller that gives up and says so.
+    // Work is stopped either by the client's deadline or by a caller's cancellation.
     let ways =
         [(Some(10), "(to: \"db\")"), (None, "(to: \"db\", cancels: true, policies: [Timeout(\"290ms\")])")];
     for (margin, call) in ways {
-        // The database stands still from 1 s to 1.5 s, from 2.5 s to 3 s, and so on.
+        // The database is paused from 1 s to 1.5 s, from 2.5 s to 3 s, and so on.
         let run = |pauses: &str| {
             let graph = chain(
                 "(workers: 900, steps: [Call((to: \"orders\"))])",

@@ -1,4 +1,4 @@
-//! Who stands still says nothing and does nothing of its own until it goes on.
+//! Tests that a paused instance sends nothing and does no work until it resumes.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -13,7 +13,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::record::{Record, Violation};
 use sim_core::time::{Span, Time};
 
-/// What one node sent and marked, and when.
+/// The messages and marks of node 1, with their times.
 #[derive(Default)]
 struct Said(Vec<(Time, &'static str)>);
 
@@ -33,7 +33,8 @@ impl Observer<ServiceNode> for Said {
     }
 }
 
-/// What was said how often, by the part of each 1.5 s: at work, standing still from 1 s to 1.5 s, and just as it goes on.
+/// Counts each message and mark by phase of the 1.5 s cycle: running, paused (1 s to 1.5 s), and the instant of
+/// resuming.
 fn said(front: &str, users: &str) -> (BTreeMap<&'static str, [u32; 3]>, Record) {
     let graph = format!(
         "(users: (calls: [(to: \"front\", {users})]), services: {{
@@ -66,7 +67,8 @@ fn nothing_is_answered_turned_away_or_tried_again_meanwhile() {
         assert_eq!(still, 0, "{what}: {counts:?}");
         assert!(working + at_once > 20, "{what}: {counts:?}");
     }
-    // Those who came meanwhile are read at once; what is remembered of them is answered then, and what has no room turned away.
+    // Calls that arrived during the pause are handled on resume: those with a stored result get a reply, and those that
+    // do not fit in the queue are rejected.
     assert!(counts["turned away"][2] >= 20, "{counts:?}");
     assert_eq!(mark(&record, "pause"), counts["pause"][0] as u64);
 }

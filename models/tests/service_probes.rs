@@ -1,5 +1,5 @@
-//! Probes, restarts and the end of instances, field by field as Kubernetes documents them: "Configure Liveness, Readiness and
-//! Startup Probes" and "Pod Lifecycle". What happens to the first instance is compared with a script of seconds and marks.
+//! Tests of probes, restarts and termination against the Kubernetes pages "Configure Liveness, Readiness and Startup
+//! Probes" and "Pod Lifecycle". Each test compares the first instance's events with an expected timeline.
 
 use std::ops::ControlFlow;
 
@@ -14,7 +14,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::record::{Record, Violation};
 use sim_core::time::Span;
 
-/// The life of the first instance, as seconds and marks.
+/// The first instance's lifecycle events, each with its time in seconds.
 #[derive(Default)]
 struct Life(Vec<String>);
 
@@ -47,7 +47,7 @@ impl Observer<ServiceNode> for Life {
     }
 }
 
-/// What happens within 100 s to instances with these settings, whose processes a fault restarts at 10 s.
+/// Runs `instances` instances for 100 s, restarting the first at 10 s. Returns its timeline and the record.
 fn run(instances: u32, settings: &str) -> (String, Record) {
     let text = format!(
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"1s\")], cancels: true)]), services: {{ \"api\": (instances: {instances}, {settings}) }})"
@@ -60,7 +60,7 @@ fn run(instances: u32, settings: &str) -> (String, Record) {
     (life.0.join(", "), record)
 }
 
-/// Compares the first instance's life from the restart on with a script.
+/// Compares the first instance's timeline after the restart with `expected`.
 fn check(settings: &str, expected: &str) {
     let life = run(1, settings).0;
     assert_eq!(life.find("10 starts").map(|from| &life[from..]), Some(expected), "{settings}");
@@ -70,7 +70,7 @@ const QUICK: &str = "workers: 4, steps: [Work(Fixed(\"10ms\"))]";
 
 #[test]
 fn an_instance_is_ready_once_its_readiness_probe_succeeds() {
-    // It accepts connections from 13 s on.
+    // The instance accepts connections from 13 s on.
     let ready = |probe: &str, expected: &str| {
         let settings = format!("{QUICK}, lifecycle: (start: Fixed(\"3s\")), {probe}");
         check(&settings, expected);
@@ -126,25 +126,25 @@ fn a_busy_instance_fails_a_probe_that_needs_a_worker() {
 
 #[test]
 fn a_busy_instance_that_is_not_ready_goes_on_and_takes_no_calls() {
-    // Two calls, at about 10 s and 10.5 s, take both workers for 25 s. Three probes fail by 26 s. The one of 35 s gets the worker
-    // that is free within its timeout, and so on.
+    // Two calls, at about 10 s and 10.5 s, occupy both workers for 25 s. Three probes fail by 26 s. The probe at 35 s
+    // gets a free worker within its timeout, and the cycle repeats.
     let settings = "workers: 2, steps: [Work(Fixed(\"25s\"))], abandoned: DropsWaiting, \
                     readiness: (check: Worker, period: \"5s\")";
     check(settings, "10 starts, 10 ready, 26 unready, 35 ready, 51 unready, 60 ready, 76 unready, 90 ready");
-    // Two calls a second find no instance in 9, 9 and 14 seconds, to within a second each.
+    // The instance is unready for 9, 9 and 14 s (each ±1 s), during which two calls per second are refused.
     let refused = mark(&run(1, settings).1, "no instance");
     assert!((58..=70).contains(&refused), "{refused}");
 }
 
 #[test]
 fn a_paused_process_fails_unless_the_probe_asks_for_a_connection_only() {
-    // It pauses from 27 s to 67 s.
+    // The process is paused from 27 s to 67 s.
     let pauses = "pauses: (every: Fixed(\"17s\"), lasts: Fixed(\"40s\"))";
     let liveness = |probe: &str, expected: &str| {
         check(&format!("{QUICK}, {pauses}, liveness: ({probe})"), expected);
     };
     liveness("check: TcpSocket", "10 starts, 10 ready, 27 pause, 84 pause");
-    // A paused process does not react to SIGTERM before it goes on.
+    // A paused process does not react to SIGTERM until it resumes.
     liveness(
         "check: OwnThread",
         "10 starts, 10 ready, 27 pause, 51 liveness failed, 67 leaves, 67 stops, 67 starts, 67 ready, 84 pause",

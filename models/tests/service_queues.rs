@@ -1,9 +1,9 @@
-//! Instances against queueing theory, and fan-out against arithmetic.
+//! Tests of service instances against queueing theory, and of fan-out against probability formulas.
 
 use crate::services::{Run, close, even, latencies, mark, mean, poisson, quantile};
 use sim_core::record::Record;
 
-/// A service of unit mean service time (one second), with this many workers.
+/// Returns a graph with one service that has `workers` workers and the service time `time`.
 fn one(workers: u32, time: &str, more: &str) -> String {
     format!(
         "(users: (calls: [(to: \"s\")]), services: {{ \"s\": (workers: {workers}, steps: [Work({time})], {more}) }})"
@@ -32,7 +32,7 @@ fn the_wait_of_several_workers_is_erlangs() {
     for (workers, expected) in [(2, 0.7111), (4, 0.5964), (10, 0.4092)] {
         let rate = 0.8 * f64::from(workers);
         let record = run(rate, 400_000 / u64::from(workers), &one(workers, EXPONENTIAL, ""));
-        // Mean wait is C/(c·μ·(1−ρ)), so C is what the mean says.
+        // The mean wait is C/(c·μ·(1−ρ)), so Erlang C follows from the measured mean.
         let wait = mean(&latencies(&record, 1_000)) / 1_000.0 - 1.0;
         close("Erlang C", wait * f64::from(workers) * 0.2, expected, 0.05);
     }
@@ -40,7 +40,7 @@ fn the_wait_of_several_workers_is_erlangs() {
 
 #[test]
 fn a_bounded_queue_loses_what_m_m_1_k_says() {
-    // K counts the one in service.
+    // K includes the request in service.
     for (load, expected) in [(0.8, 0.02349), (1.2, 0.19259)] {
         let record = run(load, 400_000, &one(1, EXPONENTIAL, "room: 9"));
         let (ok, failed, _) = record.history.counts();
@@ -66,7 +66,7 @@ fn the_wait_grows_with_the_variance_of_the_work() {
     }
 }
 
-/// A mean over seeds, and its standard error.
+/// Returns the mean of `one` over `seeds` seeds, and its standard error.
 fn pooled(seeds: u64, one: impl Fn(u64) -> f64) -> (f64, f64) {
     let found: Vec<f64> = (1..=seeds).map(one).collect();
     let centre = mean(&found);
@@ -88,15 +88,16 @@ fn even_work_waits_half_as_long_as_exponential_work() {
         println!("at {load}: {even:.4} ± {even_off:.4}, {random:.4} ± {random_off:.4}");
         assert!((even - expected).abs() < 4.0 * even_off, "M/D/1 at {load}: {even}, {expected} expected");
         assert!((random - 2.0 * expected).abs() < 4.0 * random_off, "M/M/1 at {load}: {random}");
-        // Four standard errors are little, so that the bounds say something.
+        // Four standard errors must be small, or the bounds above would be meaningless.
         assert!(4.0 * even_off < 0.1 * expected && 4.0 * random_off < 0.2 * expected);
     }
 }
 
 #[test]
 fn the_shortest_queue_is_better_than_two_choices_and_those_than_one() {
-    // Ten workers at .9. Joining the shortest queue is the best that one who sees only lengths can do (Winston 1977), and not as
-    // good as one queue for all, whose time is 1 + C/(c(1 − ρ)) with Erlang's C = .6687. At random each is an M/M/1 of mean 10.
+    // Ten workers at load 0.9. Join-the-shortest-queue is optimal given only queue lengths (Winston 1977). A shared
+    // queue is better still: 1 + C/(c(1 − ρ)), with Erlang C = 0.6687. With random choice, each instance is an M/M/1
+    // queue with mean 10.
     let time = |choice: &str| {
         let graph = format!(
             "(users: (calls: [(to: \"s\", balancer: (choose: {choice}))]), \
@@ -118,9 +119,8 @@ fn the_shortest_queue_is_better_than_two_choices_and_those_than_one() {
 
 #[test]
 fn two_choices_are_as_good_as_mitzenmacher_says() {
-    // At .95 the start is felt longer, as a queue needs 1/(1 − ρ)² service times to forget it, and one run is off by
-    // more: eight of 3,000 s lie between 3.37 and 3.45, and their mean is 3.400 ± .02. What is left of the difference
-    // is the finite number of servers.
+    // At load 0.95, warm-up takes longer (1/(1 − ρ)² service times) and runs vary more. Eight runs of 3,000 s range
+    // from 3.37 to 3.45, with mean 3.400 ± 0.02. The remaining difference comes from the finite number of servers.
     for (choice, load, expected, seconds, seeds) in [
         // Σ ρ^(2ⁱ − 2).
         ("PowerOfTwo", 0.5, 1.2657, 400, 1),
@@ -135,7 +135,7 @@ fn two_choices_are_as_good_as_mitzenmacher_says() {
               services: {{ \"s\": (instances: 500, workers: 1, steps: [Work({EXPONENTIAL})]) }})"
         );
         let one = |seed| {
-            // Who asks last is waited for: to count only those that have ended would count the short ones.
+            // Let the last requests finish. Counting only completed ones would bias the mean towards short requests.
             let run = Run { seed, drain: 60, ..Run::new(poisson(load * 500.0), seconds + 60) };
             let record = run.record(&graph);
             mean(&latencies(&record, seconds / 3)) / 1_000.0
@@ -148,7 +148,7 @@ fn two_choices_are_as_good_as_mitzenmacher_says() {
 
 #[test]
 fn at_a_fan_out_of_a_hundred_most_requests_meet_a_slow_leaf() {
-    // One call in a hundred takes a second; one request in 1 − 0.99^100 = 0.634 does.
+    // 1% of calls take a second, so 1 − 0.99^100 = 63.4% of requests do.
     let graph = "(users: (calls: [(to: \"root\")]), services: {
         \"root\": (workers: 1000, steps: [Spread(call: (to: \"leaf\"), copies: 100)]),
         \"leaf\": (instances: 10, workers: 10000, steps: [Work(Mixture([(0.99, Fixed(\"10ms\")), (0.01, Fixed(\"1s\"))]))]) })";
@@ -160,7 +160,7 @@ fn at_a_fan_out_of_a_hundred_most_requests_meet_a_slow_leaf() {
 
 #[test]
 fn a_quota_stops_work_until_the_next_period() {
-    // What a request takes that comes so many milliseconds after the start of a period of 100 ms.
+    // `expected` maps a request's offset within the 100 ms quota period to its latency, both in ms.
     let check = |service: &str, expected: fn(f64) -> f64| {
         let text = format!("(users: (calls: [(to: \"app\")]), services: {{ \"app\": ({service}) }})");
         let record = Run { drain: 2, ..Run::new(even(1.0), 20) }.record(&text);
@@ -171,10 +171,10 @@ fn a_quota_stops_work_until_the_next_period() {
             assert!((took.as_ms_f64() - expected(after)).abs() < 0.01, "{service}: {took} at {after} ms");
         }
     };
-    // 50 ms of each period.
+    // The quota allows 50 ms of CPU per period.
     check("workers: 1, cores: (count: 1, quota: 0.5), steps: [Work(Fixed(\"250ms\"))]", |_| 450.0);
     check("workers: 1, cores: (count: 1, quota: 1.0), steps: [Work(Fixed(\"250ms\"))]", |_| 250.0);
-    // Four cores use up the time of one within 25 ms, and need as much again in the next period.
+    // Four cores use up a one-core quota in 25 ms, and need another 25 ms in the next period.
     let spread = "Spread(call: (to: \"app\", route: \"part\"), copies: 4)";
     let parts = "routes: {\"part\": [Work(Fixed(\"50ms\"))]}";
     let four = format!("workers: 5, cores: (count: 4, quota: 1.0), steps: [{spread}], {parts}");

@@ -1,4 +1,4 @@
-//! The way back from a fault: what breakers, ejections and panic thresholds leave of a service that has recovered.
+//! Tests of how circuit breakers, outlier ejection and panic thresholds affect a service's recovery from a fault.
 
 use crate::services::{Run, poisson, success};
 use models::policy::Outcome;
@@ -8,7 +8,7 @@ use sim_core::random::Rng;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::{Span, Time};
 
-/// The share of 200 calls a second that succeed between two seconds of a minute, under these faults.
+/// Runs 200 calls per second for a minute under `faults`. Returns the success rate between seconds `from` and `until`.
 fn answered(calls: &str, services: &str, faults: &[&str], from: u64, until: u64) -> f64 {
     let graph = format!("(users: (calls: [{calls}]), services: {{ {services} }}, window: Some(\"1s\"))");
     let options = ron::Options::default().with_default_extension(ron::extensions::Extensions::IMPLICIT_SOME);
@@ -37,7 +37,7 @@ fn a_breaker_closes_when_most_of_its_probes_succeed() {
     };
     let rate = call("Rate(share: \"50%\", window: 100, least: 100)");
     assert!(answered(&rate, db, &[cut], 35, 60) > 0.75);
-    // Ten in a row succeed one time in nine.
+    // Ten consecutive successes have a probability of about 1 in 9.
     assert!(answered(&call("Consecutive(10)"), db, &[cut], 35, 60) < 0.75);
 }
 
@@ -60,7 +60,7 @@ fn ejected_instances_are_used_when_too_few_are_left() {
     };
     assert!(answered(&call(""), db, &[cut], 23, 49) > 0.99);
     assert!(answered(&call("panic_threshold: 0, "), db, &[cut], 23, 49) < 0.01);
-    // Without health checks too, and when single failures eject.
+    // The same is true without health checks, even if a single failure ejects an instance.
     let app =
         "\"app\": (instances: 2, workers: 12, steps: [Work(Exponential(mean: \"50ms\")), Fail(\"0.2%\")])";
     let call = "(to: \"app\", policies: [Timeout(\"5s\")], balancer: (outliers: (failures: 1, eject_for: \"10s\", at_most: \"100%\")))";
@@ -76,7 +76,7 @@ fn all_instances_are_asked_when_less_than_half_are_healthy() {
     assert!((share - 0.25).abs() < 0.02, "one of four answers: {share}");
 }
 
-/// How many of six instances are out on average in an hour, where one call in ten thousand fails and a failure ejects.
+/// Returns the mean number of ejected instances, out of six, over an hour in which one call in 10,000 fails.
 fn idle(balancer: &mut Balancer, rng: &mut Rng, hour: u64) -> f64 {
     let (calls, mut out) = (3600 * 200, 0.0);
     for call in 0..calls {
@@ -95,7 +95,7 @@ fn a_constant_failure_rate_leaves_as_many_out_in_every_hour() {
     let mut balancer = Balancer::new(&ron::from_str(text).expect("a balancer"), 0, &[0; 6], 0);
     let mut rng = Rng::from_key(1);
     let hours: Vec<f64> = (0..6).map(|hour| idle(&mut balancer, &mut rng, hour)).collect();
-    // A failure every 50 seconds, for 30 seconds each: 0.6 of the instances.
+    // One failure every 50 s, each ejecting for 30 s, keeps 0.6 instances out on average.
     assert!(hours.iter().all(|idle| (0.4..0.9).contains(idle)), "{hours:?}");
 }
 
@@ -119,7 +119,7 @@ fn callers_of_a_killed_process_learn_it_at_once() {
     assert!(slowest("Crash(LoseUnsynced)") >= Span::secs(30), "nobody resets anything after a power loss");
 }
 
-/// A recorded run of Envoy, played against a balancer: the same hosts fail at the same times.
+/// Replays the host failures of a recorded Envoy run against the balancer.
 #[test]
 fn instances_are_ejected_when_envoy_ejects_them() {
     let recorded = include_str!("recorded/envoy.txt");

@@ -1,4 +1,4 @@
-//! Retry policies against published experiments.
+//! Tests of retry policies against published experiments.
 
 use crate::services::{Run, close, mark, poisson, success, total};
 use sim_core::client::Routing;
@@ -6,8 +6,8 @@ use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
-/// Brooker, "Fixing retries with token buckets and circuit breakers" (2022): 100 clients, each with policies of its
-/// own, 10 requests a second for 10 s, failing with probability p. Success, and load per call.
+/// Reproduces Brooker, "Fixing retries with token buckets and circuit breakers" (2022): 100 independent clients send 10
+/// requests per second for 10 s, failing with probability `p`. Returns the success rate and the load per call.
 fn brooker(p: f64, retry: &str) -> (f64, f64) {
     let graph = format!(
         "(users: (nodes: 100, calls: [(to: \"s\", policies: [Retry({retry})])]), window: Some(\"1s\"), \
@@ -61,7 +61,7 @@ fn three_retries_follow_the_closed_form() {
     }
 }
 
-/// Retries for each failure, at a failure rate p, under gRPC's throttling with this ratio.
+/// Returns the retries per failure at failure rate `p`, under gRPC retry throttling with token ratio `ratio`.
 fn grpc(p: f64, ratio: f64) -> f64 {
     let graph = format!(
         "(users: (calls: [(to: \"s\", policies: [Retry((attempts: 2, budget: Some(Grpc(max_tokens: 100, token_ratio: {ratio}))))])]),
@@ -75,8 +75,8 @@ fn grpc(p: f64, ratio: f64) -> f64 {
 
 #[test]
 fn grpc_throttles_retries_above_its_failure_rate() {
-    // ratio / (1 + ratio): 9.09% at .1, a sixth at .2, a third at .5. Below it nearly every failure is retried; above
-    // it retries are cut until all attempts fail at that rate.
+    // The threshold failure rate is ratio / (1 + ratio): 9.09% at 0.1, 1/6 at 0.2, 1/3 at 0.5. Below it, nearly every
+    // failure is retried. Above it, retries are throttled.
     for (ratio, below, near, above) in
         [(0.1, 0.06, 0.085, 0.12), (0.2, 0.12, 0.155, 0.21), (0.5, 0.25, 0.32, 0.41)]
     {
@@ -88,8 +88,8 @@ fn grpc_throttles_retries_above_its_failure_rate() {
 
 #[test]
 fn adaptive_throttling_lets_k_times_through_what_is_accepted() {
-    // The server does 100 a second and rejects the rest; 1,000 a second come: 1 − K/10 is turned away by the caller,
-    // 80% at K = 2.
+    // The server accepts 100 of 1,000 calls per second. The client should throttle a share of 1 − K/10, which is 80% at
+    // K = 2.
     for (k, expected) in [(2.0, 0.8), (1.5, 0.85), (1.1, 0.89)] {
         let graph = format!(
             "(users: (calls: [(to: \"s\", policies: [Throttle((k: {k}, window: \"30s\"))])]), window: Some(\"1s\"),
@@ -104,8 +104,9 @@ fn adaptive_throttling_lets_k_times_through_what_is_accepted() {
     }
 }
 
-/// Bronson et al., "Metastable Failures in Distributed Systems" (HotOS 2021), §2: a database of 300 queries a second,
-/// one retry after a second without an answer, an outage of ten seconds. Goodput and attempts a second at the end.
+/// Reproduces Bronson et al., "Metastable Failures in Distributed Systems" (HotOS 2021), §2: a database serving 300
+/// queries per second, one retry after a 1 s timeout, and a 10 s outage. Returns the final goodput and attempts per
+/// second.
 fn metastable(rate: f64, outage: Fault) -> (f64, f64) {
     let graph = "(users: (calls: [(to: \"db\", policies: [Retry((attempts: 2)), Timeout(\"1s\")])]), window: Some(\"1s\"),
         services: { \"db\": (workers: 15, steps: [Work(Fixed(\"50ms\"))]) })";
@@ -118,8 +119,8 @@ fn metastable(rate: f64, outage: Fault) -> (f64, f64) {
 
 #[test]
 fn a_metastable_failure_outlives_its_cause() {
-    // It always recovers when twice the load fits: below 150. At 150 itself a queue, unlike the published model, has
-    // nothing left to drain with.
+    // The system always recovers if twice the load is below capacity, that is, below 150/s. At exactly 150/s there is
+    // no spare capacity to drain the queue, which the published model ignores.
     let (goodput, load) = metastable(280.0, Fault::Pause);
     assert_eq!(goodput, 0.0);
     close("queries a second", load, 560.0, 0.02);
@@ -129,9 +130,9 @@ fn a_metastable_failure_outlives_its_cause() {
 
 #[test]
 fn an_outage_that_leaves_no_queue_behind_is_survived() {
-    // With the links cut nothing waits at the database. When they heal, retries and new calls come at 560 a second
-    // for one second: 260 wait, which is 0.87 s of work, just less than the timeout. The published model has no
-    // queue but a load above which everything fails, so it does not tell these outages apart.
+    // During a partition, nothing queues at the database. After it heals, retries and new calls arrive at 560/s for one
+    // second. That queues 260 calls, or 0.87 s of work, just under the timeout. The published model has a load
+    // threshold instead of a queue, so it cannot distinguish these outages.
     let (goodput, _) = metastable(280.0, Fault::partition(sim_core::fault::Shape::Isolate));
     assert!(goodput > 0.999, "{goodput}");
 }

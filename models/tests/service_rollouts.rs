@@ -1,4 +1,5 @@
-//! Rollouts, drains and their budgets, with the rules of Kubernetes' documentation of Deployments and PodDisruptionBudgets.
+//! Tests of rollouts, drains and disruption budgets against the Kubernetes documentation of Deployments and
+//! PodDisruptionBudgets.
 
 use std::ops::ControlFlow;
 
@@ -11,7 +12,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::record::{Record, Violation};
 use sim_core::time::Span;
 
-/// What a service goes through: the seconds and marks of its controller, and how many instances were ready at least.
+/// An observer that records the controller's events and the minimum number of ready instances.
 struct Seen {
     ready: i32,
     least_ready: i32,
@@ -39,7 +40,7 @@ impl Observer<ServiceNode> for Seen {
     }
 }
 
-/// Runs four instances with these settings for 200 s, each of which takes 5 s to start and is then probed every second.
+/// Runs four instances with `settings` for 200 s. Each takes 5 s to start and is probed every second.
 fn run(settings: &str, load: f64) -> (Seen, Record) {
     let text = format!(
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"1s\")])]), services: {{ \"api\": (
@@ -56,7 +57,7 @@ const QUICK: &str = "steps: [Work(Fixed(\"10ms\"))]";
 /// A version that always fails.
 const BAD: &str = "version: (steps: [Fail(\"100%\")])";
 
-/// Compares what the controller does, and how many instances were ready at least, with what the documentation says.
+/// Asserts the controller's events and the minimum number of ready instances.
 fn check(settings: &str, expected: (&str, i32)) -> Record {
     let (seen, record) = run(&format!("{QUICK}, {settings}"), 50.0);
     assert_eq!((seen.told.join(", ").as_str(), seen.least_ready), expected, "{settings}");
@@ -108,7 +109,7 @@ fn blue_and_green_are_switched_at_once_and_back() {
         50.0,
     );
     assert_eq!(seen.told, ["20 rollout begins", "30 rolled back", "30 rollout ends"]);
-    // Without old instances that wait, the way back takes as long as the way there.
+    // If the old instances are already scaled down, the rollback takes as long as the rollout.
     let (gone, _) = run(
         &format!(
             "{QUICK}, rollout: (from: \"20s\", {BAD}, strategy: BlueGreen(scale_down_delay: \"0s\"), rollback: (share: \"99%\", interval: \"10s\"))"
@@ -154,7 +155,7 @@ fn writes_that_are_put_off_are_lost_with_a_crash_and_not_with_a_rollout() {
     let crash = "(when: At(\"20s\"), target: Nodes([\"api0\"]), fault: Restart)";
     let faults = vec![ron::from_str::<FaultLine>(crash).expect("a fault")];
     let record = Run { faults, ..Run::new(even(10.0), 60) }.record(&text);
-    // What came in the last 5 s before the crash.
+    // The writes of the last 5 s before the crash are lost.
     assert!((49..=51).contains(&mark(&record, "write lost")), "{}", mark(&record, "write lost"));
     let (_, record) = run(&format!("{back}, rollout: (from: \"20s\")"), 10.0);
     assert_eq!(mark(&record, "write lost"), 0);

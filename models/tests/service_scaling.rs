@@ -1,4 +1,4 @@
-//! Autoscaled services at work: how many instances there are when, by what Kubernetes documents, and who gets an answer.
+//! Tests of autoscaling against the Kubernetes documentation: instance counts over time, and which calls succeed.
 
 use crate::services::{Run, even, latencies};
 use sim_core::client::load::Load;
@@ -7,7 +7,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::record::Record;
 use sim_core::time::Span;
 
-/// A record of `api`, whose work takes a core for 50 ms, with these settings of autoscaling.
+/// Runs the service `api`, which needs 50 ms of CPU per request, with the given autoscaling settings.
 fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&str]) -> Record {
     let graph = format!(
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"10s\")], balancer: (choose: LeastConnections))]), \
@@ -19,7 +19,7 @@ fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&s
         .record(&graph)
 }
 
-/// The decisions: seconds and numbers of instances, without repetitions.
+/// Returns each change of the instance count as (second, count).
 fn decisions(record: &Record) -> Vec<(u64, i64)> {
     let mut list: Vec<(u64, i64)> = Vec::new();
     for own in &record.measures["instances"] {
@@ -30,13 +30,13 @@ fn decisions(record: &Record) -> Vec<(u64, i64)> {
     list
 }
 
-/// 100 requests a second keep five cores busy.
+/// Autoscaling settings for a steady load. 100 requests per second keep five cores busy.
 const STEADY: &str = "min: 2, max: 20, start: Fixed(\"20s\"), rule: Target([Cpu(\"50%\")])";
 
 #[test]
 fn a_steady_load_settles_where_the_formula_says() {
     let record = record(even(100.0), 600, "instances: 4, workers: 2", STEADY, &[]);
-    // 4 · 62.5% / 50% = 5, at which instances are on target.
+    // 4 · 62.5% / 50% = 5 instances, which meets the target.
     let found: Vec<i64> = decisions(&record).into_iter().map(|own| own.1).collect();
     assert_eq!(found, [4, 5]);
     assert_eq!((record.marks["scaled up"], record.marks["instance ready"]), (1, 1));
@@ -70,7 +70,7 @@ fn steps_add_what_they_say_and_then_wait() {
     let settings = "max: 20, start: Fixed(\"1s\"), up: (cooldown: \"60s\"), \
                     rule: Steps(up: [(Workers(\"60%\"), 1), (Workers(\"90%\"), 3)])";
     let record = record(even(100.0), 400, "instances: 2, workers: 2", settings, &[]);
-    // All of 4 workers are busy; 5 of 10 are below every step.
+    // At first all 4 workers are busy. After scaling, 5 of 10 are, which is below every step's threshold.
     let found = decisions(&record);
     assert_eq!(found.iter().map(|own| own.1).collect::<Vec<_>>(), [2, 5]);
 }
@@ -89,16 +89,16 @@ const FUNCTION: &str = "min: 0, max: 10, start: Fixed(\"500ms\"), rule: OnDemand
 
 #[test]
 fn the_first_call_of_a_function_waits_for_its_start() {
-    // Every 20 s: one instance stays warm.
+    // With a call every 20 s, one instance stays warm.
     let warm = record(even(0.05), 600, "instances: 0, workers: 1", FUNCTION, &[]);
     assert_eq!(warm.marks["cold start"], 1);
-    // Every 100 s: none does.
+    // With a call every 100 s, every call is a cold start.
     let cold = record(even(0.01), 1_000, "instances: 0, workers: 1", FUNCTION, &[]);
     let calls = cold.history.entries.len() as u64;
     assert!(calls >= 8 && cold.marks["cold start"] == calls, "{calls} calls, {:?}", cold.marks);
     let slow = latencies(&cold, 0);
     assert!(slow.iter().all(|ms| (550.0..552.0).contains(ms)), "{slow:?}");
-    // One instance is always there.
+    // With `min: 1`, one instance is always provisioned.
     let kept = FUNCTION.replace("min: 0", "min: 1");
     let provisioned = record(even(0.01), 1_000, "instances: 0, workers: 1", &kept, &[]);
     assert!(!provisioned.marks.contains_key("cold start"));
@@ -106,18 +106,18 @@ fn the_first_call_of_a_function_waits_for_its_start() {
 
 #[test]
 fn a_function_has_as_many_instances_as_calls_at_once() {
-    // 100 calls a second that take 50 ms are five at once, and ten while the first five start.
+    // 100 calls per second of 50 ms need five instances. Five more start while the first five are still starting.
     let record = record(even(100.0), 60, "instances: 0, workers: 1", FUNCTION, &[]);
     let started = record.marks["cold start"];
     assert_eq!(started, 10);
     let refused = record.history.entries.iter().filter(|entry| !entry.is_ok()).count();
-    // Until ten instances have started and served their first calls, 55 calls come, and ten find a place.
+    // 55 calls arrive before the ten instances have served their first calls, and only ten of them are accepted.
     assert!((43..=47).contains(&refused), "{refused}");
     let shared = record_of_concurrency(10);
     assert!(shared.0 < 10 && shared.1 == 0, "{shared:?}");
 }
 
-/// Cold starts and failures where an instance serves so many calls at once.
+/// Returns the numbers of cold starts and failures when each instance serves `workers` concurrent calls.
 fn record_of_concurrency(workers: u32) -> (u64, usize) {
     let record = record(even(100.0), 60, &format!("instances: 0, workers: {workers}"), FUNCTION, &[]);
     (record.marks["cold start"], record.history.entries.iter().filter(|entry| !entry.is_ok()).count())

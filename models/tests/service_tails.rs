@@ -1,4 +1,4 @@
-//! Hedges and tied requests: what they cost, what they bring, and whom they must not hurt.
+//! Tests of hedged and tied requests: their cost, their benefit, and their effect on healthy instances.
 
 use std::ops::ControlFlow;
 
@@ -12,7 +12,7 @@ use sim_core::random::distribution::Distribution;
 use sim_core::record::{Record, Violation};
 use sim_core::time::{Span, Time};
 
-/// Twenty servers of one worker each and exponential work of 10 ms, at a load of `load`.
+/// Runs twenty single-worker servers with exponential service times of 10 ms, at utilisation `load`.
 fn copies(policies: &str, balancer: &str, load: f64) -> Record {
     let graph = format!(
         "(users: (calls: [(to: \"s\", policies: [{policies}], balancer: ({balancer}))]), window: Some(\"1s\"),
@@ -32,9 +32,8 @@ const UNTIED: &str = "Hedge((after: Fixed(\"1ms\")))";
 
 #[test]
 fn tied_requests_cost_next_to_nothing_and_shorten_the_queue() {
-    // Dean and Barroso: the one that begins calls the other off, so a second copy is worked on only if both begin
-    // within the time that takes (they let 1 ms pass between the copies for that reason); an untied copy is worked on
-    // always.
+    // Dean and Barroso: the tied request that starts first cancels the other. Both run only if they start within the
+    // cancellation delay, which is why they are sent 1 ms apart. An untied hedge always runs.
     for load in [0.2, 0.5] {
         let (plain, tied, untied) = (
             copies("", "choose: Random", load),
@@ -59,7 +58,7 @@ fn tied_requests_cost_next_to_nothing_and_shorten_the_queue() {
         );
         assert!(mean(&after) < mean(&before));
         assert!(mark(&tied, "called off") > 0);
-        // What is called off is no error of anybody's.
+        // A cancelled request does not count as an error.
         assert_eq!(total(&tied, "errors", 0, 65), 0);
         assert_eq!(tied.history.counts().1, 0);
     }
@@ -67,8 +66,8 @@ fn tied_requests_cost_next_to_nothing_and_shorten_the_queue() {
 
 #[test]
 fn losers_of_a_hedge_do_not_eject_who_is_well() {
-    // Ten healthy instances, a guard that ejects after three failures, a breaker before each: as many calls to each as
-    // without a hedge.
+    // Ten healthy instances, with ejection after three failures and a breaker per instance. Hedging must leave the
+    // calls evenly spread.
     let guard = "choose: Random, outliers: Some((failures: 3, eject_for: \"10s\", at_most: 0.9)),
         breaker: Some((trips: Consecutive(5), open_for: \"2s\", probes: 1))";
     let record = copies("Hedge((after: Fixed(\"2ms\")))", guard, 0.3);
@@ -80,7 +79,7 @@ fn losers_of_a_hedge_do_not_eject_who_is_well() {
         .collect();
     let (least, most) = (each.iter().min().expect("20"), each.iter().max().expect("20"));
     assert!(*least as f64 > 0.8 * *most as f64, "{each:?}");
-    // With `cancels` the losers are told to stop, which is no failure either.
+    // With `cancels`, the losing attempts are cancelled, which is not a failure either.
     assert_eq!(record.history.counts().1, 0);
 }
 
@@ -93,12 +92,13 @@ fn a_loser_keeps_its_connection_and_one_that_is_late_does_not() {
         );
         let latency = Distribution::Fixed(Span::ms(1));
         let record = Run { latency, drain: 5, ..Run::new(poisson(100.0), 65) }.record(&graph);
-        // An attempt and its answer are two messages, what the client asks and is told two more; the rest are connections
-        // made, two messages each.
+        // Each attempt, client request and new connection takes two messages. Subtract the first two to count
+        // connections.
         let attempts = total(&record, "attempts users→s", 0, 65) as u64;
         record.network.sent / 2 - attempts - record.history.entries.len() as u64
     };
-    // One for each instance; an attempt that loses while it waits for the first connection is counted and never sent.
+    // One connection per instance. The count can be lower, because an attempt that loses while connecting is counted
+    // but never sent.
     let made = connects("Hedge((after: Fixed(\"5ms\")))");
     assert!((8..=10).contains(&made), "{made}");
     assert!(connects("Retry((attempts: 3)), Timeout(\"30ms\")") > 100);
@@ -118,15 +118,14 @@ fn at_a_fan_out_of_two_thousand_one_request_in_six_meets_the_slowest_of_ten_thou
         all += list.len() as f64;
         leaves += (mark(&record, "effect") + mark(&record, "effect repeated")) as f64;
     }
-    // Of twelve million calls to leaves 1,200 are slow, give or take 35.
+    // Of twelve million leaf calls, 1,200 ± 35 are slow.
     let expected = all * 2000.0 * 0.0001;
     assert!(
         (leaves - expected).abs() < 3.0 * libm::sqrt(expected),
         "{leaves} slow leaves, {expected} expected"
     );
-    // Slow requests vary with slow leaves; a control variate takes that part out. So many leaves at random among so
-    // many requests meet 1 − (1 − 1/n)^leaves of them; what is left has a standard error of .0016 with 6,000 requests,
-    // where the bare share has one of .005.
+    // Use the number of slow leaf calls as a control variate. Spread at random over n requests, they affect a share of
+    // 1 − (1 − 1/n)^leaves. With 6,000 requests, this cuts the standard error from 0.005 to 0.0016.
     let met = |leaves: f64| 1.0 - libm::pow(1.0 - 1.0 / all, leaves);
     let share = slow / all - met(leaves) + met(expected);
     println!("{} of {all} slow, {leaves} leaves ({expected}): {share}", slow / all);
@@ -134,7 +133,7 @@ fn at_a_fan_out_of_two_thousand_one_request_in_six_meets_the_slowest_of_ten_thou
     assert!((slow / all - 0.181).abs() < 0.015, "three standard errors of the bare share: {}", slow / all);
 }
 
-/// When each server stood still, when copies were called off there, and when it said that it had begun with one.
+/// The times at which each server paused, cancelled a tied request, or announced that it had started one.
 #[derive(Default)]
 struct Stood {
     from: Vec<(Peer, Time)>,
@@ -145,7 +144,7 @@ struct Stood {
 const STANDS: Span = Span::ms(200);
 
 impl Stood {
-    /// How many of these were while the server stood still, and how many at the instant when it went on.
+    /// Returns how many of the events occurred during a pause, and how many at the instant of resuming.
     fn within(&self, whats: &[(Peer, Time)]) -> (usize, usize) {
         let until = |node: Peer, at: Time| {
             let pauses = self.from.iter().filter(|(other, from)| *other == node && *from < at);
@@ -179,7 +178,8 @@ fn who_stands_still_neither_hears_of_twins_nor_tells_of_its_own() {
           services: {{ \"s\": (instances: 20, workers: 1, steps: [Work(Exponential(mean: \"10ms\"))],
             pauses: (every: Exponential(mean: \"1s\"), lasts: Fixed(\"200ms\"))) }})"
     );
-    // Where messages overtake each other, the word that the twin has begun may come before the copy, and a pause between them.
+    // With reordering, the notice that the other tied request has started may arrive before the request itself, with a
+    // pause in between.
     let apart = Distribution::Uniform { min: Span::us(100), max: Span::ms(20) };
     for latency in [Distribution::Fixed(Span::us(100)), apart] {
         let mut stood = Stood::default();

@@ -1,4 +1,4 @@
-//! Transactions over several services: what survives a crash between two steps, and what does not.
+//! Tests of transactions across services, with crashes between protocol steps.
 
 use models::transaction::{Answers, Protocol, Publish, Timer, Transactions};
 use sim_core::node::Reply;
@@ -6,7 +6,7 @@ use sim_core::value::Value;
 
 use crate::common::stage::{Stage, done};
 
-/// Node 0 coordinates.
+/// The participating services. Node 0 is the coordinator.
 const SERVICES: [u32; 3] = [1, 2, 3];
 
 type Cluster = Stage<Transactions>;
@@ -22,7 +22,7 @@ fn repeat(stage: &mut Cluster) {
     stage.deliver();
 }
 
-/// The orders in the database of the payment service, which has the key of the stage's only object.
+/// Reads the orders stored by the payment service, which owns the single test key.
 fn paid(stage: &mut Cluster) -> Vec<(u32, Reply)> {
     let request = stage.read(SERVICES[1]);
     stage.replies_to(request)
@@ -50,7 +50,7 @@ fn services_wait_for_a_coordinator_that_died_between_the_phases() {
     stage.crash(0);
     repeat(&mut stage);
     assert_eq!(paid(&mut stage), orders(&[]));
-    // Another order of this key is locked out, until the coordinator is back and knows of no decision.
+    // Another order for this key is rejected until the restarted coordinator resolves the undecided transaction.
     stage.boot(0);
     let second = stage.append(0, 8);
     stage.deliver_if(|_, _, kind| kind == "prepare" || kind == "told");

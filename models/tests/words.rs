@@ -1,4 +1,5 @@
-//! Every mark that a model's sources make is among its words: a scenario that waits for it would be refused otherwise.
+//! Tests that every mark in a model's source is declared in its vocabulary. Otherwise a scenario that waits for the
+//! mark would be rejected.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +17,7 @@ use models::replication::Replication;
 use models::transaction::Transactions;
 use models::zab::Zab;
 
-/// The sources of a folder, tests left out; or one source.
+/// Collects the source files under `folder`, excluding tests. `folder` may also be a single file.
 fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
     if folder.is_file() {
         return found.push(folder.into());

@@ -1,4 +1,4 @@
-//! Zab by the phases of the paper, and reads as in ZooKeeper.
+//! Tests of Zab, organised by the phases of the paper, and of ZooKeeper's read modes.
 
 use models::zab::{Reads, Timer, Zab};
 use sim_core::node::{Reply, Token};
@@ -6,7 +6,7 @@ use sim_core::value::Value;
 
 use crate::common::stage::Stage;
 
-/// Servers, of which the last leads: all histories are empty, so its name decides.
+/// Returns `count` servers led by the last one. All logs are empty, so the highest ID wins the election.
 fn servers(count: u32, reads: Reads) -> Stage<Zab> {
     let mut stage = Stage::new(&Zab { reads, ..Zab::default() }, count);
     elect(&mut stage, &(0..count).collect::<Vec<_>>());
@@ -14,7 +14,7 @@ fn servers(count: u32, reads: Reads) -> Stage<Zab> {
     stage
 }
 
-/// These servers agree on a leader among themselves, who begins an epoch.
+/// Makes the servers in `among` elect a leader, which starts a new epoch.
 fn elect(stage: &mut Stage<Zab>, among: &[u32]) {
     let both = |from, to, _| among.contains(&from) && among.contains(&to);
     stage.deliver_if(both);
@@ -22,7 +22,7 @@ fn elect(stage: &mut Stage<Zab>, among: &[u32]) {
     stage.deliver_if(both);
 }
 
-/// The values in the replies to a request, without the position that the session brings back.
+/// Returns the replies to `request` without their session tokens.
 fn values(stage: &Stage<Zab>, request: u32) -> Vec<Reply> {
     let value = |(_, reply)| match reply {
         Reply::Told(answer, _) => Reply::Done(answer),
@@ -40,7 +40,7 @@ fn phase_3_a_transaction_takes_three_messages_for_each_follower() {
     for n in [3, 5, 7] {
         let mut stage = servers(n, Reads::Local);
         for value in 1..=10 {
-            // Half of the clients ask a follower, which forwards their writes.
+            // Half of the writes go to a follower, which forwards them.
             let write = stage.write(if value % 2 == 0 { 0 } else { n - 1 }, value);
             stage.deliver();
             assert_eq!(values(&stage, write), done(Value::Nil));
@@ -55,7 +55,7 @@ fn phase_3_a_transaction_takes_three_messages_for_each_follower() {
 fn phase_1_the_next_leader_has_every_committed_transaction() {
     let mut stage = servers(3, Reads::Local);
     let write = stage.write(2, 7);
-    // Server 1 has it on disk, and nobody but the leader knows that it is committed.
+    // Server 1 has the write on disk, but only the leader knows that it is committed.
     stage.deliver_if(|from, to, _| from != 0 && to != 0);
     assert_eq!(values(&stage, write), done(Value::Nil));
     stage.crash(2);
@@ -97,7 +97,7 @@ fn phase_1_a_leader_gives_up_if_a_follower_has_a_later_history() {
     stage.lose();
     (0..4).for_each(|server| stage.fire(server, Timer::Lost));
     stage.lose();
-    // Server 1 takes itself for the leader, although it lacks the transaction, and the others believe it.
+    // Server 1 considers itself elected although it lacks the transaction, and the others follow it.
     stage.fire(1, Timer::Elected);
     [2, 3].iter().for_each(|server| stage.fire(*server, Timer::Beat));
     stage.deliver_if(|_, to, _| to != 0 && to != 4);
@@ -113,7 +113,7 @@ fn reads_are_stale_unless_a_sync_precedes_them() {
     let read = |reads| {
         let mut stage = servers(3, reads);
         stage.write(2, 7);
-        // Server 0 does not hear of it for a while.
+        // Hold back the write from server 0.
         stage.deliver_if(|from, to, _| from != 0 && to != 0);
         let read = stage.read(0);
         let at_once = values(&stage, read);

@@ -1,5 +1,6 @@
-//! Draws every picture in many cases into a folder, for eyes: `cargo run -p squall-reports --example gallery -- DIR`. Names of
-//! cases after it draw only those; paths of `record.json` files draw those records.
+//! Renders every chart for many sample cases, for visual review:
+//! `cargo run -p squall-reports --example gallery -- DIR`. Further arguments select cases by name, or name
+//! `record.json` files to render.
 
 #[path = "../tests/toy/mod.rs"]
 mod toy;

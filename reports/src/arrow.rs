@@ -1,30 +1,29 @@
-//! Arrows: a curve or a line with corners, with a head, and points along it for labels.
+//! Draws curved and polyline arrows, and finds points along them for labels.
 
 use sim_core::lists::CollectVec as _;
 
 use crate::canvas::{Canvas, Paint, Rect};
 use crate::style::{BLUE, Color, GREEN, INK, MUTED, VERMILLION};
 
-/// The course of an arrow, from its first point to its last.
+/// The path of an arrow, from tail to head.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Arrow {
-    /// A cubic curve.
+    /// A cubic Bézier curve.
     Curve([(f64, f64); 4]),
-    /// Straight pieces; at least two points.
+    /// A polyline of at least two points.
     Bent(Vec<(f64, f64)>),
 }
 
-/// The length of a head in pixels.
+/// Length of the arrowhead in pixels.
 const HEAD: f64 = 11.0;
 
 impl Arrow {
-    /// A straight arrow.
     #[must_use]
     pub fn straight(from: (f64, f64), to: (f64, f64)) -> Arrow {
         Arrow::Bent(vec![from, to])
     }
 
-    /// The point a share of the way along.
+    /// Returns the point at fraction `t` (0 to 1) along the arrow.
     #[must_use]
     pub fn at(&self, t: f64) -> (f64, f64) {
         match self {
@@ -47,7 +46,6 @@ impl Arrow {
         }
     }
 
-    /// Draws it.
     pub fn draw(&self, canvas: &mut Canvas, color: Color, width: f64, dash: &'static str) {
         let d = self.at(1.0);
         let before = self.at(if matches!(self, Arrow::Curve(_)) { 0.94 } else { 0.999 });
@@ -81,7 +79,7 @@ fn between(a: (f64, f64), b: (f64, f64), t: f64) -> (f64, f64) {
     (a.0 + (b.0 - a.0) * t, a.1 + (b.1 - a.1) * t)
 }
 
-/// Where the straight line from the middle of a box towards a point leaves the box.
+/// Returns the point where the line from the center of `rect` to `towards` crosses the rectangle's border.
 #[must_use]
 pub fn leaves(rect: &Rect, towards: (f64, f64)) -> (f64, f64) {
     let middle = (rect.x + rect.w / 2.0, rect.y + rect.h / 2.0);
@@ -92,7 +90,7 @@ pub fn leaves(rect: &Rect, towards: (f64, f64)) -> (f64, f64) {
     (middle.0 + dx * t, middle.1 + dy * t)
 }
 
-/// The look of an edge of a witness by its reason, and what the reason means.
+/// Returns the color, dash pattern and legend text for a dependency edge of the given kind (`ww`, `wr`, `rw`, …).
 #[must_use]
 pub fn reason(why: &str) -> (Color, &'static str, &'static str) {
     match why {

@@ -1,7 +1,7 @@
-//! Axes as plotters' coordinates: linear, logarithmic and "nines" scales, with ticks at round numbers of real units.
+//! Chart axes for plotters: linear, logarithmic and "nines" scales, with ticks at round values.
 //!
-//! The logarithms are libm's, so that the bytes of a picture do not depend on the machine. Values outside an axis are
-//! put on its edge.
+//! Logarithms come from libm, so that the SVG is byte-identical on every machine. Out-of-range values are clamped to
+//! the axis.
 
 use std::ops::Range;
 
@@ -10,39 +10,36 @@ use sim_core::lists::CollectVec as _;
 
 use crate::number::{fixed, short};
 
-/// Spans smaller than this, and numbers closer to zero, are nothing to an axis.
+/// Ranges and magnitudes below this value count as zero.
 const LEAST: f64 = 1e-9;
-/// Numbers beyond this lie on an axis's edge.
+/// Axis bounds are clamped to this magnitude.
 const GREATEST: f64 = 1e15;
 
-/// How values become positions.
+/// Mapping from values to positions on an axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scale {
-    /// Evenly.
     Linear,
-    /// By the logarithm.
     Log,
-    /// By −log₁₀(1 − p): each nine of a share takes the same room.
+    /// Percentile scale, −log₁₀(1 − p): 90%, 99% and 99.9% are evenly spaced.
     Nines,
 }
 
-/// An axis: what it spans, and where its ticks are.
+/// A chart axis with its range and ticks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Axis {
-    /// How values become positions.
     pub scale: Scale,
-    /// The value at its beginning.
+    /// Lower bound.
     pub from: f64,
-    /// The value at its end.
+    /// Upper bound.
     pub to: f64,
-    /// The labelled ticks.
+    /// Tick values and their labels.
     pub ticks: Vec<(f64, String)>,
-    /// What it measures, with the unit.
+    /// Axis title, including the unit.
     pub title: String,
 }
 
 impl Axis {
-    /// Simulated time from the start to `end_ns`, with about `wanted` ticks. Values are nanoseconds.
+    /// Creates an axis of simulated time from 0 to `end_ns`, with about `wanted` ticks. Values are in nanoseconds.
     #[must_use]
     pub fn time(end_ns: u64, wanted: usize) -> Axis {
         let (unit, size) = match end_ns {
@@ -60,7 +57,7 @@ impl Axis {
         Axis { scale: Scale::Linear, from: 0.0, to: end, ticks, title: format!("simulated time ({unit})") }
     }
 
-    /// From zero up to at least `greatest`, ending at a tick.
+    /// Creates a linear axis from zero to the first tick at or above `greatest`.
     #[must_use]
     pub fn from_zero(greatest: f64, wanted: usize, title: &str) -> Axis {
         let greatest = if greatest.is_finite() && greatest > LEAST { greatest.min(GREATEST) } else { 1.0 };
@@ -70,7 +67,8 @@ impl Axis {
         Axis { scale: Scale::Linear, from: 0.0, to, ticks, title: title.to_string() }
     }
 
-    /// From the least to the greatest, widened to ticks; widened around a single value.
+    /// Creates a linear axis over the given range, rounded outward to ticks. A single-value range is padded on both
+    /// sides.
     #[must_use]
     pub fn spanning(least: f64, greatest: f64, wanted: usize, title: &str) -> Axis {
         let (mut least, mut greatest) = match (least.is_finite(), greatest.is_finite()) {
@@ -89,7 +87,7 @@ impl Axis {
         Axis { scale: Scale::Linear, from, to, ticks, title: title.to_string() }
     }
 
-    /// Lengths of time on a logarithmic axis, values in nanoseconds, labelled with their own units.
+    /// Creates a logarithmic axis for durations in nanoseconds. Each tick label has its own unit.
     #[must_use]
     pub fn log_durations(least_ns: f64, greatest_ns: f64, title: &str) -> Axis {
         let least = if least_ns.is_finite() { least_ns.clamp(1.0, GREATEST) } else { 1.0 };
@@ -115,7 +113,7 @@ impl Axis {
         Axis { scale: Scale::Log, from, to, ticks, title: title.to_string() }
     }
 
-    /// Shares from 0 up to as many nines as `samples` can show, at least one and at most five.
+    /// Creates a percentile axis from 0% to as many nines as `samples` can resolve, between 90% and 99.999%.
     #[must_use]
     pub fn nines(samples: usize, title: &str) -> Axis {
         let all = [(0.0, "0%"), (0.5, "50%"), (0.9, "90%"), (0.99, "99%"), (0.999, "99.9%")];
@@ -124,7 +122,7 @@ impl Axis {
         let ticks: Vec<(f64, String)> =
             all.filter(|(p, _)| shown(*p)).map(|(p, text)| (p, text.to_string())).collect_vec();
         let last = ticks.last().map_or(0.9, |(p, _)| *p);
-        // A little room above the last line and the last step, where the curve goes on to the greatest value.
+        // Leave a margin above the last tick and the curve's last step, where the curve continues to the maximum.
         let last_step = 1.0 - 1.0 / samples.clamp(1, 1_000_000) as f64;
         let to = 1.0 - (1.0 - last.max(last_step)) * 0.6;
         Axis { scale: Scale::Nines, from: 0.0, to, ticks, title: title.to_string() }
@@ -152,7 +150,7 @@ impl Axis {
         counts
     }
 
-    /// The position of a value, from 0 at the beginning to 1 at the end.
+    /// Returns the position of `value` on the axis, from 0 (start) to 1 (end).
     #[must_use]
     pub fn position(&self, value: f64) -> f64 {
         let value = if value.is_nan() { self.from } else { value.clamp(self.from, self.to) };
@@ -166,8 +164,8 @@ impl Axis {
     }
 }
 
-/// The round step (1, 2 or 5 times a power of ten) that gives about `wanted` ticks over a span, and the decimals it
-/// needs.
+/// Returns a round tick interval (1, 2 or 5 times a power of ten) that gives about `wanted` ticks over `span`, and the
+/// number of decimals to print.
 fn step(span: f64, wanted: usize) -> (f64, usize) {
     let rough = (span / wanted.max(1) as f64).max(1e-12);
     let mut power = 1e-12;
@@ -176,7 +174,7 @@ fn step(span: f64, wanted: usize) -> (f64, usize) {
         power *= 10.0;
         decimals -= 1;
     }
-    // The power is built by multiplication; make it exact again.
+    // Repeated multiplication accumulates rounding error, so parse the exact power of ten.
     if decimals >= 0 {
         power = format!("1e-{decimals}").parse().unwrap_or(power);
     } else {

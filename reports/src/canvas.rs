@@ -15,7 +15,7 @@ pub use crate::paint::{Anchor, Fill, Hatch, Paint, Rect, Type};
 use crate::paint::{Color, FONTS, PAPER};
 use crate::style::{SLIDE, WIDTH};
 
-/// The sheet.
+/// An SVG document being drawn.
 #[derive(Clone, Debug)]
 pub struct Canvas {
     name: String,
@@ -38,8 +38,8 @@ macro_rules! shape {
 }
 
 impl Canvas {
-    /// An empty sheet. The name begins the ids inside, so that several pictures can stand on one page; what is not a
-    /// letter or a digit in it becomes a dash.
+    /// Creates an empty canvas. `name` prefixes all element IDs, so that several SVGs can share an HTML page.
+    /// Non-alphanumeric characters in `name` become dashes.
     #[must_use]
     pub fn new(name: &str, width: f64) -> Canvas {
         let safe = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
@@ -47,18 +47,18 @@ impl Canvas {
         Canvas { name, width, body: Markup::default(), hatches: Vec::new() }
     }
 
-    /// The width in pixels.
+    /// Returns the width in pixels.
     #[must_use]
     pub fn width(&self) -> f64 {
         self.width
     }
 
-    /// A rectangle; nothing if it has no area.
+    /// Draws a rectangle, unless its area is zero.
     pub fn rect(&mut self, rect: Rect, paint: &Paint) {
         self.rounded(rect, 0.0, paint);
     }
 
-    /// A rectangle with round corners.
+    /// Draws a rectangle with rounded corners.
     pub fn rounded(&mut self, rect: Rect, radius: f64, paint: &Paint) {
         if rect.w <= 0.0 || rect.h <= 0.0 {
             return;
@@ -68,19 +68,17 @@ impl Canvas {
         shape!(self, paint, rect x=(x) y=(y) width=(w) height=(h) rx=[radius]);
     }
 
-    /// A straight line.
     pub fn line(&mut self, from: (f64, f64), to: (f64, f64), paint: &Paint) {
         let [x1, y1, x2, y2] = [from.0, from.1, to.0, to.1].map(coordinate);
         shape!(self, paint, line x1=(x1) y1=(y1) x2=(x2) y2=(y2));
     }
 
-    /// A circle.
     pub fn circle(&mut self, center: (f64, f64), radius: f64, paint: &Paint) {
         let [x, y, r] = [center.0, center.1, radius].map(coordinate);
         shape!(self, paint, circle cx=(x) cy=(y) r=(r));
     }
 
-    /// Straight lines through points; closed if it is filled.
+    /// Draws a polyline, or a closed polygon if `paint` has a fill.
     pub fn polyline(&mut self, points: &[(f64, f64)], paint: &Paint) {
         if points.len() < 2 {
             return;
@@ -95,19 +93,19 @@ impl Canvas {
         }
     }
 
-    /// A cubic curve.
+    /// Draws a cubic Bézier curve.
     pub fn curve(&mut self, points: [(f64, f64); 4], paint: &Paint) {
         let p = points.map(|(x, y)| format!("{} {}", coordinate(x), coordinate(y)));
         let path = format!("M{} C{} {} {}", p[0], p[1], p[2], p[3]);
         shape!(self, paint, path d=(path));
     }
 
-    /// A text with its anchor on the baseline.
+    /// Draws text with its baseline at `y`.
     pub fn text(&mut self, x: f64, y: f64, text: &str, look: &Type) {
         self.text_with(x, y, text, look, None);
     }
 
-    /// A text that reads upwards, centred at the point.
+    /// Draws text rotated to read bottom to top, centered on the point.
     pub fn text_upwards(&mut self, x: f64, y: f64, text: &str, look: &Type) {
         let turn = format!("rotate(-90 {} {})", coordinate(x), coordinate(y));
         self.text_with(x, y, text, &look.middle(), Some(turn));
@@ -131,7 +129,7 @@ impl Canvas {
         });
     }
 
-    /// What is drawn inside shows this text to who points at it, and is read out.
+    /// Groups the shapes drawn by `draw` and gives them `tip` as tooltip and screen-reader text.
     pub fn told(&mut self, tip: &str, draw: impl FnOnce(&mut Canvas)) {
         let before = std::mem::take(&mut self.body);
         draw(self);
@@ -160,11 +158,11 @@ impl Canvas {
         }
     }
 
-    /// The finished picture. Title and description are for those who cannot see it.
+    /// Returns the finished SVG. `title` and `description` are for screen readers.
     #[must_use]
     pub fn finish(self, height: f64, title: &str, description: &str) -> String {
         let (w, h, name) = (coordinate(self.width), coordinate(height), &self.name);
-        // A slide is shown as wide as any picture, and all on it larger.
+        // Slides use a narrower canvas. Scale it up to the standard width, which enlarges the text.
         let scale = if self.width <= SLIDE { WIDTH / self.width } else { 1.0 };
         markup::finish(html! {
             svg xmlns="http://www.w3.org/2000/svg" width=(coordinate(self.width * scale)) height=(coordinate(height * scale))

@@ -1,4 +1,4 @@
-//! What the pictures of a violation need to know of where it happened: a run of ours, or a history from anywhere.
+//! Context for drawing a violation, taken from a simulated run or from an external history file.
 
 use checks::format::KeyNames;
 use sim_core::history::History;
@@ -13,27 +13,27 @@ use crate::lanes::{end_ns, end_of_history};
 use crate::number::instant;
 use crate::style::WIDTH;
 
-/// Where a violation happened.
+/// The run or history file in which a violation was found.
 #[derive(Clone, Debug)]
 pub struct Case<'a> {
-    /// What it is called above the picture: the scenario with its seed, or the file.
+    /// Diagram title: the scenario and seed, or the file name.
     pub title: String,
-    /// The operations that witnesses speak of.
+    /// The history that the violation's witness refers to.
     pub history: &'a History,
-    /// The width on which its pictures are laid out.
+    /// Layout width of the diagrams, in pixels.
     #[cfg_attr(not(feature = "pictures"), expect(dead_code, reason = "only pictures have a width"))]
     pub(crate) width: f64,
     nodes: &'a [NodeInfo],
-    /// How many clients a run has; 0 for a history from elsewhere.
+    /// Number of clients in the run; 0 for an external history.
     clients: usize,
     names: Option<&'a KeyNames>,
     end_ns: u64,
-    /// Whether the history counts events and has no times.
+    /// True if the history has event numbers instead of timestamps.
     counts_events: bool,
 }
 
 impl<'a> Case<'a> {
-    /// A run.
+    /// Creates the context for a simulated run.
     #[must_use]
     pub fn of_run(record: &'a Record) -> Case<'a> {
         Case {
@@ -48,11 +48,11 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// A history that was read from a file.
+    /// Creates the context for a history read from a file.
     #[must_use]
     pub fn of_file(file: &str, history: &'a History, names: &'a KeyNames) -> Case<'a> {
         let end_ns = end_of_history(history);
-        // Where a file has no times, the reader gives each event its number.
+        // If a file has no timestamps, the parser uses each event's index as its time.
         let counts_events = history.entries.iter().all(|entry| entry.invoked.0 == entry.invoked_index);
         Case {
             title: file.to_string(),
@@ -66,25 +66,24 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// An instant in words: `12.345 s`, `event 36`.
+    /// Formats a point in time: `12.345 s` or `event 36`.
     #[must_use]
     pub fn instant(&self, at: Time) -> String {
         if self.counts_events { format!("event {}", at.0) } else { instant(at.0, self.end_ns) }
     }
 
-    /// A node's name.
     #[must_use]
     pub fn node(&self, node: Peer) -> String {
         self.nodes.get(node.index()).map_or_else(|| node.to_string(), |info| info.name.clone())
     }
 
-    /// Who asked: a client of a run, or a process of a history from elsewhere.
+    /// Returns the display name of the client or process that issued an operation.
     #[must_use]
     pub fn who(&self, process: u32) -> String {
         KeyNames::of_run(self.clients).who(process)
     }
 
-    /// What was asked, with the key's own name where it has one: `write x3 5`.
+    /// Formats an operation's request, such as `write x3 5`. Uses the original key name if known.
     #[must_use]
     pub fn asked(&self, operation: &Operation) -> String {
         let text = checks::format::workload_call(&operation.call).unwrap_or_else(|| operation.to_string());
@@ -97,7 +96,7 @@ impl<'a> Case<'a> {
         text.replacen(&format!(" x{key}"), &format!(" {}", names.called(key)), 1)
     }
 
-    /// A transaction's step, with the key's own name where it has one.
+    /// Formats one step of a transaction. Uses the original key name if known.
     #[must_use]
     pub fn step(&self, step: &Micro) -> String {
         self.names.map_or_else(|| step.to_string(), |names| names.step(step))

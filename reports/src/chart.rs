@@ -15,25 +15,22 @@ const X_AXIS_HEIGHT: f64 = 46.0;
 /// Width left of the tick labels for their margins and the axis title, in pixels.
 const Y_TITLE_WIDTH: f64 = 28.8;
 
-/// A rectangle of the canvas with coordinates.
+/// A rectangular plot area on the canvas, with its axes.
 #[derive(Clone, Debug)]
 pub struct Chart {
-    /// Where it is.
+    /// Plot area in canvas pixels.
     pub rect: Rect,
-    /// To the right.
     pub x: Axis,
-    /// Upwards.
     pub y: Axis,
 }
 
-/// The look of a line.
+/// A line style.
 #[derive(Clone, Copy, Debug)]
 pub struct Stroke {
-    /// The colour.
     pub color: Color,
-    /// The width in pixels.
+    /// Line width in pixels.
     pub width: f64,
-    /// The dashes as SVG writes them.
+    /// Dash pattern in SVG `stroke-dasharray` syntax.
     pub dash: &'static str,
 }
 
@@ -46,29 +43,29 @@ enum MeshPart {
 }
 
 impl Chart {
-    /// The horizontal position of a value.
+    /// Converts an x value to a canvas coordinate.
     #[must_use]
     pub fn at_x(&self, value: f64) -> f64 {
         self.rect.x + self.rect.w * self.x.position(value)
     }
 
-    /// The vertical position of a value.
+    /// Converts a y value to a canvas coordinate.
     #[must_use]
     pub fn at_y(&self, value: f64) -> f64 {
         self.rect.bottom() - self.rect.h * self.y.position(value)
     }
 
-    /// Grid lines at the ticks of both axes.
+    /// Draws grid lines at the ticks of both axes.
     pub fn grid(&self, canvas: &mut Canvas) {
         self.mesh(canvas, MeshPart::Grid);
     }
 
-    /// The horizontal axis: a line, tick labels, its title below. Answers the lower edge of what it drew.
+    /// Draws the x axis with its tick labels and title. Returns the y coordinate just below them.
     pub fn x_axis(&self, canvas: &mut Canvas) -> f64 {
         self.x_axis_at(canvas, self.rect.bottom())
     }
 
-    /// The same at another height.
+    /// Like `x_axis`, but draws the axis line at y = `bottom`.
     pub fn x_axis_at(&self, canvas: &mut Canvas, bottom: f64) -> f64 {
         let mut chart = Chart { rect: Rect { y: bottom, h: 0.0, ..self.rect }, ..self.clone() };
         blank_overlapping(&mut chart.x, self.rect.w, |label| SMALL.width(label), 8.0);
@@ -76,7 +73,7 @@ impl Chart {
         bottom + if self.x.title.is_empty() { 26.0 } else { 48.0 }
     }
 
-    /// The vertical axis: tick labels left of the chart, its title upright beside them.
+    /// Draws the y axis's tick labels and rotated title to the left of the chart.
     pub fn y_axis(&self, canvas: &mut Canvas) {
         let mut chart = self.clone();
         blank_overlapping(&mut chart.y, self.rect.h, |_| SMALL.size * 1.1, 0.0);
@@ -141,7 +138,7 @@ fn text_style(look: Type) -> TextStyle<'static> {
     TextStyle { font, color: rgb(look.color).to_backend_color(), pos: Pos::default() }
 }
 
-/// What plotters answers, when all a drawing can fail of is impossible.
+/// Asserts that a plotters call succeeded. Drawing to a `Canvas` cannot fail.
 pub(crate) fn drawn<E: std::error::Error + Send + Sync>(outcome: Result<(), DrawingAreaErrorKind<E>>) {
     assert!(outcome.is_ok(), "a canvas takes everything");
 }

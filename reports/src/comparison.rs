@@ -1,4 +1,4 @@
-//! What the pictures and the page of a paired comparison are made from.
+//! Input data for the report of a paired comparison, in which all candidates run with the same seeds.
 
 use checks::metrics::direction::Better;
 use checks::metrics::of_one_client;
@@ -9,63 +9,60 @@ use crate::number::{percent, short, unit_after, unit_of, whole};
 use crate::plots::phases::PhaseTable;
 use crate::table::Table;
 
-/// A paired comparison, ready to be shown.
+/// Results of a paired comparison, prepared for the report.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// What was compared.
     pub title: String,
-    /// The candidates, in order.
+    /// Candidate names, in order.
     pub labels: Vec<String>,
-    /// The baseline's place.
+    /// Index of the baseline in `labels`.
     pub baseline: usize,
-    /// How many worlds each candidate ran in.
+    /// Number of runs per candidate.
     pub worlds: u64,
-    /// The metrics.
     pub metrics: Vec<ComparedMetric>,
-    /// What follows, a sentence a metric.
+    /// Conclusions, one sentence per metric.
     pub conclusions: Vec<String>,
-    /// What it was made from: seeds, version.
+    /// Provenance of the results: seeds and version.
     pub origin: String,
-    /// The command that does it again; empty if there is none.
+    /// Command that repeats the comparison; may be empty.
     pub replay: String,
-    /// The candidates phase by phase, where they trade one thing for another.
+    /// Per-phase results of each candidate, present if the comparison shows a trade-off.
     pub phases: Option<PhaseTable>,
 }
 
-/// A metric under every candidate.
+/// One metric's results for all candidates.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ComparedMetric {
-    /// Its name, with its unit as in [`crate::input::Run::metrics`].
+    /// Metric name, including its unit as in [`crate::input::Run::metrics`].
     pub name: String,
-    /// Which way is better.
+    /// Whether higher or lower values are better.
     pub better: Better,
-    /// By candidate.
+    /// One entry per candidate.
     pub policies: Vec<ComparedPolicy>,
 }
 
-/// A candidate by one metric.
+/// One candidate's statistics for one metric.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ComparedPolicy {
-    /// The value in each world.
+    /// The metric's value in each run.
     pub values: Vec<f64>,
-    /// The mean.
     pub mean: f64,
-    /// The mean difference to the baseline.
+    /// Mean difference from the baseline.
     pub difference: f64,
-    /// Half the width of its 95% interval.
+    /// Half-width of the 95% confidence interval of `difference`.
     pub ci95: f64,
-    /// Half the width that unpaired worlds would have given.
+    /// Half-width that the confidence interval would have if runs were not paired by seed.
     pub ci95_unpaired: f64,
-    /// In how many worlds the value was smaller than the baseline's.
+    /// Number of runs in which the value was below the baseline's.
     pub smaller: u64,
-    /// In how many it was greater.
+    /// Number of runs in which the value was above the baseline's.
     pub greater: u64,
     /// The p-value of "no difference", adjusted for the number of candidates.
     pub p_adjusted: f64,
 }
 
 impl Comparison {
-    /// The metrics worth a picture: those that differ between candidates or worlds, and are not a single client's.
+    /// Returns the metrics to chart: those that vary between candidates or runs, except per-client metrics.
     pub fn shown(&self) -> impl Iterator<Item = &ComparedMetric> {
         self.metrics.iter().filter(|metric| {
             let mut values = metric.policies.iter().flat_map(|policy| policy.values.iter());

@@ -1,28 +1,28 @@
-//! When faults ended, and which nodes a partition cut off.
+//! Computes fault end times and the nodes that each partition isolates.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
 use sim_core::record::{Injection, Parted, Record};
 use sim_core::sorted::SortedSet;
 
-/// When a fault ended, in nanoseconds; the end of the run where it never did.
+/// Returns the fault's end time in nanoseconds, or `end_ns` if the fault never ended.
 #[must_use]
 pub fn until(injection: &Injection, end_ns: u64) -> u64 {
     injection.until.map_or(end_ns, |until| until.0).clamp(injection.at.0.min(end_ns), end_ns)
 }
 
-/// The nodes that a partition parts from its largest side.
+/// The nodes that a partition separates from its largest side.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CutOff {
-    /// The fault's place in the record.
+    /// Index of the partition in the record's faults.
     pub fault: usize,
-    /// From when to when, in nanoseconds.
+    /// Start and end time in nanoseconds.
     pub span: (u64, u64),
-    /// The nodes, by index.
+    /// Indexes of the isolated nodes.
     pub nodes: SortedSet<usize>,
 }
 
-/// Who is cut off by which partition of a run. Of sides that are as large the last counts as the largest.
+/// Returns the nodes outside the largest side of each partition in a run. If sides tie, the last counts as the largest.
 #[must_use]
 pub fn cut_off(record: &Record, end_ns: u64) -> Vec<CutOff> {
     let of = |parted: &Parted| {

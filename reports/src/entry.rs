@@ -1,4 +1,4 @@
-//! The entry points: all pictures and the page of a run, or of a study of many, written into a folder.
+//! Functions that write the SVG charts and HTML report of a run or campaign to a folder.
 
 use std::path::{Path, PathBuf};
 
@@ -30,11 +30,11 @@ use crate::sweep::Sweep;
 use crate::text::count;
 use crate::write::{PAGE, ReportError, make_folder, remove_stale, write_file};
 
-/// Writes the pictures of a run for slides into a folder, which is made if it is not there: `timeline.svg` for light slides,
-/// `timeline-dark.svg` for dark ones. Answers the paths.
+/// Writes a run's charts as slides, in light and dark themes (`timeline.svg`, `timeline-dark.svg`). Creates `folder` if
+/// needed. Returns the paths.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_slides(run: &Run<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
     let mut paths = Vec::new();
@@ -45,7 +45,7 @@ pub fn write_slides(run: &Run<'_>, folder: &Path) -> Result<Vec<PathBuf>, Report
     Ok(paths)
 }
 
-/// The pictures of studies of many runs.
+/// File stems of the charts in multi-run reports.
 const STUDY_PLOTS: [&str; 9] = [
     "candidates",
     "distributions",
@@ -58,7 +58,7 @@ const STUDY_PLOTS: [&str; 9] = [
     "stability",
 ];
 
-/// Whether a picture of this name may be in the folder of a run or a study.
+/// Returns true if `name` is the file name of a chart that Squall's reports can write.
 #[must_use]
 pub fn is_picture(name: &str) -> bool {
     let Some(stem) = name.strip_suffix(".svg") else { return false };
@@ -68,19 +68,19 @@ pub fn is_picture(name: &str) -> bool {
         || WITNESS_PLOTS.iter().any(is_witness)
 }
 
-/// Writes the pictures and `report.html` of a run into a folder, which is made if it is not there; answers the paths,
-/// the page first. Pictures of an earlier report that this one has not are removed.
+/// Writes a run's charts and `report.html`, and removes stale charts of an earlier report. Creates `folder` if needed.
+/// Returns the paths, `report.html` first.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_run(run: &Run<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     write(run, |pictures| run_page(run, pictures), folder)
 }
 
-/// The same for a run that was recorded: the page has the player.
+/// Like [`write_run`], but embeds the interactive player for a recorded run.
 ///
 /// # Errors
-/// As of [`write_run`].
+/// See [`write_run`].
 pub fn write_player(run: &Run<'_>, player: &Player<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     write(run, |pictures| below(&player.section(run), run, pictures), folder)
 }
@@ -107,11 +107,11 @@ fn write(
     Ok(paths)
 }
 
-/// Writes `distributions.svg`, `infection.svg` where something spread, and `report.html` of an exploration into a folder, which is made if it is not there;
-/// answers the paths, the page first.
+/// Writes an exploration's `report.html`, `distributions.svg` and, if there are infection curves, `infection.svg`.
+/// Creates `folder` if needed. Returns the paths, `report.html` first.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
     let mut pictures = vec![("distributions.svg", distributions(input))];
@@ -127,11 +127,11 @@ pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<Pat
     Ok(paths)
 }
 
-/// Writes the pictures of one violation, found in a history from anywhere: `STEM-witness.svg` the operations in space and time,
-/// `STEM-cycle.svg` the dependencies, where they are a cycle of transactions; answers the paths.
+/// Writes the diagrams of one violation and returns their paths. `STEM-witness.svg` shows the operations over time.
+/// `STEM-cycle.svg` shows the dependency cycle between transactions, if there is one.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_violation(
     case: &Case<'_>,
     witness: &Witness,
@@ -148,11 +148,11 @@ pub fn write_violation(
     Ok(paths)
 }
 
-/// Writes `effect.svg`, `candidates.svg` and `report.html` of a comparison into a folder, which is made if it is not
-/// there; answers the paths, the page first.
+/// Writes a comparison's `report.html`, `effect.svg` and `candidates.svg`. Creates `folder` if needed. Returns the
+/// paths, `report.html` first.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_comparison(input: &Comparison, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let mut pictures: Vec<Picture> =
         input.phases.iter().map(|table| ("phases.svg".into(), phases(table))).collect_vec();
@@ -168,11 +168,11 @@ pub fn write_comparison(input: &Comparison, folder: &Path) -> Result<Vec<PathBuf
     write_study(&study, folder)
 }
 
-/// Writes slides of a trade-off into a folder, which is made if it is not there: one for each measure, light and dark. Answers how
-/// many measures there are; a comparison without a trade-off has none.
+/// Writes a light and a dark slide for each measure in the comparison's phase table. Creates `folder` if needed.
+/// Returns the number of measures, or 0 if there is no phase table.
 ///
 /// # Errors
-/// What could not be written.
+/// Fails if a file cannot be written.
 pub fn write_comparison_slides(input: &Comparison, folder: &Path) -> Result<usize, ReportError> {
     let Some(table) = &input.phases else { return Ok(0) };
     make_folder(folder)?;
@@ -184,11 +184,11 @@ pub fn write_comparison_slides(input: &Comparison, folder: &Path) -> Result<usiz
     Ok(table.measures.len())
 }
 
-/// Writes `heatmap.svg`, `pareto.svg`, `sensitivity.svg` (those that have something to show) and `report.html` of a sweep
-/// into a folder, which is made if it is not there; answers the paths, the page first.
+/// Writes a sweep's `report.html` and, where there is data for them, `heatmap.svg`, `pareto.svg` and `sensitivity.svg`.
+/// Creates `folder` if needed. Returns the paths, `report.html` first.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let all = [
         ("pareto.svg", pareto(input)),
@@ -215,11 +215,11 @@ pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportE
     write_study(&study, folder)
 }
 
-/// Writes `stability.svg` and `report.html` of a search into a folder, which is made if it is not there; answers the
-/// paths, the page first.
+/// Writes a threshold search's `report.html` and `stability.svg`. Creates `folder` if needed. Returns the paths,
+/// `report.html` first.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_stability(input: &Stability, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let study = Study {
         narrow: Vec::new(),

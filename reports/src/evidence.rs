@@ -1,4 +1,4 @@
-//! The operations of a witness, ready to be drawn: in the order of the story, numbered, in words.
+//! Orders and formats the operations of a witness (the operations that prove a violation) for diagrams.
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::time::Time;
@@ -9,21 +9,20 @@ use sim_core::lists::CollectVec as _;
 
 use crate::case::Case;
 
-/// At most this many operations are drawn.
+/// Maximum number of operations drawn.
 const EXHIBITS_MAX: usize = 14;
 
-/// One operation of a witness.
+/// One of the operations that prove a violation.
 #[derive(Clone, Debug)]
 pub struct Exhibit<'a> {
-    /// Its position in the history.
+    /// Index in the history.
     pub position: usize,
-    /// The operation.
     pub entry: &'a Entry,
-    /// What was asked and answered, in short.
+    /// Short text of the request and its result.
     pub words: String,
 }
 
-/// The operations of a witness, and how many were too many.
+/// Returns up to `EXHIBITS_MAX` operations of the witness, and the number omitted.
 #[must_use]
 pub fn exhibits<'a>(witness: &Witness, case: &Case<'a>) -> (Vec<Exhibit<'a>>, usize) {
     let mut positions: Vec<usize> = Vec::new();
@@ -42,7 +41,7 @@ pub fn exhibits<'a>(witness: &Witness, case: &Case<'a>) -> (Vec<Exhibit<'a>>, us
     (positions.into_iter().map(exhibit).collect_vec(), more)
 }
 
-/// An operation with its answer: `read x3: 5`, `write x3 7`, `cas x3 1→2: false`.
+/// Formats an operation with its result: `read x3: 5`, `write x3 7`, `cas x3 1→2: false`.
 #[must_use]
 pub fn words(entry: &Entry, case: &Case<'_>) -> String {
     let asked = case.asked(&entry.operation);
@@ -62,7 +61,7 @@ fn reads(call: &Call) -> bool {
     call.is_read_only() || matches!(call, Call::Dequeue | Call::Pop)
 }
 
-/// When it was, who answered and how it ended, in words.
+/// Describes an operation's client, start and end time, outcome, and the node that replied.
 #[must_use]
 pub fn circumstances(entry: &Entry, case: &Case<'_>) -> String {
     let from = case.instant(entry.invoked);
@@ -88,7 +87,7 @@ pub fn circumstances(entry: &Entry, case: &Case<'_>) -> String {
     format!("{}, {when}, {how}{by}", case.who(entry.process))
 }
 
-/// The shortest cycle among a witness's edges, as positions of edges in their order around it.
+/// Returns the shortest cycle among the witness's edges, as edge indexes in cycle order.
 #[must_use]
 pub fn cycle(witness: &Witness) -> Option<Vec<usize>> {
     let edges = &witness.edges;

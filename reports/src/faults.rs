@@ -1,6 +1,6 @@
-//! The strip of faults that lies over pictures of time: a row per kind of fault, a labelled bar per injection.
+//! Draws the fault strip above time charts: a row per fault kind and a labeled bar per injection.
 //!
-//! Many faults share rows without overlapping where they can; what does not fit is counted in the row's name.
+//! Overlapping faults of one kind use extra rows, up to a limit. The row label shows the total count.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::{Injection, Record};
@@ -14,32 +14,32 @@ use crate::text::{fit, words};
 
 pub use crate::cuts::{CutOff, cut_off, until};
 
-/// The height of one row of bars.
+/// Height of one row of bars, in pixels.
 const ROW: f64 = 22.0;
-/// The gap between kinds of faults.
+/// Vertical gap between fault kinds, in pixels.
 const GAP: f64 = 4.0;
-/// At most this many rows for one kind; what overlaps still more is drawn over the last.
+/// Maximum rows per fault kind. Further overlapping faults are drawn on the last row.
 const ROWS_MAX: usize = 3;
-/// At most this many kinds; the rarest others share a row.
+/// Maximum number of fault kinds shown. Beyond this, the rarest kinds are merged into one.
 const KINDS_MAX: usize = 7;
-/// These kinds have rows of their own, however rare.
+/// Fault kinds that are never merged with others, however rare.
 const PROMINENT: [&str; 3] = ["Partition", "Crash", "Pause"];
-/// Rows of more bars than this have neither labels nor outlines.
+/// Rows with more bars than this omit labels and outlines.
 const LABELS_MAX: usize = 40;
-/// Bars narrower than this are drawn this wide, so that they are seen.
+/// Minimum bar width in pixels, so that short faults stay visible.
 const BAR_MIN: f64 = 3.0;
 
-/// One kind of fault, its injections laid into rows.
+/// The injections of one fault kind, arranged in rows.
 #[derive(Clone, Debug)]
 struct Kind<'a> {
     name: String,
     rows: Vec<Vec<&'a Injection>>,
     count: usize,
-    /// Whether it is several kinds that share the rows.
+    /// True if several fault kinds were merged into these rows.
     mixed: bool,
 }
 
-/// All faults of a record, laid out for a width.
+/// Layout of all of a run's faults as bars on a time axis.
 #[derive(Clone, Debug)]
 pub struct Strip<'a> {
     kinds: Vec<Kind<'a>>,
@@ -47,7 +47,7 @@ pub struct Strip<'a> {
 }
 
 impl<'a> Strip<'a> {
-    /// Lays out the faults of a record over a width in pixels.
+    /// Lays out the record's faults for a chart `width` pixels wide.
     #[must_use]
     pub fn of(record: &'a Record, end_ns: u64, width: f64) -> Strip<'a> {
         let mut by_name: SortedMap<&str, Vec<&Injection>> = SortedMap::new();
@@ -76,13 +76,13 @@ impl<'a> Strip<'a> {
         Strip { kinds: kinds.into_iter().map(lay).collect_vec(), end_ns }
     }
 
-    /// The height it takes; zero without faults.
+    /// Returns the height in pixels; zero if there are no faults.
     #[must_use]
     pub fn height(&self) -> f64 {
         self.kinds.iter().map(|kind| kind.rows.len() as f64 * ROW + GAP).sum()
     }
 
-    /// The stretches of time under any fault, merged, in nanoseconds.
+    /// Returns the merged time intervals in which any fault was active, in nanoseconds.
     #[must_use]
     pub fn spans(&self) -> Vec<(u64, u64)> {
         let faults = self.kinds.iter().flat_map(|kind| kind.rows.iter().flatten());
@@ -100,7 +100,8 @@ impl<'a> Strip<'a> {
         merged
     }
 
-    /// Draws the ground of its rows, for lines to cross.
+    /// Draws the row backgrounds. This is a separate step so that lines can be drawn between the background and the
+    /// bars.
     pub fn ground(&self, canvas: &mut Canvas, chart: &Chart, top: f64) {
         let mut y = top;
         for kind in &self.kinds {
@@ -113,7 +114,7 @@ impl<'a> Strip<'a> {
         }
     }
 
-    /// Draws it with its upper edge at `top`, over the time axis of the chart, with the names left of it.
+    /// Draws the bars along the chart's time axis, starting at y = `top`, with row labels on the left.
     pub fn draw(&self, canvas: &mut Canvas, chart: &Chart, top: f64) {
         let mut y = top;
         for kind in &self.kinds {
@@ -176,7 +177,7 @@ impl<'a> Strip<'a> {
     }
 }
 
-/// Puts each fault into the first row that is free; the last row takes what is left.
+/// Assigns each fault to the first free row. Once `ROWS_MAX` rows exist, the overflow goes to the last row.
 fn rows(faults: Vec<&Injection>, end_ns: u64, ns_per_pixel: f64) -> Vec<Vec<&Injection>> {
     let least = (BAR_MIN * ns_per_pixel) as u64;
     let mut rows: Vec<(u64, Vec<&Injection>)> = Vec::new();

@@ -1,4 +1,4 @@
-//! The page of a fleet: what jobs on a cluster have run, day by day and commit by commit, and what they found.
+//! The fleet report: an HTML summary of the runs and failures of cluster jobs, by day and by commit.
 
 use maud::{Markup, html};
 
@@ -6,37 +6,37 @@ use crate::number::whole as grouped;
 use crate::page::{page, table};
 use crate::text::count;
 
-/// What a fleet has done.
+/// Aggregated results of simulation jobs on a compute cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fleet {
-    /// The days on which runs ended, the oldest first: the day, runs, failed runs.
+    /// `(day, runs, failed runs)` for each day on which runs ended, oldest first.
     pub days: Vec<(String, u64, u64)>,
-    /// The failures by cause, the commonest first.
+    /// Failures grouped by cause, most common first.
     pub failures: Vec<FleetFailure>,
-    /// The commits whose scenarios ran, the latest first: the commit, jobs, runs, causes of failure.
+    /// `(commit, jobs, runs, failure causes)` for each tested commit, newest first.
     pub commits: Vec<(String, u64, u64, u64)>,
 }
 
-/// Failures of one cause.
+/// A group of failed runs with the same cause.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FleetFailure {
-    /// The check and the anomaly.
+    /// The failed check and its anomaly.
     pub cause: String,
-    /// What the fastest run showed.
+    /// Failure details from the run that failed fastest.
     pub detail: String,
-    /// How many runs failed so.
+    /// Number of runs that failed with this cause.
     pub runs: u64,
-    /// The events of the fastest.
+    /// Number of events in the run that failed fastest.
     pub events: u64,
-    /// The command that replays it.
+    /// Command that replays the run that failed fastest.
     pub replay: String,
-    /// The page on which one steps through it, from this page.
+    /// Relative link to the player page for the run that failed fastest.
     pub player: String,
-    /// The commits that show it, the latest first.
+    /// Commits in which the failure occurred, newest first.
     pub commits: Vec<String>,
 }
 
-/// The page.
+/// Renders the fleet report as HTML.
 #[must_use]
 pub fn fleet_page(fleet: &Fleet) -> String {
     let runs: u64 = fleet.days.iter().map(|(_, runs, _)| runs).sum();

@@ -1,4 +1,4 @@
-//! What stands over every picture: the title, the run it is of, a line on what is seen, and keys to patterns.
+//! Draws chart headings (title, run name, subtitle) and legends.
 
 use checks::verdict::Witness;
 use sim_core::record::Record;
@@ -7,8 +7,8 @@ use crate::canvas::{Canvas, Paint, Rect};
 use crate::style::{HEADLINE, LABEL, MARGIN, MUTED, SLIDE, SMALL, SUBTITLE, TITLE};
 use crate::text::{fit, wrap};
 
-/// Draws the heading; answers where it ends. `run` (scenario and seed) is at the left, what the picture shows at the
-/// right.
+/// Draws the heading, with `run` (scenario and seed) on the left and the chart's name on the right. Returns the y
+/// coordinate below it.
 pub fn heading(canvas: &mut Canvas, picture: &str, run: &str, subtitle: &str) -> f64 {
     let room = canvas.width() - 2.0 * MARGIN;
     if canvas.width() <= SLIDE {
@@ -25,7 +25,7 @@ pub fn heading(canvas: &mut Canvas, picture: &str, run: &str, subtitle: &str) ->
     76.0 + 21.0 * lines.len().saturating_sub(1) as f64
 }
 
-/// On a slide the result is the headline, and the run stands small below it.
+/// Draws a slide's heading: the result as the headline, and the run name in small type below.
 fn slide_heading(canvas: &mut Canvas, run: &str, headline: &str) -> f64 {
     let room = canvas.width() - 2.0 * MARGIN;
     let lines = wrap(headline, HEADLINE.size, true, room, 3);
@@ -37,14 +37,14 @@ fn slide_heading(canvas: &mut Canvas, run: &str, headline: &str) -> f64 {
     y + 12.0
 }
 
-/// A run as headings name it: `raft/minority-partition · seed 7`.
+/// Formats a run's name for headings: `raft/minority-partition · seed 7`.
 #[must_use]
 pub fn run_name(record: &Record) -> String {
     let scenario = if record.scenario.is_empty() { "unnamed scenario" } else { &record.scenario };
     format!("{scenario} · seed {}", record.seed)
 }
 
-/// A violation in a line: `not linearizable (stale read): …`; the anomaly alone where no check is named.
+/// Formats a violation on one line: `not linearizable (stale read): …`. Omits the check if `check` is empty.
 #[must_use]
 pub fn violation(check: &str, witness: &Witness) -> String {
     let Witness { anomaly, headline, .. } = witness;
@@ -55,16 +55,16 @@ pub fn violation(check: &str, witness: &Witness) -> String {
     }
 }
 
-/// One key: a swatch and a word.
+/// A legend entry.
 #[derive(Clone, Debug)]
 pub struct Key {
-    /// What it looks like.
+    /// Style of the swatch.
     pub paint: Paint,
-    /// What it means.
+    /// Label next to the swatch.
     pub word: String,
 }
 
-/// Draws keys in a row, and in more rows if they need them; answers where they end.
+/// Draws a legend, wrapping onto more rows as needed. Returns the y coordinate below it.
 pub fn keys(canvas: &mut Canvas, left: f64, top: f64, keys: &[Key]) -> f64 {
     if keys.is_empty() {
         return top;

@@ -1,6 +1,6 @@
-//! What pictures and pages are made from, besides the record: what the checks said, the metrics, the way to replay it.
+//! Input data for reports in addition to the run record: check verdicts, metrics and the replay command.
 //!
-//! These are reports' own types, so that the crate depends on records and verdicts only.
+//! This crate defines these types itself so that it depends only on records and verdicts.
 
 use checks::metrics::spread::Curve;
 use checks::verdict::{Verdict, Witness};
@@ -9,51 +9,50 @@ use sim_core::record::Record;
 #[cfg(feature = "pictures")]
 use crate::style::{SLIDE, WIDTH};
 
-/// What one check said of a run.
+/// The result of one check on a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The check's name: `linearizable`.
+    /// The check's name, such as `linearizable`.
     pub check: String,
-    /// Its verdict, with the witness of a violation.
+    /// The verdict, including the witness if the check failed.
     pub verdict: Verdict,
-    /// One line on why; may be empty.
+    /// One-line explanation; may be empty.
     pub detail: String,
 }
 
-/// One run, ready to be shown.
+/// Input for the report of a single run.
 #[derive(Clone, Copy, Debug)]
 pub struct Run<'a> {
-    /// What the run left.
     pub record: &'a Record,
-    /// What each check said, in the order to be shown.
+    /// Check results, in display order.
     pub findings: &'a [Finding],
-    /// The metrics by name, in the order to be shown. A name holds its unit at its end or before its last words:
-    /// `recover_ns`, `latency_ms_p99`, `sent_bytes`, `ops_per_second`.
+    /// Metric names and values, in display order. Each name includes its unit: `recover_ns`, `latency_ms_p99`,
+    /// `sent_bytes`, `ops_per_second`.
     pub metrics: &'a [(String, f64)],
-    /// The command that replays it; empty if there is none.
+    /// Command that replays the run; may be empty.
     pub replay: &'a str,
-    /// What the scenario shows, in its own words; empty if it is not known.
+    /// The scenario's description; empty if unknown.
     pub about: &'a str,
-    /// Whether the checks said what the scenario expects; `None` if it is not known.
+    /// Whether the verdicts match the scenario's expectation; `None` if unknown.
     pub as_expected: Option<bool>,
-    /// Whether the pictures are for slides: half as wide, so that their texts are twice as large on a screen.
+    /// Lay out charts for slides: at half the width, so that text appears twice as large on screen.
     pub is_slide: bool,
 }
 
 impl<'a> Run<'a> {
-    /// A record by itself, judged by nobody.
+    /// Creates a `Run` with no check results or metrics.
     #[must_use]
     pub fn of(record: &'a Record) -> Run<'a> {
         Run { record, findings: &[], metrics: &[], replay: "", about: "", as_expected: None, is_slide: false }
     }
 
-    /// The width on which its pictures are laid out.
+    /// Returns the layout width of the charts, in pixels.
     #[cfg(feature = "pictures")]
     pub(crate) fn width(&self) -> f64 {
         if self.is_slide { SLIDE } else { WIDTH }
     }
 
-    /// The violations that come with a witness, with the check's name.
+    /// Returns the name and witness of each failed check.
     pub fn witnesses(&self) -> impl Iterator<Item = (&'a str, &'a Witness)> + use<'a> {
         self.findings.iter().filter_map(|finding| match &finding.verdict {
             Verdict::Fail(witness) => Some((finding.check.as_str(), witness.as_ref())),
@@ -61,7 +60,8 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// `pass`, `fail` or `unknown`: the worst of what was said, and `fail` if a property stopped the run.
+    /// Returns the worst verdict of all checks: `pass`, `unknown` or `fail`. A property violation that stopped the run
+    /// counts as `fail`.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
         let any = |word: &str| self.findings.iter().any(|finding| finding.verdict.word() == word);
@@ -75,41 +75,38 @@ impl<'a> Run<'a> {
     }
 }
 
-/// Many runs of one scenario, ready to be shown.
+/// Input for the report on many runs of one scenario.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Distributions {
-    /// The scenario's name.
     pub scenario: String,
-    /// The seeds, one a run.
+    /// The seed of each run.
     pub seeds: Vec<u64>,
-    /// Which runs failed, by position in `seeds`, with the check and its detail.
+    /// The runs that failed.
     pub failures: Vec<Failure>,
-    /// The metrics.
     pub metrics: Vec<MetricOverSeeds>,
-    /// The command that explores it again; empty if there is none.
+    /// Command that repeats the exploration; may be empty.
     pub replay: String,
-    /// How news spread in each run in which it did.
+    /// Infection curves (spread of an update across nodes), for the runs that have one.
     pub curves: Vec<Curve>,
 }
 
-/// A run that failed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Failure {
-    /// Its position in [`Distributions::seeds`].
+    /// Index of the run in [`Distributions::seeds`].
     pub run: usize,
-    /// The check that failed.
+    /// Name of the failed check.
     pub check: String,
-    /// Why, in one line.
+    /// One-line explanation.
     pub detail: String,
-    /// The command that replays it.
+    /// Command that replays the run.
     pub replay: String,
 }
 
 /// One metric's value in every run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MetricOverSeeds {
-    /// Its name, with its unit as in [`Run::metrics`].
+    /// Metric name, including its unit as in [`Run::metrics`].
     pub name: String,
-    /// The values by position in [`Distributions::seeds`]; NaN or missing where a run has none.
+    /// Values in the order of [`Distributions::seeds`]. NaN or missing if a run did not report the metric.
     pub values: Vec<f64>,
 }

@@ -1,18 +1,18 @@
-//! Labels that keep clear of each other and of lines: a list of what is taken, and the first place that is free.
+//! Places labels so that they avoid other labels and lines.
 
 use crate::canvas::{Rect, Type};
 
-/// What is taken on a sheet.
+/// The areas of the canvas that labels and lines already occupy.
 #[derive(Clone, Debug, Default)]
 pub struct Taken(Vec<Rect>);
 
 impl Taken {
-    /// Takes a rectangle.
+    /// Marks a rectangle as occupied.
     pub fn add(&mut self, rect: Rect) {
         self.0.push(rect);
     }
 
-    /// Takes the course of a line that runs in steps or in short pieces.
+    /// Marks the bounding box of each line segment as occupied. Suits step lines and lines with short segments.
     pub fn add_line(&mut self, points: &[(f64, f64)]) {
         for pair in points.windows(2) {
             let (a, b) = (pair[0], pair[1]);
@@ -22,14 +22,14 @@ impl Taken {
         }
     }
 
-    /// How many taken things a rectangle runs into.
+    /// Returns the number of occupied areas that overlap `rect`.
     #[must_use]
     pub fn hits(&self, rect: &Rect) -> usize {
         self.0.iter().filter(|taken| taken.overlaps(rect)).count()
     }
 
-    /// The first of these places (anchors and looks) where the text is free within `bounds`, else the one with the
-    /// fewest collisions; takes it. `None` if every place lies outside.
+    /// Picks the first candidate position with the fewest overlaps inside `bounds`, and marks it as occupied. Returns
+    /// `None` if no candidate fits in `bounds`.
     pub fn place(
         &mut self,
         text: &str,

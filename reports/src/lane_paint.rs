@@ -1,6 +1,7 @@
-//! How a node's lane is painted: its bar by role, its terms as labels, crashes, pauses and elections as marks.
+//! Draws one node's lane in the timeline: bars colored by role, term labels, and markers for crashes, pauses and
+//! elections.
 //!
-//! Lanes of thousands of changes are reduced to what a pixel can show, the more important role winning.
+//! Lanes with many segments are downsampled to one per pixel, keeping the most important role.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::terminology::Roles;
@@ -13,24 +14,24 @@ use crate::number::{instant, whole};
 use crate::style::{ALARM, BLUE, INK, MUTED, ORANGE, PAPER, PAUSED, RoleStyle, SMALL};
 use crate::text::first_fit;
 
-/// Lanes of more segments than this are reduced to pixels.
+/// Lanes with more segments than this are downsampled to one segment per pixel.
 const SEGMENTS_MAX: usize = 600;
-/// Lanes of more segments than this have no tooltips.
+/// Lanes with more segments than this have no tooltips.
 const TIPS_MAX: usize = 200;
 
-/// Lanes of more crashes than this have small marks.
+/// Lanes with more crashes than this use smaller crash markers.
 const CRASHES_MAX: usize = 40;
 
 /// What painting a lane needs to know of the picture.
 pub(crate) struct LanePainter<'a> {
-    /// All lanes, for the names of roles.
+    /// All lanes, used to look up role names.
     pub lanes: &'a Lanes,
     pub roles: &'a Roles,
-    /// The time axis.
+    /// The chart that provides the time axis.
     pub chart: &'a Chart,
-    /// `term`, `view` or `epoch`.
+    /// The protocol's word for an epoch: `term`, `view` or `epoch`.
     pub word: &'static str,
-    /// Where lines cross all lanes; labels step aside.
+    /// X coordinates of vertical lines that labels must not overlap.
     pub avoid: Vec<f64>,
 }
 
@@ -49,13 +50,13 @@ pub(crate) fn segment_style(lanes: &Lanes, roles: &Roles, segment: &Segment) -> 
 }
 
 impl LanePainter<'_> {
-    /// A lane's segments, as many as can be shown.
+    /// Returns the lane's segments, downsampled if there are more than `SEGMENTS_MAX`.
     #[must_use]
     pub fn segments(&self, lane: &Lane) -> Vec<Segment> {
         if lane.segments.len() > SEGMENTS_MAX { self.reduce(&lane.segments) } else { lane.segments.clone() }
     }
 
-    /// Paints a lane's bars into the rows of `rect`; the horizontal extent is the chart's.
+    /// Draws a lane's bars. `rect` gives their vertical position, and the chart's time axis their horizontal position.
     pub fn bars(&self, canvas: &mut Canvas, lane: &Lane, segments: &[Segment], rect: Rect) {
         let tips = segments.len() <= TIPS_MAX;
         for segment in segments {
@@ -94,7 +95,7 @@ impl LanePainter<'_> {
         let h = rect.h * look.height;
         let narrow = right - x < 3.5;
         let fill = match look.fill {
-            // A hatch does not show on a sliver.
+            // A hatch pattern is invisible on a very narrow bar.
             Fill::Hatched(..) if narrow && segment.running == Running::Up => Fill::Solid(ORANGE),
             fill => fill,
         };
@@ -103,7 +104,7 @@ impl LanePainter<'_> {
         canvas.rect(bar, &Paint::filled(fill));
     }
 
-    /// Crosses for crashes and flags for elections, where there is room for them.
+    /// Draws crosses for crashes, flags for won elections and pause symbols, where they fit.
     pub fn marks(&self, canvas: &mut Canvas, segments: &[Segment], rect: Rect) {
         let (mut crash_free, mut win_free) = (f64::MIN, f64::MIN);
         let middle = rect.y + rect.h / 2.0;
@@ -136,7 +137,7 @@ impl LanePainter<'_> {
         }
     }
 
-    /// Roles and terms, where there is room for them.
+    /// Labels segments with their role and term, where the text fits.
     pub fn labels(&self, canvas: &mut Canvas, segments: &[Segment], rect: Rect) {
         let type_ = SMALL.bold();
         let mut crash_x = f64::MIN;
@@ -170,7 +171,7 @@ impl LanePainter<'_> {
             let strong = self.roles.class_of(role).leads() && segment.running == Running::Up;
             let type_ = if strong { type_ } else { SMALL };
             if hatched {
-                // Words on a hatch need a plate.
+                // Text on a hatch pattern needs a solid background.
                 let extent = type_.extent(text_x + indent, baseline, text);
                 let plate = Rect::new(extent.x - 3.0, extent.y - 1.0, extent.w + 6.0, extent.h + 2.0);
                 canvas.rounded(plate, 3.0, &Paint::solid(PAPER).faded(0.85));
@@ -180,7 +181,7 @@ impl LanePainter<'_> {
         }
     }
 
-    /// What to write on a segment, the first that fits.
+    /// Returns candidate labels for a segment, longest first.
     fn wordings(&self, segment: &Segment) -> Vec<String> {
         let role = self.lanes.role(segment);
         let class = self.roles.class_of(role);
@@ -212,7 +213,7 @@ impl LanePainter<'_> {
         format!("{}: {what}, {} to {}", lane.name, instant(segment.from, end), instant(segment.to, end))
     }
 
-    /// One segment a pixel at most: the one of the highest rank in it.
+    /// Downsamples to at most one segment per pixel, keeping the segment with the highest rank.
     fn reduce(&self, segments: &[Segment]) -> Vec<Segment> {
         let pixels = self.chart.rect.w.max(1.0) as u64;
         let ns = (self.lanes.end_ns / pixels).max(1);
@@ -248,13 +249,13 @@ pub(crate) fn role_key(roles: &Roles, role: &str, place: usize) -> Paint {
     Paint::filled(RoleStyle::of_role(roles, role, place).fill)
 }
 
-/// The key of a pause.
+/// Returns the legend swatch for a paused node.
 #[must_use]
 pub fn paused_key() -> Paint {
     Paint::filled(PAUSED)
 }
 
-/// The key of the cut-off side of a partition.
+/// Returns the legend swatch for nodes isolated by a partition.
 #[must_use]
 pub fn cut_off_key() -> Paint {
     let fill = Fill::Hatched(Hatch::Falling, crate::style::Color(0xd9c56a), crate::style::Color(0xfbf5d3));

@@ -1,4 +1,4 @@
-//! What each node was, and when: the record's statuses and lives turned into segments of time without gaps.
+//! Converts a record's role changes and process events into a gapless sequence of segments (a lane) for each node.
 
 use sim_core::history::{Entry, History, Outcome, Reason};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -9,57 +9,54 @@ use sim_core::time::Time;
 use crate::news::statuses;
 use crate::style::End;
 
-/// What a node's process was doing.
+/// State of a node's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Running {
-    /// It has not booted yet, crashed, or was stopped from outside.
+    /// Not yet booted, crashed, or stopped externally.
     Down,
-    /// It stopped itself.
+    /// Stopped by the node itself.
     Halted,
-    /// It stood still.
     Paused,
-    /// It ran.
     Up,
 }
 
-/// A stretch of time in which a node was one thing.
+/// A time interval in which a node's process state, role and epoch did not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Segment {
-    /// From when, in nanoseconds.
+    /// Start time in nanoseconds.
     pub from: u64,
-    /// Until when; not before `from`.
+    /// End time in nanoseconds; at least `from`.
     pub to: u64,
-    /// What its process did.
     pub running: Running,
-    /// Its role, by its place among [`Lanes::roles`].
+    /// Index into [`Lanes::roles`].
     pub role: usize,
-    /// Its term.
+    /// The node's term, view or epoch number.
     pub epoch: u64,
 }
 
-/// One node's time.
+/// One node's row in the timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lane {
-    /// Its name.
+    /// Node name.
     pub name: String,
-    /// Its zone; may be empty.
+    /// The node's zone; may be empty.
     pub place: String,
-    /// What it was, in order, from the start to the end of the run.
+    /// Segments in time order, covering the whole run.
     pub segments: Vec<Segment>,
 }
 
-/// All nodes' time.
+/// The timeline rows of all nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lanes {
     /// The run's length in nanoseconds; at least 1.
     pub end_ns: u64,
-    /// The roles in order of appearance; the first is the empty one.
+    /// Role names in order of first appearance. Index 0 is the empty role.
     pub roles: Vec<String>,
-    /// The nodes, by index.
+    /// One lane per node, by node index.
     pub lanes: Vec<Lane>,
 }
 
-/// Where a node is while its changes are read.
+/// A node's current state while its lane is being built.
 struct Cursor {
     since: u64,
     running: Running,
@@ -68,11 +65,12 @@ struct Cursor {
 }
 
 impl Lanes {
-    /// Reads a record. Nodes that it does not name, in very large clusters, get names of their own.
+    /// Builds the lanes from a record. Nodes that the record leaves unnamed (in very large clusters) are called `n0`,
+    /// `n1`, ….
     #[must_use]
     pub fn of(record: &Record) -> Lanes {
         let mut end_ns = end_ns(record);
-        // A run that ends with an election shows what it ended with for a little longer than it lasted.
+        // If the run ends on a role change, such as an election, extend the axis so that the final role is visible.
         if record.statuses.last().is_some_and(|status| status.at.0 == end_ns) {
             end_ns = end_ns.saturating_add(end_ns / 30);
         }
@@ -94,7 +92,7 @@ impl Lanes {
         let mut roles = vec![String::new()];
         let (mut life, mut status) = (record.lives.iter().peekable(), statuses.iter().peekable());
         loop {
-            // At one instant lives come first: a boot is followed by the status it sets.
+            // At equal times, process events go first: a node boots, then sets its role.
             let next_life = life.peek().map(|change| change.at);
             let next_status = status.peek().map(|change| change.at);
             let Some(at) = next_life.into_iter().chain(next_status).min() else { break };
@@ -126,7 +124,7 @@ impl Lanes {
         Lanes { end_ns, roles, lanes }
     }
 
-    /// The name of a segment's role.
+    /// Returns the name of the segment's role.
     #[must_use]
     pub fn role(&self, segment: &Segment) -> &str {
         &self.roles[segment.role]
@@ -151,7 +149,8 @@ impl Lanes {
     }
 }
 
-/// Nodes are up from the start, and the record does not say so; one whose first news is that it booted was not.
+/// Marks nodes that boot late as initially down. Boots at time 0 are not recorded, so a node whose first event is a
+/// boot started late.
 fn late_starters(record: &Record, cursors: &mut [Cursor]) {
     let mut heard = vec![false; cursors.len()];
     for change in record.lives.iter().filter(|change| !change.node.is_client()) {
@@ -164,7 +163,7 @@ fn late_starters(record: &Record, cursors: &mut [Cursor]) {
 }
 
 impl Cursor {
-    /// Ends the present segment and begins the next.
+    /// Ends the current segment at `at` and starts the next.
     fn close(&mut self, lane: &mut Lane, at: Time, end_ns: u64) {
         let to = at.0.min(end_ns);
         if to <= self.since {
@@ -173,7 +172,8 @@ impl Cursor {
         let segment =
             Segment { from: self.since, to, running: self.running, role: self.role, epoch: self.epoch };
         self.since = to;
-        // What others hold of a node that is down is told as its role, and does not divide its downtime.
+        // A down node's role can change to show how its peers see it. That must not split its downtime into several
+        // segments.
         let down = matches!(segment.running, Running::Down | Running::Halted);
         let same = |last: &Segment| {
             last.running == segment.running
@@ -199,7 +199,8 @@ impl Cursor {
     }
 }
 
-/// The length of a run in nanoseconds: at least 1, and as long as anything in it.
+/// Returns the run's length in nanoseconds, at least 1. Falls back to the last recorded event if the record has no end
+/// time.
 #[must_use]
 pub fn end_ns(record: &Record) -> u64 {
     if record.ended > Time::ZERO {
@@ -211,21 +212,21 @@ pub fn end_ns(record: &Record) -> u64 {
     last.into_iter().chain(lived).chain(turned).max().unwrap_or(0).max(1)
 }
 
-/// The last instant of a history, in nanoseconds; at least 1.
+/// Returns the last timestamp in a history, in nanoseconds; at least 1.
 #[must_use]
 pub fn end_of_history(history: &History) -> u64 {
     history.entries.iter().map(|entry| entry.invoked.max(ended(entry)).0).max().unwrap_or(0).max(1)
 }
 
-/// When an operation's end was known; its invocation where it never was, or where only the run's end ended it: those
-/// would pile up at one instant that means nothing.
+/// Returns the time at which to plot an operation's completion. Operations that never completed, or were cut off by the
+/// end of the run, use their invocation time. Otherwise they would all pile up at the end.
 #[must_use]
 pub fn ended(entry: &Entry) -> Time {
     let cut_off = entry.outcome == Outcome::Failed(Reason::EndOfRun);
     if entry.completed == Time::NEVER || cut_off { entry.invoked } else { entry.completed }
 }
 
-/// How an operation ended, as pictures tell it.
+/// Classifies an operation's outcome as ok, failed or unknown.
 #[must_use]
 pub fn end_of(entry: &Entry) -> End {
     match entry.outcome {

@@ -1,6 +1,5 @@
-//! What nodes were in the eyes of a gossip or a membership, where they told of no roles: whether they had heard a rumor,
-//! whether anyone suspected them or had given them up. It is read from what they measured, so it costs a run of
-//! millions of nodes nothing.
+//! Derives node states for gossip and membership protocols that report no roles: whether a node has heard a rumor, or
+//! is suspected by a peer. The states come from existing measures, so they add no cost to runs with millions of nodes.
 
 use std::borrow::Cow;
 
@@ -12,7 +11,8 @@ use sim_core::record::{Record, StatusChange};
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 
-/// The statuses of a record, or what stands for them where it has none; in order of time.
+/// Returns the record's role changes in time order. If there are none, derives them from rumor or failure-detector
+/// measures.
 #[must_use]
 pub fn statuses(record: &Record) -> Cow<'_, [StatusChange]> {
     if !record.statuses.is_empty() {

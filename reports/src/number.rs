@@ -2,7 +2,7 @@
 
 pub use sim_core::number::{duration, fixed, instant, moment, percent, short, whole};
 
-/// A coordinate: at most one decimal, no trailing zero, no negative zero.
+/// Formats an SVG coordinate with at most one decimal, no trailing zero and no negative zero.
 #[must_use]
 pub fn coordinate(value: f64) -> String {
     let tenths = if value.is_finite() { (value * 10.0).round() } else { 0.0 };
@@ -12,11 +12,11 @@ pub fn coordinate(value: f64) -> String {
     if rest == 0 { format!("{sign}{whole}") } else { format!("{sign}{whole}.{rest}") }
 }
 
-/// A metric by the unit in its name: `recover_ns` and `latency_ms_p99` become lengths of time. Answers the name in words, the
-/// unit for an axis, and what to divide by for that axis.
+/// Infers a metric's unit from its name; for example, `recover_ns` and `latency_ms_p99` are durations. Returns the
+/// display name, a unit that suits values up to `greatest`, and the divisor that converts to that unit.
 #[must_use]
 pub fn unit_of(name: &str, greatest: f64) -> (String, &'static str, f64) {
-    // Measures are named in words, as in `measure_done us_max`.
+    // Names of measures may contain spaces, as in `measure_done us_max`.
     let name = &name.replace(' ', "_");
     let plain = |stem: &str| stem.replace(['_', '.'], " ");
     let time = |stem: &str, ns: f64| {
@@ -51,20 +51,20 @@ pub fn unit_of(name: &str, greatest: f64) -> (String, &'static str, f64) {
     (plain(name), "", 1.0)
 }
 
-/// A unit as it stands after a number.
+/// Returns the unit as a suffix for a number, with a leading space where needed.
 #[must_use]
 pub fn unit_after(unit: &str) -> String {
     if unit.is_empty() || unit.starts_with('/') { unit.to_string() } else { format!(" {unit}") }
 }
 
-/// A metric's value with its unit.
+/// Formats a metric's value with its unit.
 #[must_use]
 pub fn metric(name: &str, value: f64) -> String {
     let (_, unit, size) = unit_of(name, value);
     format!("{}{}", short(value / size), unit_after(unit))
 }
 
-/// A metric's mean and the half-width of its interval, both in the unit that suits the mean.
+/// Formats `mean ± half` in the unit that suits the mean.
 #[must_use]
 pub fn metric_within(name: &str, mean: f64, half: f64) -> String {
     let (_, unit, size) = unit_of(name, mean);

@@ -1,7 +1,7 @@
-//! Operations counted over time: for strips by their beginning, for rates by their end.
+//! Counts client operations in time bins: by invocation for timeline strips, by completion for rate charts.
 //!
-//! Of the latter, an operation that ended ok or failed counts when its end was known; one that ended unknown, or that the run's end cut
-//! off, counts when it was invoked, because there is no other time. Operations in flight at the end do not count.
+//! An operation with no meaningful completion time (it never completed, or the end of the run cut it off) counts at its
+//! invocation. Operations still in flight at the end are not counted.
 
 use checks::in_flight::InFlight;
 use sim_core::history::Entry;
@@ -10,17 +10,18 @@ use sim_core::time::Time;
 
 use crate::lanes::{end_of, ended};
 
-/// Counts of operations in equal stretches of time.
+/// Operation counts in equal-width time bins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bins {
-    /// The length of a stretch in nanoseconds; at least 1.
+    /// Bin width in nanoseconds; at least 1.
     pub width_ns: u64,
-    /// For each stretch how many ended ok, failed, unknown.
+    /// Counts of `[ok, failed, unknown]` for each bin.
     pub counts: Vec<[u64; 3]>,
 }
 
 impl Bins {
-    /// Counts ends in at most `most` stretches of a round length.
+    /// Bins operations by completion time. Picks a round bin width (1, 2 or 5 times a power of ten) that stays within
+    /// the given number of bins.
     #[must_use]
     pub fn round(record: &Record, end_ns: u64, most: usize) -> Bins {
         let rough = end_ns.div_ceil(most.max(1) as u64).max(1);
@@ -32,7 +33,7 @@ impl Bins {
         Bins::of(record, end_ns, width_ns, ended)
     }
 
-    /// Counts beginnings in exactly `many` stretches.
+    /// Bins operations by invocation time into `many` bins.
     #[must_use]
     pub fn exactly(record: &Record, end_ns: u64, many: usize) -> Bins {
         Bins::of(record, end_ns, end_ns.div_ceil(many.max(1) as u64).max(1), |entry| entry.invoked)
@@ -48,13 +49,13 @@ impl Bins {
         Bins { width_ns, counts }
     }
 
-    /// The greatest count of one kind of end in a stretch.
+    /// Returns the largest count of the given outcome in any bin.
     #[must_use]
     pub fn greatest(&self, end: crate::style::End) -> u64 {
         self.counts.iter().map(|bin| bin[end as usize]).max().unwrap_or(0)
     }
 
-    /// A count as a rate per second.
+    /// Converts a bin's count to a rate per second.
     #[must_use]
     pub fn per_second(&self, count: u64) -> f64 {
         count as f64 * 1e9 / self.width_ns as f64

@@ -1,8 +1,8 @@
-//! The page of a run and of an exploration: one HTML file with its pictures inside and nothing from outside, for
-//! reading, for sending and for printing.
+//! Builds the HTML report of a run or an exploration: one self-contained file with inline SVGs, suitable for sharing
+//! and printing.
 //!
-//! Pictures, checks and tables need no script: everything is there at once, and a browser's search finds it. A run that was
-//! recorded has the player above them ([`crate::play`]).
+//! Charts, checks and tables need no JavaScript, so the browser's search finds everything. The report of a recorded run
+//! has the player above them ([`crate::play`]).
 
 use checks::in_flight::outcomes;
 use checks::verdict::{Verdict, Witness};
@@ -24,12 +24,12 @@ use crate::play::{self, Played, Source};
 use crate::story::{Moment, story};
 use crate::text::{count, words};
 
-/// The look of a page: light or dark as the reader has it, white on paper.
+/// The report's style sheet. It follows the reader's light or dark preference, and prints on white.
 const STYLE: &str = include_str!("page.css");
-/// At most this many rows of a table; the record has them all.
+/// Maximum rows per table. The record has the full data.
 const ROWS_MAX: usize = 200;
 
-/// The page of a run, with these pictures inside.
+/// Renders a run's HTML report without the player.
 #[must_use]
 pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
     let body = html! {
@@ -42,7 +42,7 @@ pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
     page(&run_name(run.record), body)
 }
 
-/// What a player would tell.
+/// Renders the run's summary and key moments as static HTML, in place of the player.
 fn told(run: &Run<'_>) -> Markup {
     let story = story(run, None);
     let moment = |moment: &Moment| vec![instant(moment.at.0, run.record.ended.0), moment.text.clone()];
@@ -50,13 +50,13 @@ fn told(run: &Run<'_>) -> Markup {
     html! { p { (story.sentence) } (table("Moments", &["at", "what"], &moments, &[])) }
 }
 
-/// The same with the player above the pictures.
+/// Renders a run's HTML report with the player above the charts.
 #[must_use]
 pub fn played_page(run: &Run<'_>, played: &Played<'_>, pictures: &[Picture]) -> String {
     below(&play::section(run, played), run, pictures)
 }
 
-/// The same with a player that can change the run.
+/// Renders a run's HTML report with a player that can modify and rerun the scenario.
 #[must_use]
 pub fn live_page(run: &Run<'_>, played: &Played<'_>, source: &Source<'_>, pictures: &[Picture]) -> String {
     below(&play::live_section(run, played, source), run, pictures)
@@ -68,7 +68,7 @@ pub(crate) fn below(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String
     whole(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
 }
 
-/// Verdict, pictures and tables.
+/// Renders the report body: verdict, charts and tables.
 fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
     let record = run.record;
     let verdict = run.verdict();
@@ -93,7 +93,7 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
     }
 }
 
-/// The page of an exploration, with its picture inside.
+/// Renders the HTML report of an exploration (one scenario, many seeds).
 #[must_use]
 pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
@@ -126,7 +126,7 @@ pub(crate) fn page(title: &str, body: Markup) -> String {
     whole(title, Markup::default(), Markup::default(), body)
 }
 
-/// A page with more in its head, and something as wide as the window above its text.
+/// Builds a complete HTML document. `head` is appended to `<head>`, and `above` is full-width content before `<main>`.
 fn whole(title: &str, head: Markup, above: Markup, body: Markup) -> String {
     markup::finish(html! {
         (DOCTYPE)
@@ -150,7 +150,7 @@ pub(crate) fn replay_command(command: &str) -> Markup {
     html! { @if !command.is_empty() { p { "Again: " code { (command) } } } }
 }
 
-/// Pictures inside the page, each with its namesake for narrow screens if there is one.
+/// Embeds each chart as a `<figure>`, together with the version of the same name in `narrow`, if any.
 pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Markup {
     html! {
         @for (name, svg) in pictures {
@@ -162,7 +162,7 @@ pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narro
 /// A picture, and its variant with larger text for narrow screens. Both are finished SVG from a canvas.
 fn figure(wide: &str, narrow: Option<&str>) -> Markup {
     let Some(narrow) = narrow else { return html! { figure { (PreEscaped(wide)) } } };
-    // Names are unique in a page: `timeline-title` becomes `timeline-narrow-title`.
+    // IDs must be unique in a page, so `timeline-title` becomes `timeline-narrow-title`.
     let named = narrow.split_once("aria-labelledby=\"").and_then(|(_, rest)| rest.split_once("-title"));
     let narrow = named.map_or_else(String::new, |(stem, _)| {
         narrow.replace(&format!("{stem}-"), &format!("{stem}-narrow-"))
@@ -170,7 +170,7 @@ fn figure(wide: &str, narrow: Option<&str>) -> Markup {
     html! { figure { div.wide { (PreEscaped(wide)) } div.narrow { (PreEscaped(narrow)) } } }
 }
 
-/// A table with a heading; nothing if it has no rows. `numbers` are the columns of numbers.
+/// Renders a titled table, or nothing if `rows` is empty. `numbers` lists the indexes of numeric columns.
 pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> Markup {
     if rows.is_empty() {
         return Markup::default();
@@ -203,8 +203,8 @@ fn conclusion(run: &Run<'_>) -> String {
             None => "Violated.".into(),
         },
         "pass" => format!("Passed: {}.", count(run.findings.len() as u64, "check")),
-        _ if run.findings.is_empty() => "Not judged.".into(),
-        _ => "Undecided: a check could not tell.".into(),
+        _ if run.findings.is_empty() => "No checks were run.".into(),
+        _ => "Undecided: a check was inconclusive.".into(),
     }
 }
 
@@ -234,7 +234,7 @@ fn identity(record: &Record) -> Markup {
     }
 }
 
-/// What each check said, violations with their story.
+/// Renders each check's verdict, with a step-by-step explanation of each violation.
 fn checks(run: &Run<'_>) -> Markup {
     let record = run.record;
     if record.violation.is_none() && run.findings.is_empty() {
@@ -275,7 +275,7 @@ fn witness_story(witness: &Witness, case: &Case<'_>) -> Markup {
     }
 }
 
-/// Groups of metrics, by the first word of their names. Those of no group are the last.
+/// Metric table titles, each with the name prefixes that it covers. The last table takes all other metrics.
 const METRIC_GROUPS: [(&str, &[&str]); 6] = [
     ("Operations", &["operations", "availability", "throughput", "attempts"]),
     ("Latency", &["latency"]),

@@ -1,10 +1,10 @@
-//! What shapes and texts on a sheet look like: colours, fills, lines, type.
+//! Drawing styles for the canvas: colors, fills, strokes and text styles.
 
 use std::fmt;
 
 use crate::text::width;
 
-/// A colour as 0xRRGGBB.
+/// A color as 0xRRGGBB.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Color(pub u32);
 
@@ -15,17 +15,17 @@ impl fmt::Display for Color {
 }
 
 impl Color {
-    /// The same hue for a dark ground: what was light is dark, and the other way round.
+    /// Converts the color for a dark background by inverting its lightness and keeping its hue.
     fn on_dark(self) -> Color {
         let part = |shift: u32| f64::from((self.0 >> shift) & 0xff) / 255.0;
         let (r, g, b) = (part(16), part(8), part(0));
         let (most, least) = (r.max(g).max(b), r.min(g).min(b));
         let light = (most + least) / 2.0;
-        // White becomes the page's dark ground, and black nearly white.
+        // White maps to the dark page background, and black to near white.
         let wanted = 0.09 + 0.84 * (1.0 - light);
-        // In HSL, the colour's distance from grey is a share of what its lightness allows.
+        // In HSL, saturation is relative to the maximum chroma at a given lightness.
         let room = |light: f64| 1.0 - (2.0 * light - 1.0).abs();
-        // Full colours glare on a dark ground.
+        // Reduce saturation, because fully saturated colors glare on a dark background.
         let strength = if room(light) > 0.0 { 0.75 * (most - least) / room(light) } else { 0.0 };
         let spread = strength.min(0.75) * room(wanted);
         let scale = if most > least { spread / (most - least) } else { 0.0 };
@@ -34,8 +34,8 @@ impl Color {
     }
 }
 
-/// A finished picture for a dark ground. Texts keep what they say: a colour stands right behind the quote of its attribute, and a
-/// text's quotes are escaped.
+/// Converts a finished SVG to the dark theme by rewriting its color attributes. Text content is unaffected, because its
+/// quotes are escaped and cannot match `="#`.
 #[must_use]
 pub fn dark(svg: &str) -> String {
     let mut turned = String::with_capacity(svg.len());
@@ -57,183 +57,164 @@ pub fn dark(svg: &str) -> String {
     turned + rest
 }
 
-/// The fonts, the first that is there.
+/// The SVG `font-family` list.
 pub const FONTS: &str = "'Helvetica Neue', Helvetica, Arial, 'DejaVu Sans', sans-serif";
-/// Text and axes.
+/// Color of text and axes.
 pub const INK: Color = Color(0x1b1f24);
-/// The paper.
+/// Background color.
 pub const PAPER: Color = Color(0xffffff);
 
-/// A rectangle in pixels, from its upper left corner.
+/// A rectangle in pixels, with its origin at the top left.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Rect {
-    /// Left edge.
     pub x: f64,
-    /// Upper edge.
     pub y: f64,
-    /// Width.
     pub w: f64,
-    /// Height.
     pub h: f64,
 }
 
 impl Rect {
-    /// A rectangle by its corner and size.
     #[must_use]
     pub const fn new(x: f64, y: f64, w: f64, h: f64) -> Rect {
         Rect { x, y, w, h }
     }
-    /// The right edge.
     #[must_use]
     pub fn right(&self) -> f64 {
         self.x + self.w
     }
-    /// The lower edge.
     #[must_use]
     pub fn bottom(&self) -> f64 {
         self.y + self.h
     }
-    /// Whether the two have an area in common.
+    /// Returns true if the rectangles overlap. Touching edges do not count.
     #[must_use]
     pub fn overlaps(&self, other: &Rect) -> bool {
         self.x < other.right() && other.x < self.right() && self.y < other.bottom() && other.y < self.bottom()
     }
 }
 
-/// The pattern of a hatch.
+/// A hatch pattern for fills.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Hatch {
     /// Lines rising to the right.
     Rising,
     /// Lines falling to the right.
     Falling,
-    /// Both.
+    /// Rising and falling lines combined.
     Cross,
-    /// Dots.
     Dots,
 }
 
-/// What fills a shape.
+/// The fill of a shape.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fill {
-    /// Nothing.
     None,
-    /// A colour.
     Solid(Color),
-    /// A pattern in the first colour on the second.
+    /// A hatch pattern with its foreground and background colors.
     Hatched(Hatch, Color, Color),
 }
 
-/// How a shape is painted.
+/// Fill, outline and opacity of a shape.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Paint {
-    /// Its inside.
     pub fill: Fill,
-    /// Its outline and the outline's width; none if absent.
+    /// Outline color and width, if there is an outline.
     pub stroke: Option<(Color, f64)>,
-    /// The outline's dashes as SVG writes them; empty for a solid line.
+    /// Dash pattern in SVG `stroke-dasharray` syntax; empty for a solid line.
     pub dash: &'static str,
-    /// From 0, invisible, to 1.
+    /// From 0 (invisible) to 1 (opaque).
     pub opacity: f64,
 }
 
 impl Paint {
-    /// Filled with one colour.
+    /// Creates a solid fill with no outline.
     #[must_use]
     pub const fn solid(color: Color) -> Paint {
         Paint { fill: Fill::Solid(color), stroke: None, dash: "", opacity: 1.0 }
     }
-    /// Filled with whatever.
+    /// Creates a paint with the given fill and no outline.
     #[must_use]
     pub const fn filled(fill: Fill) -> Paint {
         Paint { fill, stroke: None, dash: "", opacity: 1.0 }
     }
-    /// Only an outline.
+    /// Creates an outline with no fill.
     #[must_use]
     pub const fn line(color: Color, width: f64) -> Paint {
         Paint { fill: Fill::None, stroke: Some((color, width)), dash: "", opacity: 1.0 }
     }
-    /// The same with an outline.
+    /// Adds an outline.
     #[must_use]
     pub const fn outlined(self, color: Color, width: f64) -> Paint {
         Paint { stroke: Some((color, width)), ..self }
     }
-    /// The same, dashed.
+    /// Sets the outline's dash pattern.
     #[must_use]
     pub const fn dashed(self, dash: &'static str) -> Paint {
         Paint { dash, ..self }
     }
-    /// The same, seen through.
+    /// Sets the opacity.
     #[must_use]
     pub const fn faded(self, opacity: f64) -> Paint {
         Paint { opacity, ..self }
     }
 }
 
-/// Where a text's anchor is.
+/// Horizontal text alignment, as in SVG's `text-anchor`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Anchor {
-    /// At its left end.
     #[default]
     Start,
-    /// In its middle.
     Middle,
-    /// At its right end.
     End,
 }
 
-/// How a text looks.
+/// Font size, color, weight and alignment of text.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Type {
     /// The font size in pixels.
     pub size: f64,
-    /// The colour.
     pub color: Color,
-    /// Whether it is bold.
     pub bold: bool,
-    /// Where its anchor is.
     pub anchor: Anchor,
-    /// A halo of the paper's colour around it, where it lies on lines.
+    /// Outline the text in the background color, to keep it legible on top of lines.
     pub halo: bool,
 }
 
 impl Type {
-    /// Plain text in ink.
+    /// Creates a regular, left-aligned style in the default text color.
     #[must_use]
     pub const fn new(size: f64) -> Type {
         Type { size, color: INK, bold: false, anchor: Anchor::Start, halo: false }
     }
-    /// The same in another colour.
     #[must_use]
     pub const fn color(self, color: Color) -> Type {
         Type { color, ..self }
     }
-    /// The same in bold.
     #[must_use]
     pub const fn bold(self) -> Type {
         Type { bold: true, ..self }
     }
-    /// The same, centred on its anchor.
+    /// Centers the text on its anchor point.
     #[must_use]
     pub const fn middle(self) -> Type {
         Type { anchor: Anchor::Middle, ..self }
     }
-    /// The same, ending at its anchor.
+    /// Right-aligns the text at its anchor point.
     #[must_use]
     pub const fn end(self) -> Type {
         Type { anchor: Anchor::End, ..self }
     }
-    /// The same with a halo.
+    /// Outlines the text in the background color.
     #[must_use]
     pub const fn halo(self) -> Type {
         Type { halo: true, ..self }
     }
-    /// The width of a text that looks like this.
+    /// Returns the width of `text` in this style, in pixels.
     #[must_use]
     pub fn width(&self, text: &str) -> f64 {
         width(text, self.size, self.bold)
     }
-    /// The box a text takes when its anchor is at (x, y) on the baseline.
+    /// Returns the bounding box of `text` when anchored at (x, y) on the baseline.
     #[must_use]
     pub fn extent(&self, x: f64, y: f64, text: &str) -> Rect {
         let w = self.width(text);

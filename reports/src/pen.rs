@@ -14,14 +14,14 @@ use sim_core::lists::CollectVec as _;
 use crate::canvas::{Anchor, Canvas, Paint, Type};
 use crate::style::Color;
 
-/// Units of plotters in a pixel.
+/// plotters coordinate units per pixel.
 pub const UNITS: f64 = 10.0;
 
 /// Height of a capital letter, and depth of a descender, as shares of the font size.
 const CAP_HEIGHT: f64 = 0.72;
 const DESCENT: f64 = 0.25;
 
-/// A canvas lent to plotters, with the look of what it draws that plotters has no word for.
+/// A plotters backend over a borrowed canvas. It also stores the dash pattern, which plotters' styles cannot express.
 pub struct Pen<'a> {
     canvas: &'a mut Canvas,
     height: f64,
@@ -33,7 +33,6 @@ pub struct Pen<'a> {
 type Drawn = Result<(), DrawingErrorKind<Infallible>>;
 
 impl<'a> Pen<'a> {
-    /// A pen for a canvas of this height.
     #[must_use]
     pub fn new(canvas: &'a mut Canvas, height: f64, dash: &'static str) -> Pen<'a> {
         Pen { canvas, height, dash, paint: None }

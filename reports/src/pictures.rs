@@ -1,4 +1,4 @@
-//! The pictures of a run, each with its file name.
+//! Renders all charts of a run and names their files.
 
 use sim_core::lists::CollectVec as _;
 
@@ -6,13 +6,13 @@ use crate::case::Case;
 use crate::input::Run;
 use crate::plots::{RUN_PLOTS, WITNESS_PLOTS};
 
-/// A picture: its file name and its SVG.
+/// A chart's file name and SVG source.
 pub type Picture = (String, String);
 
-/// At most this many witnesses have pictures.
+/// Maximum number of violations per run that get diagrams.
 pub(crate) const WITNESSES_MAX: usize = 9;
 
-/// Draws every picture of a run that has something to show.
+/// Renders every chart for which the run has data.
 #[must_use]
 pub fn run_pictures(run: &Run<'_>) -> Vec<Picture> {
     let mut pictures: Vec<Picture> = RUN_PLOTS

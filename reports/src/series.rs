@@ -18,12 +18,12 @@ use crate::style::{Color, UNDER_FAULT};
 type Point = (f64, f64);
 
 impl Chart {
-    /// A line through points in the chart's coordinates.
+    /// Draws a line through `points`, given in data coordinates.
     pub fn series(&self, canvas: &mut Canvas, points: Vec<(f64, f64)>, stroke: Stroke) {
         self.line(canvas, points, Paint::line(stroke.color, stroke.width).dashed(stroke.dash));
     }
 
-    /// The area between points in the chart's coordinates.
+    /// Fills the polygon with vertices `points`, given in data coordinates.
     pub fn area(&self, canvas: &mut Canvas, points: Vec<(f64, f64)>, color: Color) {
         self.polygon(canvas, points, Paint::solid(color));
     }

@@ -1,65 +1,64 @@
-//! What the stability map and its page are made from.
+//! Input data for the report of a metastability search.
 
 use crate::number::duration;
 use crate::table::Table;
 
-/// A search for the smallest trigger, ready to be shown.
+/// Results of a search for the shortest trigger that causes a metastable failure.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Stability {
-    /// What was searched.
     pub title: String,
-    /// The trigger in words.
+    /// Description of the trigger.
     pub trigger: String,
-    /// What holds where it has recovered.
+    /// Description of the condition that counts as recovery.
     pub recovered: String,
-    /// The path of the load.
+    /// Path of the setting that controls the load.
     pub load: String,
-    /// The shortest duration tried.
+    /// Shortest trigger duration tested.
     pub shortest_ns: f64,
-    /// The longest.
+    /// Longest trigger duration tested.
     pub longest_ns: f64,
-    /// The trigger's sizes; empty if it has one.
+    /// Labels of the trigger sizes tested; empty if the size was not varied.
     pub sizes: Vec<String>,
-    /// By load.
+    /// Results for each load level.
     pub loads: Vec<LoadPoint>,
-    /// What follows, in sentences.
+    /// Conclusions, as sentences.
     pub conclusions: Vec<String>,
 }
 
-/// A load.
+/// Results at one load level.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LoadPoint {
-    /// As a file has it.
+    /// The load value, in scenario file syntax.
     pub label: String,
     /// `stable`, `vulnerable` or `overloaded`.
     pub region: String,
-    /// The thresholds, by size.
+    /// The threshold for each trigger size.
     pub sizes: Vec<Tipping>,
 }
 
-/// How long a trigger must last, in nanoseconds.
+/// The trigger duration beyond which the system does not recover, in nanoseconds.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Tipping {
-    /// It is not well without any.
+    /// The system is unhealthy even without a trigger.
     Overloaded,
-    /// Even the longest is recovered from.
+    /// The system recovers even from the longest trigger tested.
     Never,
-    /// Even the shortest is not.
+    /// The system does not recover even from the shortest trigger tested.
     Shortest {
-        /// The shortest.
+        /// Shortest trigger duration tested.
         stuck: f64,
     },
-    /// Between two.
+    /// The threshold lies between two tested durations.
     Between {
-        /// The longest that is recovered from.
+        /// Longest trigger from which the system recovered.
         recovers: f64,
-        /// The shortest that is not.
+        /// Shortest trigger from which the system did not recover.
         stuck: f64,
     },
 }
 
 impl Tipping {
-    /// The shortest duration that is not recovered from.
+    /// Returns the shortest trigger duration from which the system did not recover.
     #[must_use]
     pub fn stuck(&self) -> Option<f64> {
         match self {
@@ -79,7 +78,7 @@ impl Tipping {
 }
 
 impl Stability {
-    /// The thresholds, a row each.
+    /// Returns a table with a row for each load and trigger size.
     pub(crate) fn table(&self) -> Table {
         let mut rows = Vec::new();
         for load in &self.loads {

@@ -23,33 +23,32 @@ use crate::text::words;
 
 pub(crate) use self::steps::{Step, outcome_words, peer_code, steps, violated_at};
 
-/// What happened in a run.
+/// A short summary of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Story {
-    /// All of it in a sentence or two.
+    /// The whole run in a sentence or two.
     pub sentence: String,
-    /// The moments that a reader should see, in order.
+    /// Key moments, in time order.
     pub moments: Vec<Moment>,
 }
 
-/// An instant of a run, and what happened.
+/// A notable event in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Moment {
-    /// When.
     pub at: Time,
-    /// What, in a few words.
+    /// Short description of the event.
     pub text: String,
-    /// Of what kind: `violation`, `operation`, `fault`, `heal`, `leader`, `answer`, `mark`.
+    /// Category: `violation`, `operation`, `fault`, `heal`, `leader`, `answer` or `mark`.
     pub kind: &'static str,
 }
 
-/// Tells a run. The recording knows marks' times, which the record does not.
+/// Summarizes a run. `recording` supplies the times of marks, which the record lacks.
 #[must_use]
 pub fn story(run: &Run<'_>, recording: Option<&Recording>) -> Story {
     Story { sentence: sentence::sentence(run), moments: moments::moments(run, recording) }
 }
 
-/// Several names: `n0, n1 and n2`; of many the first and a number.
+/// Formats a list of peers: `n0, n1 and n2`. A long list ends in "and N more".
 fn names(record: &Record, peers: &[Peer]) -> String {
     listed(peers, |peer| record.name_of(*peer))
 }
@@ -68,14 +67,14 @@ fn listed(peers: &[Peer], name: impl Fn(&Peer) -> String) -> String {
     }
 }
 
-/// The office that a node holds at an instant.
+/// Returns the node's role at time `at`, if it is an exclusive role such as leader.
 fn office(record: &Record, node: Peer, at: Time) -> Option<&str> {
     let before = record.statuses.iter().take_while(|change| change.at <= at);
     let role = before.filter(|change| change.node == node).last()?.role.as_str();
     Roles::of(record).class_of(role).is_exclusive().then_some(role)
 }
 
-/// What a fault does, in words: `the leader n4 is cut off`, `n1 crashes`.
+/// Describes the start of a fault: `the leader n4 is cut off`, `n1 crashes`.
 fn struck(record: &Record, place: usize, fault: &Injection) -> String {
     let titled = |peer: &Peer| match office(record, *peer, fault.at) {
         Some(role) => format!("the {role} {}", record.name_of(*peer)),
@@ -101,7 +100,7 @@ fn struck(record: &Record, place: usize, fault: &Injection) -> String {
         ("Crash", false) => format!("{} {}", subject(&fault.targets), verb("crashes", "crash")),
         ("Pause", false) => format!("{} {} paused", subject(&fault.targets), verb("is", "are")),
         ("Slow", false) => format!("{} {} slow", subject(&fault.targets), verb("is", "are")),
-        // One-way: nobody is cut off, and no wall shows it.
+        // A one-way partition isolates no node, so use the fault's own description.
         ("Partition", false) if fault.detail.len() <= DETAIL_MAX => fault.detail.clone(),
         ("Restart", false) => format!("{} {}", subject(&fault.targets), verb("restarts", "restart")),
         ("Drop", _) => format!("{} is lost", fault.detail),
@@ -117,7 +116,7 @@ fn struck(record: &Record, place: usize, fault: &Injection) -> String {
     }
 }
 
-/// The clients of a partition that parts nobody but them from the nodes.
+/// If a partition separates only clients from the cluster, returns those clients.
 fn lone_clients(record: &Record, place: usize) -> Option<Vec<Peer>> {
     let parted = record.parted.iter().find(|parted| parted.fault == place)?;
     let (clients, others): (Vec<_>, Vec<_>) =
@@ -126,7 +125,7 @@ fn lone_clients(record: &Record, place: usize) -> Option<Vec<Peer>> {
     (others.len() == 1 && !clients.is_empty()).then_some(clients)
 }
 
-/// The nodes of both sides, where a partition has two as large as each other: neither is the one that is cut off.
+/// If a partition has exactly two sides of equal size, returns their nodes. Neither side is then the minority.
 fn equal_sides(record: &Record, place: usize) -> Option<[Vec<Peer>; 2]> {
     let parted = record.parted.iter().find(|parted| parted.fault == place)?;
     let nodes = |group: &Vec<Peer>| group.iter().copied().filter(|peer| !peer.is_client()).collect_vec();
@@ -134,10 +133,10 @@ fn equal_sides(record: &Record, place: usize) -> Option<[Vec<Peer>; 2]> {
     (!sides[0].is_empty() && sides[0].len() == sides[1].len()).then_some(sides)
 }
 
-/// The most bytes of a fault's own words in a moment.
+/// Maximum length in bytes of a fault's `detail` text for use in a key moment.
 const DETAIL_MAX: usize = 80;
 
-/// The end of a fault, in words: `n1 starts again`, `partition ends`.
+/// Describes the end of a fault: `n1 starts again`, `partition ends`.
 fn ended(record: &Record, fault: &Injection) -> String {
     match (fault.fault.as_str(), fault.targets.as_slice()) {
         ("Crash", [one]) => format!("{} starts again", record.name_of(*one)),

@@ -1,5 +1,5 @@
-//! The page of a study of many worlds (a comparison, a sweep, a search for a tipping point): words first, then
-//! pictures, then tables, in one HTML file; and the files of such a study.
+//! Renders and writes the HTML report of a campaign of many runs (a comparison, sweep or threshold search):
+//! conclusions, then charts, then tables.
 
 use std::path::{Path, PathBuf};
 
@@ -10,27 +10,26 @@ use crate::page::{figures, page, replay_command, table};
 pub use crate::table::Table;
 use crate::write::{PAGE, ReportError, make_folder, write_file};
 
-/// A study, ready to be shown.
+/// Contents of a report on many runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Study {
-    /// What was studied.
     pub title: String,
-    /// What follows from it, a paragraph each; the first stands out.
+    /// Conclusions, one paragraph each. The first is highlighted.
     pub words: Vec<String>,
-    /// The command that does it again; empty if there is none.
+    /// Command that repeats the campaign; may be empty.
     pub replay: String,
-    /// The pictures: file name and SVG.
+    /// Charts, as (file name, SVG).
     pub pictures: Vec<Picture>,
-    /// Those of them that have another form for narrow screens, under the same names.
+    /// Narrow-screen versions of some charts, under the same file names.
     pub narrow: Vec<Picture>,
-    /// The tables below them.
+    /// Tables shown below the charts.
     pub tables: Vec<Table>,
 }
 
-/// More tables than this are folded.
+/// With more tables than this, all tables are collapsed.
 const TABLES_OPEN: usize = 6;
 
-/// The page, with the pictures inside.
+/// Renders the report as HTML with inline charts.
 #[must_use]
 pub fn study_page(study: &Study) -> String {
     let tables = html! {
@@ -55,11 +54,10 @@ pub fn study_page(study: &Study) -> String {
     page(&study.title, body)
 }
 
-/// Writes `report.html` and the pictures of a study into a folder, which is made if it is not there; answers the
-/// paths, the page first.
+/// Writes a campaign's `report.html` and charts. Creates `folder` if needed. Returns the paths, `report.html` first.
 ///
 /// # Errors
-/// What could not be written. Each file is written whole or not at all.
+/// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_study(study: &Study, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
     let mut paths = vec![write_file(folder, PAGE, &study_page(study))?];

@@ -1,8 +1,7 @@
-//! The look that all pictures share: palette, sizes, and what roles, outcomes and faults look like.
+//! The style shared by all charts: palette, sizes, and the appearance of roles, outcomes and faults.
 //!
-//! The hues are Okabe and Ito's, told apart by people of every kind of colour vision; each also comes with a pattern, a
-//! shape or a label, so that a grey print loses nothing. Not covered: themes. A picture is ink on white
-//! paper, wherever it is shown.
+//! The colors are the colorblind-safe Okabe-Ito palette. Each is paired with a pattern, shape or label, so that charts
+//! also work in grayscale. Charts are always drawn dark on white.
 
 use sim_core::terminology::{RoleClass, Roles};
 
@@ -11,64 +10,62 @@ use crate::paint::{Fill, Hatch, Paint, Type};
 pub use crate::frozen::roles::{epoch_word, leads, rises};
 pub use crate::paint::{Color, FONTS, INK, PAPER};
 
-/// Every picture's width in pixels.
+/// Width of every chart, in pixels.
 pub const WIDTH: f64 = 1120.0;
-/// The width of the sheet of a picture for slides, which is shown as wide as the others.
+/// Layout width of charts for slides. They are scaled up to `WIDTH` for display.
 pub const SLIDE: f64 = 560.0;
-/// The margin left, right and below.
+/// Left, right and bottom margin, in pixels.
 pub const MARGIN: f64 = 24.0;
 
-/// What is said aside.
+/// Color of secondary text.
 pub const MUTED: Color = Color(0x505a66);
-/// Grid lines.
+/// Color of grid lines.
 pub const GRID: Color = Color(0xd5dbe1);
-/// The ground of lanes.
+/// Background color of lanes.
 pub const GROUND: Color = Color(0xf3f5f7);
 
-/// Okabe and Ito's orange.
+/// Orange from the Okabe-Ito colorblind-safe palette.
 pub const ORANGE: Color = Color(0xe69f00);
-/// Okabe and Ito's sky blue.
+/// Sky blue from the Okabe-Ito palette.
 pub const SKY: Color = Color(0x56b4e9);
-/// Okabe and Ito's bluish green.
+/// Bluish green from the Okabe-Ito palette.
 pub const GREEN: Color = Color(0x009e73);
-/// Okabe and Ito's yellow.
+/// Yellow from the Okabe-Ito palette.
 pub const YELLOW: Color = Color(0xf0e442);
-/// Okabe and Ito's blue.
+/// Blue from the Okabe-Ito palette.
 pub const BLUE: Color = Color(0x0072b2);
-/// Okabe and Ito's vermillion.
+/// Vermillion from the Okabe-Ito palette.
 pub const VERMILLION: Color = Color(0xd55e00);
-/// Okabe and Ito's reddish purple.
+/// Reddish purple from the Okabe-Ito palette.
 pub const PURPLE: Color = Color(0xcc79a7);
 /// A darker purple, for text and thin marks.
 pub const PLUM: Color = Color(0x8f3f6e);
-/// A violation: darker than vermillion, so that it also stands out beside it.
+/// Color of violations. It is darker than vermillion, so that it stands out next to it.
 pub const ALARM: Color = Color(0xb3001b);
 
-/// A picture's headline.
+/// Text style of chart titles.
 pub const TITLE: Type = Type::new(22.0).bold();
-/// The result that a slide begins with.
+/// Text style of a slide's headline.
 pub const HEADLINE: Type = Type::new(18.0).bold();
-/// The line below a picture's headline.
 pub const SUBTITLE: Type = Type::new(16.0).color(MUTED);
-/// Names of lanes, panels and axes.
+/// Text style of lane, panel and axis names.
 pub const LABEL: Type = Type::new(16.0);
-/// Numbers on axes and notes; the smallest text there is.
+/// The smallest text style, for tick labels and notes.
 pub const SMALL: Type = Type::new(14.0);
 
-/// A role's look.
+/// Appearance of a role's bar in a timeline lane.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RoleStyle {
-    /// What fills its bar.
     pub fill: Fill,
-    /// Text on the bar.
+    /// Color of text on the bar.
     pub ink: Color,
-    /// The share of the lane's height that its bar takes.
+    /// Bar height as a fraction of the lane's height.
     pub height: f64,
-    /// The higher wins where there is room for one only.
+    /// Drawing priority. If several roles share a pixel, the highest rank is drawn.
     pub rank: u8,
 }
 
-/// The looks of other roles, in the order in which they appear.
+/// Fills for unrecognized roles, assigned in order of first appearance.
 const OTHERS: [Fill; 5] = [
     Fill::Solid(Color(0xa9dcc9)),
     Fill::Hatched(Hatch::Dots, PLUM, Color(0xf3dbe8)),
@@ -101,7 +98,7 @@ impl RoleStyle {
     }
 }
 
-/// An epoch as the end of a sentence: ` in term 3`, ` with token 72`. Nothing for 0.
+/// Formats an epoch as a sentence suffix: ` in term 3`, ` with token 72`. Returns an empty string for epoch 0.
 #[must_use]
 pub fn in_epoch(word: &str, epoch: u64) -> String {
     match (epoch, word) {
@@ -111,39 +108,39 @@ pub fn in_epoch(word: &str, epoch: u64) -> String {
     }
 }
 
-/// What stands still.
+/// Fill for a paused node.
 pub const PAUSED: Fill = Fill::Hatched(Hatch::Cross, Color(0x6b7480), Color(0xe3e7eb));
-/// The cut-off side of a partition.
+/// Fill for nodes isolated by a partition.
 pub const CUT_OFF: Fill = Fill::Hatched(Hatch::Falling, Color(0xd9c56a), Color(0xfbf5d3));
-/// The rest of a partitioned cluster, and any time under a fault.
+/// Background for time under a fault, including the majority side of a partition.
 pub const UNDER_FAULT: Color = Color(0xfbf7df);
 
-/// How an operation ended, as pictures tell it.
+/// An operation's outcome, without its value or reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
-    /// It happened.
+    /// The operation took effect.
     Ok,
-    /// It did not.
+    /// The operation did not take effect.
     Failed,
-    /// Nobody knows.
+    /// The operation may or may not have taken effect.
     Unknown,
 }
 
 impl End {
-    /// All of them, in the order in which they are drawn.
+    /// All outcomes, in drawing order.
     pub const ALL: [End; 3] = [End::Ok, End::Failed, End::Unknown];
 
-    /// The word.
+    /// Returns the outcome's label.
     #[must_use]
     pub fn word(self) -> &'static str {
         ["ok", "failed", "unknown"][self as usize]
     }
-    /// The colour of lines and small marks.
+    /// Returns the color for lines and small markers.
     #[must_use]
     pub fn color(self) -> Color {
         [GREEN, VERMILLION, PLUM][self as usize]
     }
-    /// The paint of areas.
+    /// Returns the paint for filled areas.
     #[must_use]
     pub fn paint(self) -> Paint {
         let fill = match self {
@@ -155,7 +152,7 @@ impl End {
     }
 }
 
-/// The fill of a fault's bar, by what the fault falls on: network, processes, or clocks and disks.
+/// Returns the fill of a fault's bar by category: process faults, clock and disk faults, or network faults.
 #[must_use]
 pub fn fault_fill(fault: &str) -> Fill {
     let listed = FAULT_COLORS.iter().find(|(_, faults)| faults.contains(&fault));
@@ -201,7 +198,7 @@ const FAULT_COLORS: [(Color, &[&str]); 3] = [
     ),
 ];
 
-/// Lines of series that share a chart: colour and dashes, by place.
+/// Color and dash pattern for each series in a chart, by series index.
 pub const SERIES: [(Color, &str); 6] =
     [(BLUE, ""), (VERMILLION, "10 4"), (GREEN, "3 3"), (PLUM, "12 3 3 3"), (ORANGE, "6 2"), (INK, "2 4")];
 

@@ -1,69 +1,64 @@
-//! What the pictures and the page of a sweep are made from.
+//! Input data for the report of a parameter sweep.
 
 use sim_core::lists::CollectVec as _;
 
 use crate::number::{metric_within, short};
 use crate::table::Table;
 
-/// A sweep, ready to be shown.
+/// Results of a parameter sweep, prepared for the report.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Sweep {
-    /// What was swept.
     pub title: String,
-    /// The parameters.
     pub parameters: Vec<Parameter>,
-    /// Whether the points are a full grid.
+    /// True if the points form a full grid.
     pub grid: bool,
-    /// The metrics, the objective first.
+    /// Metric names, with the objective first.
     pub metrics: Vec<String>,
-    /// The points.
     pub points: Vec<Point>,
-    /// The best point's place.
+    /// Index of the best point in `points`.
     pub best: Option<usize>,
-    /// The metrics of the front, by place, and whether less is better of each.
+    /// The two metrics of the Pareto front, each as (index in `metrics`, whether lower is better).
     pub pareto: Option<[(usize, bool); 2]>,
-    /// The places of the points on the front, by its first metric.
+    /// Indexes of the points on the Pareto front, sorted by its first metric.
     pub front: Vec<usize>,
-    /// By metric.
+    /// Sensitivity estimates, one per metric.
     pub sensitivity: Vec<Sensitivity>,
-    /// What follows, in sentences.
+    /// Conclusions, as sentences.
     pub conclusions: Vec<String>,
 }
 
-/// A parameter.
+/// A setting that the sweep varies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its path.
+    /// Path of the setting in the scenario.
     pub path: String,
-    /// Whether its steps multiply.
+    /// True if the values are spaced logarithmically.
     pub log: bool,
 }
 
-/// A point.
+/// One combination of parameter values, with its results.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Point {
-    /// In words.
     pub label: String,
-    /// Its values, by parameter, as a file has them.
+    /// The value of each parameter, in scenario file syntax.
     pub values: Vec<String>,
-    /// The same as numbers.
+    /// The value of each parameter, as a number.
     pub coordinates: Vec<f64>,
-    /// The metrics' means with half the width of their 95% intervals; NaN where there is none.
+    /// Each metric's mean and the half-width of its 95% confidence interval; NaN if there is no data.
     pub means: Vec<(f64, f64)>,
-    /// Whether it keeps the bounds.
+    /// True if the point satisfies the sweep's bounds on metrics.
     pub keeps: bool,
-    /// How many worlds.
+    /// Number of runs at this point.
     pub worlds: u64,
 }
 
-/// How much a metric depends on each parameter.
+/// Estimates of how strongly one metric depends on each parameter.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Sensitivity {
-    /// The metric.
     pub metric: String,
-    /// The share of the variance that the regression explains.
+    /// Fraction of the variance that the linear regression explains.
     pub r_squared: Option<f64>,
-    /// By parameter: the standardized regression coefficient and the first-order effect.
+    /// For each parameter: the standardized regression coefficient and the first-order effect.
     pub parameters: Vec<(Option<f64>, Option<f64>)>,
 }
 

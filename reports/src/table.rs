@@ -1,14 +1,13 @@
-//! A table of a study, as its page shows it.
+//! A table of text cells for campaign reports.
 
-/// A table of a study.
+/// A titled table in a campaign report.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
-    /// Its heading.
     pub title: String,
-    /// The columns' names.
+    /// Column names.
     pub head: Vec<String>,
-    /// The rows, a cell a column.
+    /// Rows, each with one cell per column.
     pub rows: Vec<Vec<String>>,
-    /// Which columns, from 0, hold numbers.
+    /// Zero-based indexes of the numeric columns.
     pub numbers: Vec<usize>,
 }

@@ -16,10 +16,10 @@ const WIDTHS: [u16; 95] = [
     392, 634, 592, 818, 592, 592, 525, 636, 337, 636, 838,
 ];
 
-/// How much wider bold text is.
+/// Width of bold text relative to regular text.
 const BOLD: f64 = 1.13;
 
-/// The width of one line of text at a font size, in the unit of the size.
+/// Returns the width of one line of text, in the same unit as the font `size`.
 #[must_use]
 pub fn width(text: &str, size: f64, bold: bool) -> f64 {
     let thousandths: u64 = text.chars().map(|c| u64::from(advance(c))).sum();
@@ -39,7 +39,7 @@ fn advance(c: char) -> u16 {
     }
 }
 
-/// The text, or as much of its beginning as fits with an ellipsis; empty if not even three characters fit.
+/// Truncates `text` with an ellipsis to fit `max_width`. Returns an empty string if fewer than three characters fit.
 #[must_use]
 pub fn fit(text: &str, size: f64, bold: bool, room: f64) -> String {
     if width(text, size, bold) <= room {
@@ -56,7 +56,7 @@ pub fn fit(text: &str, size: f64, bold: bool, room: f64) -> String {
     if kept.chars().count() < 3 { String::new() } else { format!("{}…", kept.trim_end()) }
 }
 
-/// The name of a node, or as much of it as fits with its number.
+/// Truncates a node name to fit `max_width`, keeping its trailing number.
 #[must_use]
 pub fn fit_node(name: &str, size: f64, bold: bool, room: f64) -> String {
     let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -67,14 +67,14 @@ pub fn fit_node(name: &str, size: f64, bold: bool, room: f64) -> String {
     format!("{}{number}", fit(stem, size, bold, room - width(number, size, bold)))
 }
 
-/// The first of the wordings that fits; `None` if none does.
+/// Returns the first non-empty text that fits `max_width`.
 #[must_use]
 pub fn first_fit<'a>(wordings: &[&'a str], size: f64, bold: bool, room: f64) -> Option<&'a str> {
     wordings.iter().find(|text| !text.is_empty() && width(text, size, bold) <= room).copied()
 }
 
-/// The text in lines no wider than `room`, broken at spaces; a longer word is cut. At most `lines_max` lines, the last
-/// with an ellipsis if there was more.
+/// Wraps `text` at spaces into at most `lines_max` lines of `max_width`. Overlong words and any overflow are truncated
+/// with an ellipsis.
 #[must_use]
 pub fn wrap(text: &str, size: f64, bold: bool, room: f64, lines_max: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
@@ -100,7 +100,7 @@ pub fn wrap(text: &str, size: f64, bold: bool, room: f64, lines_max: usize) -> V
     lines
 }
 
-/// `CamelCase` as words: `ClockForward` becomes `Clock forward`.
+/// Splits `CamelCase` into words: `ClockForward` becomes `Clock forward`.
 #[must_use]
 pub fn words(camel: &str) -> String {
     let mut spaced = String::with_capacity(camel.len() + 4);

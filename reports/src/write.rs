@@ -1,34 +1,30 @@
-//! Files written whole or not at all: a temporary file in the same folder, then a rename over the old one.
+//! Writes report files atomically, through a temporary file in the same folder and a rename.
 
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// The page of every report: everything at one place.
+/// File name of a report's HTML page.
 pub const PAGE: &str = "report.html";
 
-/// A picture or page could not be written.
+/// Error writing a report's files.
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
-    /// The folder for the output could not be made.
+    /// The output folder could not be created.
     #[error("cannot make the folder {}: {source}", path.display())]
     Folder {
-        /// Which.
         path: PathBuf,
-        /// Why.
         source: io::Error,
     },
-    /// A file could not be written; what was there before still is.
+    /// A file could not be written. Any previous version is unchanged.
     #[error("cannot write {}: {source}", path.display())]
     File {
-        /// Which.
         path: PathBuf,
-        /// Why.
         source: io::Error,
     },
 }
 
-/// Makes the folder, if it is not there, and what it lies in.
+/// Creates the folder and any missing parents.
 ///
 /// # Errors
 /// [`ReportError::Folder`].
@@ -36,13 +32,13 @@ pub fn make_folder(path: &Path) -> Result<(), ReportError> {
     fs::create_dir_all(path).map_err(|source| ReportError::Folder { path: path.to_path_buf(), source })
 }
 
-/// Writes a file of this name into a folder, whole or not at all; answers its path.
+/// Atomically writes the file `name` in `folder` and returns its path.
 ///
 /// # Errors
 /// [`ReportError::File`]; no temporary file is left behind.
 pub fn write_file(folder: &Path, name: &str, content: &str) -> Result<PathBuf, ReportError> {
     let path = folder.join(name);
-    // One name for all who write it: what a killed process left is written over and renamed by the next.
+    // Use a fixed temporary name, so that the next write replaces any file left by a killed process.
     let temporary = folder.join(format!(".{name}.part"));
     let written = fs::File::create(&temporary)
         .and_then(|mut file| file.write_all(content.as_bytes()).and_then(|()| file.sync_all()))
@@ -50,14 +46,14 @@ pub fn write_file(folder: &Path, name: &str, content: &str) -> Result<PathBuf, R
     match written {
         Ok(()) => Ok(path),
         Err(source) => {
-            // The first failure is the one to report; there may be no file to remove.
+            // Ignore cleanup errors: the original error matters, and the file may not exist.
             let _ = fs::remove_file(&temporary);
             Err(ReportError::File { path, source })
         }
     }
 }
 
-/// Removes a file of an earlier report, if it is there, so that no stale picture stays beside fresh ones.
+/// Removes a file left by an earlier report, if it exists.
 ///
 /// # Errors
 /// [`ReportError::File`].

@@ -1,4 +1,4 @@
-//! No record, however odd, and no verdict about it makes a picture panic, break, or name a number that is none.
+//! Property tests that no record or verdict makes a chart panic, produce malformed SVG or contain a non-finite number.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use proptest::collection::vec;
@@ -130,7 +130,7 @@ fn finding() -> impl Strategy<Value = Finding> {
     (name(), verdict).prop_map(|(check, verdict)| Finding { detail: check.clone(), check, verdict })
 }
 
-/// What is wrong with an SVG, whatever is in it: labels may meet where names are a line long.
+/// Returns the defects of an SVG, ignoring overlapping and clipped labels, which very long names can cause.
 fn broken(svg: &str) -> Vec<String> {
     let sound = |text: &String| text.contains(" lies on ") || text.starts_with("over the edge");
     crate::sheet::complaints(svg).into_iter().filter(|text| !sound(text)).collect()

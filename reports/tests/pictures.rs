@@ -1,5 +1,5 @@
-//! Pictures of small runs as they were last looked at, and what must hold of every picture: well-formed, the same twice,
-//! nothing over the edge, no label on another.
+//! Snapshot tests of the charts of small runs. Every chart must also be well-formed and deterministic, with no clipped
+//! or overlapping labels.
 
 use crate::toy::Setting;
 use checks::verdict::{Verdict, Witness};
@@ -126,7 +126,7 @@ fn every_picture_is_well_formed_and_no_label_lies_on_another() {
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
 
-/// However many nodes there are.
+/// Covers both a small and a large cluster.
 #[test]
 fn a_timeline_shows_who_is_cut_off() {
     for nodes in [22, 200] {
@@ -144,7 +144,7 @@ fn a_timeline_shows_who_is_cut_off() {
         let svg = timeline(&Run::of(&record));
         assert!(svg.contains("cut off from the larger side"), "{nodes}: no key");
         if nodes == 22 {
-            // One look has a stretch in each one's lane, and its key.
+            // One fill pattern appears in the lane of each isolated node, and once in the legend.
             let looks: Vec<&str> =
                 svg.split("fill=\"url(#").skip(1).filter_map(|rest| rest.split(')').next()).collect();
             let is_cut_off =

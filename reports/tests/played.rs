@@ -1,4 +1,4 @@
-//! The page with the player: one file that asks for nothing, and a story that leads with what went wrong.
+//! Tests of the player page: it must be self-contained, and its explanation must start with the failure.
 
 use crate::made::{findings, record, stale_read};
 use reports::story::story;
@@ -42,7 +42,7 @@ fn the_page_is_one_file_and_the_same_each_time() {
     assert_eq!(page, write());
     std::fs::remove_dir_all(&folder).expect("removed");
     assert!(page.contains("default-src 'none'") && page.contains("id=\"player\""));
-    // The name of a language, which no browser asks for.
+    // The SVG namespace is only an identifier; browsers do not fetch it.
     let page = page.replace("http://www.w3.org/2000/svg", "");
     for outside in ["http://", "https://", "@import", "url(h", "src=\"", "<script>alert", "<b>notes"] {
         assert!(!page.contains(outside), "{outside}");

@@ -1,5 +1,4 @@
-//! Pictures of what spreads: who heard when, who is suspected and who knows, infection curves; of records made by hand,
-//! so that what must be in them is known.
+//! Tests of the dissemination, failure detection and infection curve charts, on hand-built records.
 
 use checks::metrics::spread::{Curve, News};
 use reports::plots::infection::infection;
@@ -21,7 +20,7 @@ fn tell(record: &mut Record, name: &str, ms: u64, node: u32, value: i64) {
     record.measures.entry(name.into()).or_default().push(measure);
 }
 
-/// Node i hears after i tenths of a second; the last tenth of them never does.
+/// Builds a record in which node i hears the rumor after i × 100 ms. The last 10% of nodes never hear it.
 fn rumor(nodes: u32) -> Record {
     let mut record = record("gossip/made", nodes, 60_000);
     for node in 0..nodes - nodes / 10 {
@@ -30,7 +29,8 @@ fn rumor(nodes: u32) -> Record {
     record
 }
 
-/// An update a second from node 0, which all others have half a second later; node 1 is down from 5 to 9 s.
+/// Builds a record with one update per second from node 0, which reaches the others 500 ms later. Node 1 is down from 5
+/// to 9 s.
 fn updates() -> Record {
     let mut record = record("gossip/updates", 8, 20_000);
     for update in 0..20_u64 {
@@ -50,8 +50,8 @@ fn updates() -> Record {
     record
 }
 
-/// Node 3 of twelve crashes at 10 s; node i suspects it i tenths of a second later, and gives it up 3 s after that. Node
-/// 0 suspects node 5 for a while without reason.
+/// Builds a record in which node 3 of twelve crashes at 10 s. Node i suspects it i × 100 ms later and declares it dead
+/// 3 s after that. Node 0 also falsely suspects node 5 for a while.
 fn members() -> Record {
     let mut record = record("swim/made", 12, 30_000);
     (0..12).for_each(|node| tell(&mut record, "watches", 0, node, -1));
@@ -124,7 +124,7 @@ fn curves_over_seeds_have_a_story() {
     };
     let svg = infection(&input).expect("the picture");
     assert_eq!(crate::sheet::complaints(&svg), Vec::<String>::new());
-    // The fifth of nine reaches half after 50 times 50 ms.
+    // The median of the nine runs reaches half of the nodes after 50 × 50 ms.
     assert!(svg.contains("half 2.5 s, 90% 4.5 s") && svg.contains("1 runs (11.1%) left some out"), "{svg}");
     input.curves.clear();
     assert_eq!(infection(&input), None);

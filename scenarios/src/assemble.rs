@@ -1,7 +1,6 @@
-//! From a scenario to a world's configuration, and whether its parts fit each other: what can only be judged when all
-//! of it is known.
+//! Validates a whole scenario: the constraints between its model, cluster, network, clients, faults and checks.
 //!
-//! Paths are those of the file.
+//! Errors use the field paths of the scenario file.
 
 use checks::metrics;
 use models::model::Delays;
@@ -26,10 +25,10 @@ use crate::schema::{AnyModel, CheckSpec, Expect, Scenario, Wrong};
 use crate::versions;
 use crate::words;
 
-/// The most nodes and clients a scenario may have.
+/// Maximum number of nodes, and also of clients, in a scenario.
 pub(crate) const PEERS_MAX: u64 = 20_000_000;
 
-/// Whether everything makes sense together.
+/// Checks that the parts of a scenario are consistent with each other.
 pub(crate) fn validate(scenario: &Scenario) -> Result<(), Wrong> {
     let plain = |error| Wrong { error, names: Vec::new() };
     sizes(scenario).map_err(plain)?;
@@ -49,7 +48,7 @@ fn fail(path: impl Into<String>, message: impl Into<String>) -> Result<(), Confi
     Err(ConfigError { path: path.into(), message: message.into() })
 }
 
-/// Before anything is counted or allocated.
+/// Checks the node and client counts. Runs first, before anything is allocated for them.
 fn sizes(scenario: &Scenario) -> Result<(), ConfigError> {
     let nodes = u64::from(scenario.cluster.nodes);
     if nodes == 0 {
@@ -68,13 +67,12 @@ fn sizes(scenario: &Scenario) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Whether prices are amounts.
 fn prices(scenario: &Scenario) -> Result<(), ConfigError> {
     let checked = scenario.cluster.prices.unwrap_or_default().check();
     checked.or_else(|(field, why)| fail(format!("cluster.prices.{field}"), why))
 }
 
-/// Whether the model's settings fit the rest of the scenario.
+/// Checks the model's settings against the rest of the scenario.
 fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Wrong> {
     let (machines, facts) = (scenario.cluster.machines(), model.facts());
     let of_model = |(field, message): (String, String)| {
@@ -102,12 +100,12 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Wrong
     changes(scenario, &world.names(), facts.message_kinds)?;
     levels(scenario, model)?;
     let unknown = |UnknownWord { error, names }| Wrong { error, names };
-    // The world asks the node, whatever the model says.
+    // Validate names against the vocabulary of the node type, which is what the engine uses.
     let mut known = facts.words.into_iter().flatten();
     known.try_for_each(|known| words::validate(scenario, &known)).map_err(unknown)
 }
 
-/// Whether the nodes take no more memory than the run may, before it begins.
+/// Checks that the nodes' estimated memory, `needed`, fits the run's memory limit.
 fn memory(scenario: &Scenario, needed: u64) -> Result<(), ConfigError> {
     let limit = limits::of(scenario).memory;
     if needed <= limit {
@@ -122,13 +120,13 @@ fn memory(scenario: &Scenario, needed: u64) -> Result<(), ConfigError> {
     fail("cluster.nodes", message)
 }
 
-/// A size with as many digits as an estimate has.
+/// Rounds a size down to a whole number of its largest decimal unit.
 fn rounded(bytes: u64) -> Bytes {
     let unit = 1000_u64.pow(bytes.max(1).ilog10() / 3);
     Bytes(bytes / unit * unit)
 }
 
-/// Whether the kinds of messages that links and partitions tell apart are kinds that the model's nodes send.
+/// Checks that the message kinds named in links and partitions are kinds that the model sends.
 fn message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Wrong> {
     let known = || ["request", "reply"].iter().chain(sent).map(|kind| (*kind).to_string());
     let mut links = vec![("network.link".to_string(), &scenario.network.link)];
@@ -159,12 +157,12 @@ fn message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Wrong> {
     Ok(())
 }
 
-/// Whether fault lines have identities of their own, and changes are about what there is.
+/// Checks that fault IDs are unique and that `changes` refer to things that exist.
 fn changes(scenario: &Scenario, names: &Names, sent: &[&str]) -> Result<(), Wrong> {
     let ids = scenario.fault_ids();
     for (place, id) in ids.iter().enumerate() {
         if let Some(other) = ids[..place].iter().position(|own| own == id) {
-            let message = format!("faults[{other}] has the identity {id} too; use another number");
+            let message = format!("faults[{other}] also has the id {id}; use another number");
             let error = ConfigError { path: format!("faults[{place}].id"), message };
             return Err(Wrong { error, names: Vec::new() });
         }
@@ -178,7 +176,7 @@ fn changes(scenario: &Scenario, names: &Names, sent: &[&str]) -> Result<(), Wron
     Ok(())
 }
 
-/// Whether the levels that clients ask for mean something to the model.
+/// Checks that the model supports the consistency levels that clients request.
 fn levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Wrong> {
     let machines = scenario.cluster.machines();
     for (i, group) in scenario.clients.iter().enumerate().filter(|(_, group)| !group.levels.is_empty()) {
@@ -195,7 +193,7 @@ fn levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Wrong> {
     Ok(())
 }
 
-/// A path in a world's configuration as it is in the file.
+/// Translates a field path in the engine's configuration to its path in the scenario file.
 fn file_path(path: &str) -> String {
     match path.split_once('.') {
         _ if path == "groups" => "cluster".into(),
@@ -207,10 +205,10 @@ fn file_path(path: &str) -> String {
     }
 }
 
-/// The most arrivals a second of one client.
+/// Maximum arrival rate of one client, per second.
 const RATE_MAX: f64 = 1e8;
 
-/// Whether time passes between two of something.
+/// Returns true if `gap` is below the minimum interval of 10 ns.
 fn too_often(gap: Span) -> bool {
     gap < Span::ns(10)
 }
@@ -244,14 +242,14 @@ fn clients(scenario: &Scenario) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Whether a closed loop is certain to go round without time passing. A run whose time stands still for another reason
-/// ends at its limit.
+/// Returns true if a closed-loop client would certainly loop without simulated time advancing. Other such loops are
+/// caught by the run's limits.
 fn endless(scenario: &Scenario, group: &ClientConfig) -> bool {
     let zero = |distribution: &Distribution| distribution.mean() == Some(Span::ZERO);
     if group.count == 0 || !matches!(&group.load, Load::Closed { think } if zero(think)) {
         return false;
     }
-    // Messages between nodes may be all that takes time, and bytes take time where there is a bandwidth.
+    // Time still advances if any message kind has latency, or any link has a bandwidth limit.
     let is_instant = |link: &LinkConfig| {
         zero(&link.latency)
             && link.kinds.iter().all(|(kind, _)| zero(link.latency_of(kind)))
@@ -275,7 +273,7 @@ fn endless(scenario: &Scenario, group: &ClientConfig) -> bool {
         || group.policies.iter().any(|layer| matches!(layer, Layer::Retry(_)));
     let processor = &scenario.cluster.processor;
     if !zero(&processor.request) {
-        // Work takes time, and a rejection does not.
+        // Processing takes time, so only immediate rejections by a full inbox can cause a loop.
         let capacity =
             |inbox| (u64::from(inbox) + u64::from(processor.workers)) * u64::from(scenario.cluster.nodes);
         let is_full = processor.inbox.is_some_and(|inbox: u32| u64::from(group.count) > capacity(inbox));
@@ -291,7 +289,7 @@ fn endless(scenario: &Scenario, group: &ClientConfig) -> bool {
     })
 }
 
-/// Whether a closed loop without a pause has policies that may turn an operation away at once.
+/// Returns true if a closed-loop client has no think time and a policy that can reject operations instantly.
 fn waitless(group: &ClientConfig) -> bool {
     let zero = |think: &Distribution| think.mean() == Some(Span::ZERO);
     let layer = |layer: &Layer| {
@@ -340,7 +338,7 @@ fn run(scenario: &Scenario) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Whether the bounds of a check are bounds, of something that there is: else what is wrong, and what could be meant.
+/// Validates a check's bounds and metric name. The error has a message and the names to suggest.
 fn figures(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
     let plain = |message: &str| Err((message.to_string(), Vec::new()));
     match check {

@@ -1,5 +1,5 @@
-//! A run in a file: the scenario with its overrides applied, the seed, and the fingerprint it must give. Nothing else is
-//! needed to repeat it elsewhere.
+//! Capsules: self-contained files that reproduce one run. A capsule has the scenario with its overrides applied, the
+//! seed, and the expected fingerprint.
 
 use serde::Deserialize;
 use sim_core::describe::{Describe as _, Member, Shape};
@@ -11,25 +11,23 @@ use crate::schema::{ModelSpec, Scenario};
 use crate::text::Document;
 use crate::version::{build, program};
 
-/// The capsule's file in a run's folder.
+/// File name of the capsule in a run's output folder.
 pub const CAPSULE: &str = "run.capsule";
 
-/// A run that can be repeated elsewhere.
+/// Everything needed to reproduce one run on another machine.
 #[derive(Clone, Debug)]
 pub struct Capsule {
-    /// The scenario.
     pub loaded: Loaded,
-    /// The seed.
     pub seed: u64,
-    /// What the run must come to; `None` if that was not known.
+    /// The fingerprint that a replay must produce, if known.
     pub fingerprint: Option<Fingerprint>,
-    /// The check that fails in it, if it was kept for that.
+    /// The failing check that the capsule was saved for, if any.
     pub check: Option<String>,
-    /// The build that made it, where that is another one.
+    /// The build that wrote the capsule, if it differs from the current build.
     pub build: Option<String>,
 }
 
-/// What stands in the file beside the scenario.
+/// The fields of a capsule file other than the scenario.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename = "Capsule")]
 struct Envelope {
@@ -48,17 +46,17 @@ struct Envelope {
 const SHAPE: Shape =
     Shape::Fields(&[Member { name: "scenario", text: "", shape: Scenario::SHAPE, has_default: false }]);
 
-/// How a capsule's text begins.
+/// The text that starts each capsule in a file.
 const OPENING: &str = "Capsule(";
 
 impl Capsule {
-    /// The capsule as a file's text.
+    /// Serializes the capsule, with a leading comment on how to replay it.
     #[must_use]
     pub fn to_text(&self) -> String {
         format!("// Replay it with: {} replay THIS-FILE\n{}", program(), self.body())
     }
 
-    /// The same without the comment.
+    /// Serializes the capsule without the leading comment.
     pub(crate) fn body(&self) -> String {
         let mut text = format!("{OPENING}\n");
         let mut line = |name: &str, value: String| text.push_str(&format!("    {name}: {value},\n"));
@@ -76,10 +74,10 @@ impl Capsule {
         text
     }
 
-    /// Reads a capsule. `origin` is the file as messages name it.
+    /// Parses a capsule. `origin` is the file's name in error messages.
     ///
     /// # Errors
-    /// As for a scenario; and the text holds several.
+    /// If the capsule or its scenario is invalid, or the text contains several capsules.
     pub fn parse(text: &str, origin: &str) -> Result<Capsule, ScenarioError> {
         match parts(text).len() {
             0 | 1 => Capsule::read(&Document::parse(text, origin, SHAPE, &[])?),
@@ -89,7 +87,7 @@ impl Capsule {
         }
     }
 
-    /// Reads one of the capsules of a text, counted from 1.
+    /// Parses the capsule at the 1-based position `number` in a text.
     pub(crate) fn nth(text: &str, origin: &str, number: usize) -> Result<Capsule, ScenarioError> {
         let parts = parts(text);
         let Some((part, lines)) = number.checked_sub(1).and_then(|place| parts.get(place)) else {
@@ -99,7 +97,7 @@ impl Capsule {
         Capsule::read(&Document::parse(&below(part, *lines), origin, SHAPE, &[])?)
     }
 
-    /// Reads all capsules of a text, each with its part of the text. The settings of their models are replaced by these.
+    /// Parses all capsules in a text, replacing their model settings with `model`. Returns each with its source text.
     pub(crate) fn parse_all(
         text: &str,
         origin: &str,
@@ -109,7 +107,7 @@ impl Capsule {
         let read = |(part, lines): (&str, usize)| {
             let plain = Document::parse(&below(part, lines), origin, SHAPE, &[])?;
             if plain.field("scenario").is_none() {
-                return Err(plain.wrong("", "this is no capsule: it has no field `scenario`", &[]).into());
+                return Err(plain.wrong("", "this is not a capsule: it has no field `scenario`", &[]).into());
             }
             let settings = [("the scenario's model", settings.as_str())];
             let document = Document::amended(&below(part, lines), origin, SHAPE, settings.into_iter())?;
@@ -129,7 +127,7 @@ impl Capsule {
         Ok(Capsule { loaded, seed, fingerprint, check: failing, build })
     }
 
-    /// Whether a text is a capsule rather than a scenario.
+    /// Returns true if a text is a capsule rather than a scenario.
     #[must_use]
     pub fn is_capsule(text: &str) -> bool {
         let lines = text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with("//"));
@@ -137,18 +135,18 @@ impl Capsule {
     }
 }
 
-/// The capsules of a text, each with the comment before it and the number of lines above.
+/// Splits a text into capsules. Returns each with its leading comment, and the number of lines before it.
 fn parts(text: &str) -> Vec<(&str, usize)> {
     let (mut parts, mut start, mut end, mut is_open) = (Vec::new(), (0, 0), 0, false);
     for (number, line) in text.split_inclusive('\n').enumerate() {
-        // One that is not closed ends where the next begins, so that its own error is reported.
+        // End an unclosed capsule where the next begins, so that the error points at the right capsule.
         if is_open && line.starts_with(OPENING) {
             parts.push((&text[start.0..end], start.1));
             start = (end, number);
         }
         is_open |= line.starts_with(OPENING);
         end += line.len();
-        // The lines inside a capsule are indented.
+        // An unindented `)` closes the capsule, because its inner lines are indented.
         if line.trim_end() == ")" {
             parts.push((&text[start.0..end], start.1));
             (start, is_open) = ((end, number + 1), false);
@@ -161,7 +159,7 @@ fn parts(text: &str) -> Vec<(&str, usize)> {
     parts
 }
 
-/// A part of a text on the lines that it has there, for messages that name them.
+/// Prepends blank lines to `part`, so that error messages have the line numbers of the whole file.
 fn below(part: &str, lines: usize) -> String {
     "\n".repeat(lines) + part
 }

@@ -1,15 +1,15 @@
-//! A run that was ended from outside, as the run of the same scenario with a limit of events: that one can be repeated.
+//! Makes an interrupted run reproducible by giving its scenario an event limit that stops at the same point.
 
 use sim_core::record::Record;
 use sim_core::world::limits::Limit;
 
 use crate::load::Loaded;
 
-/// The field of the limit of events.
+/// Path of the event limit setting.
 const EVENTS_PATH: &str = "run.limits.events";
 
-/// The scenario with the limit of events that ends its run where this one was ended from outside; `None` for a record of any
-/// other end. `events` is what the run's pulse counted.
+/// Returns the scenario with an event limit that stops the run where it was interrupted, or `None` if it was not
+/// interrupted. `events` is the count from the run's progress handle.
 pub(crate) fn part(loaded: &Loaded, record: &Record, events: u64) -> Option<Loaded> {
     let reason = record.violation.as_ref().and_then(Limit::of);
     if !matches!(reason, Some(Limit::Stopped | Limit::Machine)) {

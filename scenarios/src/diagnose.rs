@@ -1,8 +1,9 @@
-//! Why a run fails: what led to the failure, when it was decided and by whose luck, which faults it needs, and the nearest run that
-//! passes.
+//! Diagnoses a failing run: the events that led to the failure, when it became inevitable, which random draws and
+//! faults it depends on, and the nearest passing run.
 //!
-//! All luck belongs to entities, so a run can be taken to an instant and go on with other luck, for everyone or for one link. The share
-//! of such futures that fail too says how far the failure was decided by then.
+//! Every random stream belongs to an entity, such as a node or a link. A run can therefore be replayed to some instant
+//! and continued with one or all entities reseeded. Each continuation is called a future. The fraction of futures that
+//! still fail shows how inevitable the failure was at that instant.
 
 use std::sync::atomic::AtomicBool;
 
@@ -21,75 +22,78 @@ use crate::run::attempt;
 use crate::schema::Scenario;
 use crate::story::{Story, story};
 
-/// How many futures are tried from one instant.
+/// Number of reseeded continuations to run from one instant.
 pub const FUTURES: u64 = 24;
-/// How many are tried for one entity.
+/// Number of continuations to run when reseeding a single entity.
 pub const FUTURES_EACH: u64 = 12;
-/// How often the time in which the failure was decided is halved.
+/// Maximum number of bisection steps to locate the instant at which the failure became inevitable.
 const HALVINGS: u32 = 12;
-/// The most entities that are looked at.
+/// Maximum number of entities to test by reseeding.
 const ENTITIES_MAX: usize = 60;
-/// From this share of failing seeds on, luck decides nothing.
+/// If at least this fraction of seeds fails, the failure is treated as independent of random draws.
 const CERTAIN: f64 = 0.9;
 
-/// What is known of a failure.
+/// The result of diagnosing a failing run.
 #[derive(Clone, Debug)]
 pub struct Diagnosis {
-    /// The check that fails.
+    /// Name of the failing check.
     pub check: String,
-    /// What it found.
+    /// The check's failure message.
     pub detail: String,
-    /// How it came about.
+    /// The events that led to the failure.
     pub story: Story,
-    /// The share of other seeds that fail too.
+    /// Fraction of other seeds that also fail.
     pub chance: f64,
-    /// When the failure was decided; `None` if luck decides nothing.
+    /// When the failure became inevitable. `None` if nearly every seed fails.
     pub decided: Option<Decision>,
-    /// Each fault line and each change of the scenario, and what it does for the failure.
+    /// Label of each fault and scheduled change in the scenario, with its role in the failure.
     pub faults: Vec<(String, Part)>,
-    /// The nearest run that passes.
+    /// The nearest passing run, if the diagnosis found any.
     pub passing: Option<Passing>,
 }
 
-/// What a fault line does for a failure.
+/// The role that a fault plays in a failure, determined by rerunning without the fault.
 #[derive(Clone, Debug)]
 pub enum Part {
-    /// The run fails without it too.
+    /// The run still fails without the fault.
     None,
-    /// The run passes without it. The first event of those that led to the failure that is then missing.
+    /// The run passes without the fault. Contains the first event leading to the failure that no longer occurs.
     Needed(Option<Line>),
-    /// The run passes without it, but other seeds fail without it too, so many of [`FUTURES`]: it only moves the luck.
+    /// This seed passes without the fault, but the given number of [`FUTURES`] other seeds still fail. The fault only
+    /// changes which seeds fail.
     Luck(u64),
 }
 
-/// When a failure was decided, and by whom.
+/// The interval in which a failure became inevitable, and the entities whose random draws caused it.
 #[derive(Clone, Debug)]
 pub struct Decision {
-    /// Until here, other luck could avoid it.
+    /// Latest tested instant at which different random draws were still likely to avoid the failure.
     pub open: Time,
-    /// From here on, it could not.
+    /// Earliest tested instant at which different random draws were unlikely to avoid the failure.
     pub closed: Time,
-    /// The share of futures that fail too, from each of the two instants on.
+    /// Fraction of continuations that still fail when reseeded at `open` and at `closed`.
     pub shares: (f64, f64),
-    /// The entities whose luck matters, each with the share of futures that still fail if it alone has other luck from `open`
-    /// on; the most decisive first.
+    /// Entities whose random draws matter, most decisive first. Each comes with the fraction of continuations that
+    /// still fail when only that entity is reseeded at `open`.
     pub by: Vec<(Entity, f64)>,
 }
 
-/// A run that differs in one entity's luck, and passes.
+/// A passing run that differs from the failing run only in one entity's random draws.
 #[derive(Clone, Debug)]
 pub struct Passing {
-    /// The change that makes it pass.
+    /// The reseeding that makes the run pass.
     pub change: Change,
-    /// The first event in which the two runs differ: as it was, and as it is there.
+    /// First event at which the runs diverge: in the failing run, then in the passing run.
     pub parting: Option<(Line, Line)>,
 }
 
-/// Finds out why a run fails. `check` names the check; without it, the first that fails. `told` hears of the check, what it found and
-/// how that came about as soon as this is known: the rest takes many runs.
+/// Diagnoses why a run fails `check`, or its first failing check if `check` is `None`.
+///
+/// Calls `told` early with the check's result and the events that led to it, because the rest of the diagnosis takes
+/// many runs.
 ///
 /// # Errors
-/// No check fails, or not that one.
+/// No check fails, or the named check does not fail.
 pub fn diagnose(
     loaded: &Loaded,
     seed: u64,
@@ -116,7 +120,7 @@ pub fn diagnose(
     };
     let proven = judge.proven(scenario).unwrap_or(outcome.record.ended);
     let decided = (chance < CERTAIN).then(|| {
-        // Halving finds the instant after which the failure is more certain than midway between chance and certainty.
+        // Bisect for the instant at which the failure probability passes the midpoint between its base rate and 1.
         let midway = f64::midpoint(chance, 1.0);
         let (mut open, mut closed) = ((Time::ZERO, chance), (proven, 1.0));
         for _ in 0..HALVINGS {
@@ -150,10 +154,10 @@ pub fn diagnose(
     Ok(Diagnosis { check: judge.wanted.check.clone(), detail, story, chance, decided, faults, passing })
 }
 
-/// Each fault line and each change, and what it does for the failure.
+/// Reruns without each fault and each scheduled change in turn to determine its role in the failure.
 fn parts(judge: &Judge<'_>, scenario: &Scenario, past: &[Line]) -> Vec<(String, Part)> {
     let mut named = scenario.clone();
-    // The others keep their luck.
+    // Pin the fault ids, so that removing one fault does not change the random streams of the others.
     for (place, line) in named.faults.iter_mut().enumerate() {
         line.id.get_or_insert(place as u32);
     }
@@ -181,7 +185,7 @@ fn parts(judge: &Judge<'_>, scenario: &Scenario, past: &[Line]) -> Vec<(String, 
     parts
 }
 
-/// The first event of a story that another run lacks.
+/// Returns the first event in `story` that does not occur in `other`.
 fn missing(story: &[Line], other: &[Line]) -> Option<Line> {
     fn event(line: &Line) -> (&str, &str, &str, &str) {
         (&line.who, line.what, &line.peer, &line.text)
@@ -190,7 +194,7 @@ fn missing(story: &[Line], other: &[Line]) -> Option<Line> {
     for line in other {
         *there.entry(event(line)).or_default() += 1;
     }
-    // Others say little, or happen anyway at another time.
+    // Other kinds of event are uninformative, or just happen at a different time.
     let told = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
     let mut lacks = told.filter(|line| match there.get_mut(&event(line)) {
         Some(left) if *left > 0 => {
@@ -202,7 +206,7 @@ fn missing(story: &[Line], other: &[Line]) -> Option<Line> {
     lacks.next().cloned()
 }
 
-/// Seeds other than one.
+/// Returns the `count` seeds that follow `seed`.
 fn others(seed: u64, count: u64) -> Vec<u64> {
     (1..=count).map(|further| seed.wrapping_add(further)).collect_vec()
 }
@@ -213,7 +217,7 @@ fn with(scenario: &Scenario, change: Change) -> Scenario {
     scenario
 }
 
-/// The entities that did something between two instants.
+/// Returns the entities that were active between `from` and `until`.
 fn acting(loaded: &Loaded, seed: u64, from: Time, until: Time) -> Vec<Entity> {
     let mut links = SortedSet::new();
     let mut nodes = SortedSet::new();
@@ -229,7 +233,7 @@ fn acting(loaded: &Loaded, seed: u64, from: Time, until: Time) -> Vec<Entity> {
             _ => {}
         }
     }
-    // A client's name is on its attempts.
+    // Identify clients by the attempts that they send.
     for (from, _) in &links {
         if !nodes.contains(from) && from.starts_with('c') {
             clients.insert(from.clone());
@@ -247,12 +251,12 @@ fn acting(loaded: &Loaded, seed: u64, from: Time, until: Time) -> Vec<Entity> {
     own.chain(struck.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect_vec()
 }
 
-/// The first lines in which two runs differ.
+/// Returns the first pair of trace lines at which two runs diverge.
 fn parting(one: &Loaded, other: &Loaded, seed: u64, until: Time) -> Option<(Line, Line)> {
     let same = |(a, b): &(Line, Line)| {
         (a.at, &a.who, a.what, &a.peer, &a.text) == (b.at, &b.who, b.what, &b.peer, &b.text)
     };
-    // Other luck is a line of its run, and no difference by itself.
+    // The reseed itself appears in the trace but does not count as a difference.
     let events = |of| lines(of, seed, until).into_iter().filter(|line| !line.text.starts_with("Reseed"));
     events(one).zip(events(other)).find(|pair| !same(pair))
 }

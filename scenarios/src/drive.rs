@@ -1,7 +1,7 @@
-//! A scenario's world, built and driven to its end.
+//! Builds a scenario's `World` and runs it to the end.
 //!
-//! Nodes are of any type, so that this is compiled once for all models. Only the plain run of a model that promises speed has a
-//! world of its own, [`fast`]: same events, same fingerprint.
+//! Nodes are type-erased, so this code is compiled once for all models. Models that opt in also get a monomorphized
+//! path, [`fast`], for plain runs. It produces the same events and fingerprint.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -27,10 +27,10 @@ use crate::replicas::{Looks, holdings};
 use crate::schema::{AnyModel, CheckSpec, Scenario, Stop};
 use crate::versions;
 
-/// An observer of a run, if there is one.
+/// An optional observer of a run.
 pub(crate) type Watching<'a> = Option<&'a mut dyn Watcher<AnyNode>>;
 
-/// Runs a scenario to its end; a pulse shows other threads how far it is.
+/// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
 pub(crate) fn whole(scenario: &Scenario, seed: u64, pulse: Option<&Arc<Pulse>>) -> Record {
     let model = scenario.model.get();
     let is_plain = scenario.run.stop.is_none() && scenario.cluster.versions.is_empty();
@@ -43,7 +43,7 @@ pub(crate) fn whole(scenario: &Scenario, seed: u64, pulse: Option<&Arc<Pulse>>) 
     })
 }
 
-/// Runs a scenario with or without an observer, until an instant or its own end. The model need not be the scenario's own.
+/// Runs a scenario until `until` or its end, with an optional observer. `model` may differ from the scenario's model.
 pub(crate) fn drive(
     scenario: &Scenario,
     model: &dyn AnyModel,
@@ -57,7 +57,7 @@ pub(crate) fn drive(
     record(scenario, world, looks, last)
 }
 
-/// The world of a scenario as it is at an instant, or where it ended before that.
+/// Runs a scenario until `until` or its end, and returns the `World` at that point.
 pub(crate) fn drive_to(
     scenario: &Scenario,
     model: &dyn AnyModel,
@@ -70,7 +70,7 @@ pub(crate) fn drive_to(
     world
 }
 
-/// The same as [`drive`], but a panic ends the run as a violation does.
+/// Like [`drive`], but records a panic as a violation that ends the run.
 pub(crate) fn drive_until_panic(
     scenario: &Scenario,
     model: &dyn AnyModel,
@@ -81,14 +81,14 @@ pub(crate) fn drive_until_panic(
     let mut looks = Looks::of(scenario);
     let (world, panic) = drive_to_panic(scenario, model, seed, until, (observer, &mut looks));
     if panic.is_some() {
-        // The panic may have left a node half-changed, so the model does not get to look at it.
+        // The panic may have left a node inconsistent, so do not let the model inspect the final state.
         return Record { violation: panic, ..world.finish() };
     }
     let last = Last::of(model, &world);
     record(scenario, world, looks, last)
 }
 
-/// The same as [`drive_to`], but a panic ends the run and is returned. It is blamed on the node that was called last.
+/// Like [`drive_to`], but catches a panic and returns it as a violation, attributed to the last node called.
 pub(crate) fn drive_to_panic(
     scenario: &Scenario,
     model: &dyn AnyModel,
@@ -120,7 +120,7 @@ impl Observer<AnyNode> for LastCalled {
     }
 }
 
-/// Runs a new world until an instant, or its own end before that.
+/// Runs a newly built `World` until `until` or the end of the scenario.
 fn advance(
     world: &mut World<AnyNode>,
     scenario: &Scenario,
@@ -149,7 +149,8 @@ fn advance(
     }
 }
 
-/// Runs a scenario to its end in a world that is compiled for the model's nodes.
+/// Runs a scenario to the end in a `World` monomorphized for the model's node type. Returns `None` if the model does
+/// not opt in.
 pub(crate) fn fast<M: Model>(
     scenario: &Scenario,
     model: &M,
@@ -171,12 +172,12 @@ pub(crate) fn fast<M: Model>(
     Some(record(scenario, world, looks, last))
 }
 
-/// The names of a scenario's nodes.
+/// Returns the names of a scenario's nodes.
 pub(crate) fn names(scenario: &Scenario, model: &dyn AnyModel) -> Vec<String> {
     scenario.world(model.groups(&scenario.cluster.machines()), 0).names().nodes
 }
 
-/// A scenario's world before its start.
+/// Builds a scenario's `World`, ready to run.
 fn begin<N: Machine>(
     scenario: &Scenario,
     groups: Vec<NodeGroup<N::Config>>,
@@ -186,7 +187,7 @@ fn begin<N: Machine>(
     let mut world: World<N> = match World::with_faults(scenario.world(groups, seed), &scenario.fault_specs())
     {
         Ok(world) => world,
-        // `Loaded` has been validated by the very same rules.
+        // Loading validated the scenario with the same rules.
         Err(error) => panic!("a scenario that was loaded must be a valid world: {error}"),
     };
     if let Err(error) = world.change(&scenario.changes) {
@@ -203,12 +204,12 @@ fn end(scenario: &Scenario) -> Time {
     Time::ZERO + scenario.run.schedule().end_at
 }
 
-/// Whether the model's own properties are watched.
+/// Returns whether the scenario checks the model's invariants.
 fn is_watched(scenario: &Scenario) -> bool {
     scenario.judged().any(|check| *check == CheckSpec::Invariants)
 }
 
-/// What a model tells of the end of a run.
+/// Values that the model computes from the final state of a run.
 struct Last {
     cost: Option<f64>,
     survivors: Option<Survivors>,
@@ -221,7 +222,7 @@ impl Last {
     }
 }
 
-/// What a run leaves, what it cost by the prices of the model and of the cluster, and which writes it lost.
+/// Finishes the run and returns its record, including the model's and cluster's cost and any lost writes.
 fn record<N: Machine>(scenario: &Scenario, world: World<N>, looks: Looks, last: Last) -> Record {
     let cost = last.cost;
     let machines = scenario.cluster.cost(world.now(), world.bytes_between_regions());
@@ -241,10 +242,11 @@ fn record<N: Machine>(scenario: &Scenario, world: World<N>, looks: Looks, last: 
     record
 }
 
-/// Ends the run at the next event after what was waited for, so that it is in the record.
+/// An observer that ends the run once the stop condition is met. It stops at the following event, so that the record
+/// includes the triggering event.
 struct StopAt<'a> {
     stop: &'a Stop,
-    /// How many times more it must happen.
+    /// Occurrences remaining before the run stops.
     left: u64,
     has_stopped: bool,
 }

@@ -1,4 +1,4 @@
-//! Every model as the object that a scenario holds. Here a model's type ends.
+//! Implements the type-erased `AnyModel` trait for every `Model`, so that a scenario can hold any model.
 
 use std::any::TypeId;
 use std::sync::Arc;
@@ -99,7 +99,7 @@ impl<M: Model> AnyModel for M {
         M::inspect(NodeState::Down(self, disk), view);
     }
     fn run_fast(&self, scenario: &Scenario, seed: u64, pulse: Option<&Arc<Pulse>>) -> Option<Record> {
-        // A constant condition: nothing is compiled for the others.
+        // The condition is constant, so `fast` is not instantiated for other models.
         if const { M::FAST.is_some() } { fast(scenario, self, seed, pulse) } else { None }
     }
 }

@@ -1,4 +1,4 @@
-//! Why a scenario cannot be run, as a person reads it.
+//! User-facing errors from loading scenarios and setting up runs.
 
 use std::path::Path;
 
@@ -6,59 +6,59 @@ use sim_core::lists::CollectVec as _;
 
 use crate::library;
 
-/// A scenario that cannot be run.
+/// An error that prevents a scenario from running.
 #[derive(Debug, thiserror::Error)]
 pub enum ScenarioError {
-    /// Neither a file nor a name in the library.
+    /// The name is neither a file nor a library scenario.
     #[error("there is no scenario \"{name}\", neither as a file nor in the library{}", nearest.as_ref().map(|n| format!("; did you mean \"{n}\"?")).unwrap_or_default())]
     NotFound {
-        /// What was asked for.
+        /// The requested name.
         name: String,
-        /// The name in the library that is nearest to it.
+        /// The closest existing name, as a suggestion.
         nearest: Option<String>,
     },
-    /// A folder of the library instead of a scenario in it.
+    /// The name refers to a group of library scenarios, not to a single scenario.
     #[error("\"{name}\" is a group of {count} scenarios: {first}, …; `squall list scenarios` lists all")]
     Group {
-        /// What was asked for.
+        /// The requested name.
         name: String,
-        /// How many scenarios it has.
+        /// Number of scenarios in the group.
         count: usize,
-        /// The first few of them.
+        /// The group's first few scenario names, comma-separated.
         first: String,
     },
-    /// No scenario of the library has this tag.
+    /// No library scenario has the requested tag.
     #[error("no scenario has the tag \"{tag}\"{}", nearest.as_ref().map(|n| format!("; did you mean \"{n}\"?")).unwrap_or_default())]
     NoTag {
-        /// What was asked for.
+        /// The requested tag.
         tag: String,
-        /// The tag that is nearest to it.
+        /// The closest existing tag, as a suggestion.
         nearest: Option<String>,
     },
-    /// The file is there but cannot be read.
+    /// The file exists but cannot be read.
     #[error("{path}: {why}")]
     Unreadable {
-        /// The file.
         path: String,
-        /// What the system says.
+        /// The underlying I/O error.
         why: std::io::Error,
     },
-    /// The text, or an override, is wrong: position, caret, path, expectation, nearest name.
+    /// The scenario text or an override is invalid. The diagnostic gives the position, field path, expected value and
+    /// closest name.
     #[error("{0}")]
     Invalid(Box<crate::text::Diagnostic>),
-    /// Candidates that cannot be compared.
+    /// The candidates cannot be compared.
     #[error("{0}")]
     Comparison(String),
-    /// A file of several runs, of which none was chosen, or one that it does not hold.
+    /// A file contains several runs, and none was selected or the selected run is not among them.
     #[error("{0}")]
     Capsules(String),
-    /// A folder that holds what it should not, or is in use.
+    /// A directory has unexpected contents or is in use.
     #[error("{0}")]
     Folder(String),
 }
 
 impl ScenarioError {
-    /// The library has no scenario of this name; the nearest it has is named.
+    /// Builds the error for an unknown scenario name, suggesting the closest match.
     #[must_use]
     pub fn not_in_library(name: &str) -> ScenarioError {
         const FIRST: usize = 4;
@@ -82,7 +82,7 @@ impl ScenarioError {
     }
 }
 
-/// The scenario file in the same folder whose name is nearest to that of one that is not there.
+/// Returns the `.ron` file in the same directory whose name is closest to the missing file's.
 fn beside(name: &str) -> Option<String> {
     let path = Path::new(name);
     let wanted = path.extension().filter(|ending| *ending == "ron").and(path.file_name())?.to_str()?;
@@ -94,7 +94,7 @@ fn beside(name: &str) -> Option<String> {
 }
 
 impl ScenarioError {
-    /// No scenario has this tag; the nearest that one has is named.
+    /// Builds the error for an unknown tag, suggesting the closest match.
     #[must_use]
     pub fn no_tag(tag: &str) -> ScenarioError {
         let all = library::all_tags();

@@ -1,4 +1,4 @@
-//! Many seeds of one scenario, in parallel; the result is the same for any number of threads.
+//! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
 use checks::metrics::spread::Curve;
 use checks::statistics::summary::wilson;
@@ -18,16 +18,15 @@ use crate::load::Loaded;
 use crate::run::Outcome;
 use crate::schema::{CheckSpec, Expect};
 
-/// One run of an exploration.
+/// The result of one seed in an exploration.
 #[derive(Clone, Debug)]
 pub struct SeedRun {
-    /// Its seed.
     pub seed: u64,
-    /// What it came to, or the message of the panic that ended it.
+    /// The run's summary, or its panic message.
     pub result: Result<SeedSummary, String>,
 }
 
-/// What a log has of a run: one of the two.
+/// A run's entry in the campaign log. Exactly one field is set.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Ended {
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -56,50 +55,50 @@ impl Ended {
     }
 }
 
-/// What is kept of a run.
+/// The summary that an exploration stores for each run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SeedSummary {
-    /// The hash of every event.
+    /// Hash of all events in the run.
     pub fingerprint: Fingerprint,
-    /// How many events.
+    /// Number of events processed.
     pub events: u64,
-    /// Simulated nanoseconds.
+    /// Simulated duration in nanoseconds.
     pub simulated_ns: u64,
-    /// The worst verdict: `pass`, `fail`, `unknown`.
+    /// Worst verdict of any check: `pass`, `fail` or `unknown`.
     pub verdict: String,
-    /// Whether it is what the scenario expects of a single run.
+    /// True if the verdict matches what the scenario expects of a single run.
     pub as_expected: bool,
     /// The checks that did not pass.
     #[serde(rename = "not_passed")]
     pub failed: Vec<NotPassed>,
-    /// The metrics.
+    /// Metric values by name.
     pub metrics: IndexMap<String, f64>,
-    /// The marks.
+    /// Number of occurrences of each mark.
     pub marks: IndexMap<String, u64>,
-    /// How far news had spread by when, if anything in the run spreads.
+    /// Infection curve over time, if the model disseminates a rumor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub curve: Option<Curve>,
 }
 
-/// A check that did not pass, in words.
+/// The result of a check that failed or was inconclusive.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NotPassed {
-    /// Its name.
+    /// Name of the check.
     pub name: String,
     /// `fail` or `unknown`.
     pub verdict: String,
-    /// What it found.
+    /// The check's explanation of its verdict.
     pub detail: String,
 }
 
 impl NotPassed {
-    /// Whether it said fail.
+    /// Returns whether the verdict is `fail`.
     #[must_use]
     pub fn is_fail(&self) -> bool {
         self.verdict == "fail"
     }
 
-    /// The check and the anomaly: what stands before the particulars of one run.
+    /// Returns the check name and anomaly type, without run-specific details, for grouping failures.
     #[must_use]
     pub fn cause(&self) -> String {
         match self.detail.split_once(": ") {
@@ -109,7 +108,8 @@ impl NotPassed {
     }
 }
 
-/// The causes for which the run of a line in a log failed, each in one form for all runs that it explains: the check and the anomaly.
+/// Parses a campaign log line and returns the run's failure causes. Each is a check name and anomaly type, without
+/// run-specific details.
 #[must_use]
 pub fn causes(line: &[u8]) -> Vec<String> {
     let ended = serde_json::from_slice::<Ended>(line).ok();
@@ -122,50 +122,51 @@ pub fn causes(line: &[u8]) -> Vec<String> {
     }
 }
 
-/// The cause of a run that panicked.
+/// The failure cause reported for a run that panicked.
 pub const PANIC: &str = crate::panics::CHECK;
 
-/// What an exploration found.
+/// The aggregated results of running one scenario with many seeds.
 #[derive(Clone, Debug)]
 pub struct Exploration {
     /// The scenario's name.
     pub scenario: String,
-    /// The hash of what it says.
+    /// Hash of the scenario's contents.
     pub scenario_hash: String,
-    /// The overrides it was loaded with.
+    /// Overrides applied to the scenario.
     pub overrides: Vec<String>,
-    /// Every run that ended, by seed.
+    /// All finished runs, sorted by seed.
     pub runs: Vec<SeedRun>,
-    /// The metrics over all runs.
+    /// Summary statistics of each metric over all runs.
     pub metrics: IndexMap<String, Summary>,
-    /// How often each mark was made, over all runs.
+    /// Total occurrences of each mark over all runs.
     pub marks: IndexMap<String, u64>,
-    /// For each check that failed, on which share of the seeds.
+    /// Fraction of seeds that failed each check. Checks that never failed are omitted.
     pub shares: IndexMap<String, f64>,
-    /// The hash of all runs' fingerprints, in the order of seeds.
+    /// Hash of all runs' fingerprints, in seed order.
     pub fingerprint: Fingerprint,
-    /// Whether all that was seen is what the scenario expects.
+    /// True if the results match the scenario's expectations.
     pub as_expected: bool,
-    /// What was not, a line each.
+    /// One message for each unmet expectation.
     pub unexpected: Vec<String>,
-    /// Whether it was stopped before all seeds had run.
+    /// True if the exploration was interrupted before all seeds had run.
     pub stopped: bool,
 }
 
 impl Exploration {
-    /// How many runs failed: a check said fail, or the run panicked.
+    /// Returns the number of runs that failed a check or panicked.
     #[must_use]
     pub fn failed(&self) -> u64 {
         self.runs.iter().filter(|run| run.is_failure()).count() as u64
     }
 
-    /// How many behaviours the runs showed, by their marks, and the chance that the next seed shows a new one.
+    /// Returns the number of distinct behaviors seen, as identified by marks, and the estimated probability that the
+    /// next seed shows a new behavior.
     #[must_use]
     pub fn behaviours(&self) -> (usize, f64) {
         crate::hunt::reached(self.summaries().map(|(_, summary)| &summary.marks))
     }
 
-    /// The document that `explore --json` prints.
+    /// Returns the JSON document that `explore --json` prints.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let failures: Vec<Value> = self.runs.iter().flat_map(|run| self.failures(run)).collect_vec();
@@ -193,7 +194,7 @@ impl Exploration {
         })
     }
 
-    /// What failed in a run, each with the command that replays it.
+    /// Returns a JSON entry for each failure in `run`, including the replay command.
     #[must_use]
     pub fn failures(&self, run: &SeedRun) -> Vec<Value> {
         let entry = |check: &str, detail: &str| {
@@ -213,7 +214,7 @@ impl Exploration {
         }
     }
 
-    /// The command that replays a run.
+    /// Returns the command line that replays `seed`.
     #[must_use]
     pub fn replay_command(&self, seed: u64) -> String {
         crate::replay::command("replay", &self.scenario, &self.overrides, seed)
@@ -223,7 +224,7 @@ impl Exploration {
         self.runs.iter().filter_map(|run| run.result.as_ref().ok().map(|summary| (run.seed, summary)))
     }
 
-    /// Everything from the runs alone, which are sorted by seed: the same however many threads made them.
+    /// Aggregates `runs`, which must be sorted by seed so that the result does not depend on the thread count.
     pub(crate) fn of(loaded: &Loaded, runs: Vec<SeedRun>, stopped: bool) -> Exploration {
         let mut exploration = Exploration {
             scenario: loaded.name.clone(),
@@ -260,7 +261,7 @@ impl Exploration {
         exploration
     }
 
-    /// Whether the runs together said what the scenario expects, and in which shares.
+    /// Computes each check's failure rate and compares the results with the scenario's expectations.
     fn judge(&mut self, loaded: &Loaded) {
         let (scenario, expect) = (&loaded.scenario, loaded.expects());
         let runs = self.summaries().count() as u64;
@@ -281,7 +282,7 @@ impl Exploration {
             let fails = |own: &SeedSummary| own.failed.iter().any(|c| c.name == name && c.is_fail());
             self.summaries().filter(|(_, own)| fails(own)).count() as u64
         };
-        // What a cure prevents need not happen on the way.
+        // If a fix removed the expected violation, the marks that lead up to it need not occur either.
         let is_cured = matches!(&expect, Expect::Violates { check, share } if share.0.get() == 0.0 && failures(check) == 0);
         let mut shares = IndexMap::new();
         for check in scenario.judged() {
@@ -312,24 +313,25 @@ impl Exploration {
     }
 }
 
-/// Why this share is not the one stated, if it is so far from it that chance does not explain it (3 standard errors).
+/// Returns a message if the observed failure rate is outside the expected range by more than 3 standard errors (Wilson
+/// interval).
 fn share_unlike(failed: u64, runs: u64, least: Ratio, greatest: Ratio) -> Option<String> {
     let (low, high) = wilson(failed, runs, 3.0);
-    // The bounds are rounded: 100 of 100 comes out a hair below 1.
+    // Tolerate rounding: the upper bound for 100 of 100 comes out slightly below 1.
     let hair = 1e-9;
     let fits = runs == 0 || (high >= least.get() - hair && low <= greatest.get() + hair);
     (!fits).then(|| format!("expected: {least} to {greatest}"))
 }
 
 impl SeedRun {
-    /// Whether a check said fail, or the run panicked.
+    /// Returns whether the run failed a check or panicked.
     #[must_use]
     pub fn is_failure(&self) -> bool {
         self.result.as_ref().map_or(true, |summary| summary.verdict == "fail")
     }
 }
 
-/// Runs a scenario with each of the seeds. A campaign that is stopped ends early with what is finished.
+/// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
 pub fn explore(loaded: &Loaded, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
     let runs = campaign.run::<Ended>(&[(0, loaded)], seeds);
@@ -342,12 +344,12 @@ pub fn explore(loaded: &Loaded, seeds: &Seeds, campaign: &mut Campaign) -> Explo
 }
 
 impl SeedSummary {
-    /// What is kept of an outcome.
+    /// Summarizes a run's outcome.
     #[must_use]
     pub fn of(outcome: Outcome) -> SeedSummary {
         let verdict = outcome.verdict().to_string();
         let Outcome { record, checks, mut metrics, as_expected } = outcome;
-        // A document has no other numbers.
+        // JSON cannot represent NaN or infinity.
         metrics.retain(|_, value| value.is_finite());
         let failed = checks.into_iter().filter(|check| check.verdict != Verdict::Pass);
         SeedSummary {
@@ -408,7 +410,7 @@ mod tests {
         assert_eq!(failure["replay"], "squall replay solo/restart --seed 3");
     }
 
-    /// Of more seeds than any list would hold.
+    /// The seed range is far too large to fit in memory as a list.
     #[test]
     fn what_is_finished_is_kept_when_it_is_stopped() {
         struct After(AtomicBool, AtomicU64);

@@ -1,4 +1,4 @@
-//! One failure of one check, and whether other scenarios fail in the same way.
+//! Identifies a specific check failure and tests whether modified scenarios reproduce it.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -17,23 +17,23 @@ use crate::run::{Outcome, attempt, run_noting};
 use crate::schema::{CheckSpec, Scenario};
 use crate::text::nearest;
 
-/// The failure that must stay.
+/// The failure that a modified scenario must reproduce.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Wanted {
-    /// The check that fails.
+    /// Name of the failing check.
     pub(crate) check: String,
-    /// The kind of violation, such as the model's invariant, a lost effect or the line of a panic. `None` for linearizability, where the name only
-    /// explains.
+    /// The kind of violation, such as an invariant's name, a lost effect or a panic's source line. `None` for
+    /// linearizability, where any anomaly counts as the same failure.
     anomaly: Option<String>,
 }
 
 impl Wanted {
-    /// Whether a failure of this check with this anomaly is the one.
+    /// Returns whether a failure with this check and anomaly matches.
     pub(crate) fn is(&self, check: &str, anomaly: &str) -> bool {
         self.check == check && self.anomaly.as_deref().is_none_or(|own| own == anomaly)
     }
 
-    /// The failure of a check.
+    /// Returns the signature of a failed check, or `None` if the check did not fail.
     pub(crate) fn of(check: &CheckResult) -> Option<Wanted> {
         let Verdict::Fail(witness) = &check.verdict else { return None };
         let explains = check.name == CheckSpec::Linearizable.name();
@@ -42,20 +42,20 @@ impl Wanted {
     }
 }
 
-/// The events that a search for other luck may take: some seconds.
+/// Event budget for a search over other random draws. Amounts to a few seconds.
 const SEARCH_EVENTS: u64 = 4_000_000;
-/// The events of a run of which each takes a considerable part of a second.
+/// Event count above which a run is considered long, taking a sizable fraction of a second.
 const LONG_EVENTS: u64 = 50_000;
 
-/// What a failed check found, as the title of a scenario that was made to show it.
+/// Formats a failed check's result as the title of a generated scenario that reproduces it.
 pub(crate) fn told(check: &CheckResult) -> String {
     shortened(&format!("{}: {}", check.name, check.detail), TITLE_MAX).into_owned()
 }
 
-/// The most characters of a title.
+/// Maximum length of a title, in characters.
 const TITLE_MAX: usize = 160;
 
-/// The reason why a scenario that a search has changed cannot run, if there is one.
+/// Validates a scenario that a search has modified. Returns the error message if it is invalid.
 pub(crate) fn invalid(scenario: &Scenario) -> Option<String> {
     match catch(|| assemble::validate(scenario)) {
         Ok(valid) => valid
@@ -65,25 +65,27 @@ pub(crate) fn invalid(scenario: &Scenario) -> Option<String> {
     }
 }
 
-/// Runs candidates.
+/// Runs modified scenarios and tests whether they reproduce a given failure.
 pub(crate) struct Judge<'a> {
     pub(crate) seed: u64,
     pub(crate) wanted: Wanted,
-    /// Whether the check judges a share or a length over all operations. A few of them would fail it without any bug.
+    /// True if the check bounds an aggregate over all operations, such as a success rate. With only a few operations,
+    /// such a check could fail without any bug.
     pub(crate) is_figure: bool,
-    /// No candidate may have more events.
+    /// Event limit for each candidate run.
     pub(crate) events_max: u64,
-    /// The events of the smallest run so far.
+    /// Event count of the smallest failing run so far.
     pub(crate) size: u64,
     pub(crate) runs: AtomicU64,
     pub(crate) stop: &'a AtomicBool,
 }
 
 impl<'a> Judge<'a> {
-    /// For the failure of a check, or of the first that fails, in a run; with the run's outcome.
+    /// Runs the scenario and targets the failure of `check`, or of the first failing check if `None`. Also returns the
+    /// run's outcome.
     ///
     /// # Errors
-    /// No check fails, or not that one.
+    /// No check fails, or the named check does not fail.
     pub(crate) fn of(
         loaded: &Loaded,
         seed: u64,
@@ -120,22 +122,22 @@ impl<'a> Judge<'a> {
         Ok((Judge { seed, wanted, is_figure, events_max, size, runs: AtomicU64::new(0), stop }, outcome))
     }
 
-    /// How many runs a search for other luck may take, `most` if they are short: it is worth no more time for long ones.
+    /// Returns how many runs fit in the event budget for a search over random draws, between 1 and `most`.
     pub(crate) fn tries(&self, most: u64) -> u64 {
         (SEARCH_EVENTS / self.size.max(1)).clamp(1, most)
     }
 
-    /// Whether each run takes so long that only the steps that save most are worth it.
+    /// Returns whether runs are so slow that only the most effective shrinking steps are worthwhile.
     pub(crate) fn is_long(&self) -> bool {
         self.size > LONG_EVENTS
     }
 
-    /// Whether a candidate is valid and fails as wanted. Nothing does once the search is stopped.
+    /// Returns whether `scenario` is valid and reproduces the failure. Always false once the search is interrupted.
     pub(crate) fn fails(&self, scenario: &Scenario) -> bool {
         self.fails_with(scenario, self.seed)
     }
 
-    /// The same with another seed.
+    /// Like `fails`, but with the given seed.
     pub(crate) fn fails_with(&self, scenario: &Scenario, seed: u64) -> bool {
         if self.stop.load(Ordering::Relaxed) || invalid(scenario).is_some() {
             return false;
@@ -143,7 +145,7 @@ impl<'a> Judge<'a> {
         self.is_wanted(&self.outcome(scenario, seed))
     }
 
-    /// Whether a run failed as wanted.
+    /// Returns whether `outcome` contains the target failure.
     pub(crate) fn is_wanted(&self, outcome: &Outcome) -> bool {
         outcome.checks.iter().filter_map(Wanted::of).any(|own| own == self.wanted)
     }
@@ -155,13 +157,13 @@ impl<'a> Judge<'a> {
         attempt(&limited, seed)
     }
 
-    /// A run with the messages that its links lost or duplicated.
+    /// Runs `scenario` and returns its record, plus the messages that the network dropped or duplicated.
     pub(crate) fn observed(&self, scenario: &Scenario) -> (Record, Vec<Change>) {
         self.runs.fetch_add(1, Ordering::Relaxed);
         run_noting(&Loaded::bare(scenario.clone()), self.seed)
     }
 
-    /// The operations that the failure names, as places in the history.
+    /// Returns the history indexes of the operations in the failure's witness.
     pub(crate) fn witnessed(&self, scenario: &Scenario) -> Vec<usize> {
         let checks = self.outcome(scenario, self.seed).checks;
         match checks.into_iter().find(|check| Wanted::of(check).as_ref() == Some(&self.wanted)) {
@@ -170,12 +172,12 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// When the last of what proves the failure had happened.
+    /// Returns the time of the last event in the failure's witness.
     pub(crate) fn proven(&self, scenario: &Scenario) -> Option<Time> {
         self.proven_with(scenario, self.seed)
     }
 
-    /// The same with another seed; `None` if that does not fail.
+    /// Like `proven`, but with the given seed. Returns `None` if that seed does not fail.
     pub(crate) fn proven_with(&self, scenario: &Scenario, seed: u64) -> Option<Time> {
         let outcome = self.outcome(scenario, seed);
         let entries = &outcome.record.history.entries;

@@ -1,4 +1,4 @@
-//! What the runs of a folder found: each cause of failure once, with its fastest run.
+//! Summarizes the runs logged in an output directory, grouping failures by cause and keeping the shortest run of each.
 
 use std::path::Path;
 
@@ -15,37 +15,38 @@ use crate::hunt::Hunt;
 use crate::hunt::part::HUNTS;
 use crate::load::Loaded;
 
-/// The runs of a folder.
+/// Summary of the runs logged in an output directory.
 #[derive(Clone, Debug, Default)]
 pub struct Found {
-    /// How many there are.
+    /// Total number of runs.
     pub runs: u64,
-    /// How many of them failed.
+    /// Number of failed runs.
     pub failed: u64,
-    /// Why, by cause.
+    /// Failures, grouped by check and anomaly.
     pub causes: SortedMap<String, Cause>,
 }
 
-/// A cause of failures.
+/// A group of failures with the same check and anomaly, represented by its shortest run.
 #[derive(Clone, Debug)]
 pub struct Cause {
-    /// What the fastest run showed.
+    /// Failure message of the shortest run.
     pub detail: String,
-    /// How many runs failed so.
+    /// Number of runs that failed with this cause.
     pub runs: u64,
     /// The seed of the run with the fewest events.
     pub seed: u64,
-    /// Its events.
+    /// Event count of the shortest run.
     pub events: u64,
-    /// Its scenario.
+    /// Scenario of the shortest run.
     pub loaded: Loaded,
 }
 
 impl Found {
-    /// Reads the logs of a folder. Runs of comparisons and sweeps are only counted: what failed in them is part of their result.
+    /// Reads the logs in `dir`. Runs of comparisons and sweeps are only counted, because their failures belong to those
+    /// results.
     ///
     /// # Errors
-    /// A file that cannot be read, or a scenario that this build does not know.
+    /// A file is unreadable, or this build cannot load a logged scenario.
     pub fn read(dir: &Path) -> Result<Found, ScenarioError> {
         let (folder, mut found) = (Folder::to_read(dir), Found::default());
         let log =
@@ -88,7 +89,7 @@ impl Found {
         Ok(found)
     }
 
-    /// Counts runs of a cause; the one with the fewest events stands for all.
+    /// Adds runs to a cause, keeping the run with the fewest events as its representative.
     fn add(
         &mut self,
         name: String,

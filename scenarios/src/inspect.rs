@@ -16,43 +16,41 @@ use crate::drive::{drive_to, names};
 use crate::load::Loaded;
 use crate::replicas::Looks;
 
-/// All nodes at an instant.
+/// The state of all nodes at one instant of a run.
 #[derive(Clone, Debug)]
 pub struct Inspection {
     /// The scenario's name.
     pub scenario: String,
-    /// The seed.
     pub seed: u64,
-    /// The instant asked for, or the run's end if that came before.
+    /// The requested instant, or the end of the run if that is earlier.
     pub at: Time,
-    /// How many events had happened, those of the instant included.
+    /// Number of events processed up to and including `at`.
     pub events: u64,
-    /// The faults in force.
+    /// Faults active at this instant.
     pub faults: Vec<Injection>,
-    /// The nodes.
     pub nodes: Vec<Inspected>,
 }
 
-/// One node.
+/// The state of one node at the inspected instant.
 #[derive(Clone, Debug)]
 pub struct Inspected {
-    /// Its name.
     pub name: String,
-    /// Whether its process is up.
+    /// True if the node's process is running.
     pub is_up: bool,
-    /// How often it has booted.
+    /// Number of times the node has booted.
     pub boots: u32,
-    /// Since when it is down and why, for one that is.
+    /// If the node is down, when and how it went down.
     pub down: Option<(Time, Life)>,
-    /// Its view for people: of itself while it is up, of its disk while it is down; empty where the model has none.
+    /// Human-readable state: in-memory state while the node is up, disk contents while it is down. Empty if the model
+    /// has no view.
     pub view: String,
-    /// Its view for programs, while it is up.
+    /// In-memory state as JSON, while the node is up.
     pub json: Option<Value>,
-    /// What is on its disk, for programs, while it is down.
+    /// Disk contents as JSON, while the node is down.
     pub stored: Option<Value>,
 }
 
-/// Runs a scenario until an instant, everything that happens at it included, and looks at the nodes.
+/// Runs a scenario through all events at time `at` and returns the state of its nodes.
 #[must_use]
 pub fn inspect(loaded: &Loaded, seed: u64, at: Time) -> Inspection {
     let scenario = &loaded.scenario;
@@ -93,7 +91,7 @@ pub fn inspect(loaded: &Loaded, seed: u64, at: Time) -> Inspection {
 }
 
 impl Inspection {
-    /// The document for programs.
+    /// Encodes the inspection as JSON.
     #[must_use]
     pub fn json(&self) -> Value {
         let faults = self
@@ -146,7 +144,7 @@ impl fmt::Display for Inspection {
     }
 }
 
-/// Why a node is down.
+/// Describes why a node is down.
 fn why(life: Life) -> &'static str {
     match life {
         Life::Crashed => "crashed",
@@ -156,7 +154,7 @@ fn why(life: Life) -> &'static str {
 }
 
 impl Inspected {
-    /// A node that is up. A view that does not begin with the node's name is set in below a line that does.
+    /// Formats a running node. If the view does not start with the node's name, indents it under a header line.
     fn tell_up(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let view = self.view.trim_end();
         if view.is_empty() {
@@ -169,7 +167,7 @@ impl Inspected {
         view.lines().try_for_each(|line| writeln!(f, "  {line}"))
     }
 
-    /// A node that is down: since when, and what it would come back with.
+    /// Formats a node that is down: when it went down, and the disk contents it would recover from.
     fn tell_down(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} is down", self.name)?;
         match self.boots {

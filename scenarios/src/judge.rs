@@ -1,4 +1,4 @@
-//! A scenario's checks, applied to what a run left; and whether the answers are those expected.
+//! Evaluates a scenario's checks on a run's record and compares the verdicts with the scenario's expectations.
 
 use std::ops::Range;
 
@@ -30,21 +30,21 @@ use crate::schema::{CheckSpec, Expect, Scenario};
 use crate::text::nearest;
 use crate::workload;
 
-/// After how many configurations a search for a linearization gives up: some seconds.
+/// Number of configurations after which the linearizability search gives up. Amounts to a few seconds.
 const CONFIGURATIONS_MAX: u64 = 5_000_000;
 
-/// What one check said.
+/// The result of one check on one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CheckResult {
-    /// Its name: `linearizable`.
+    /// Name of the check, such as `linearizable`.
     pub name: String,
-    /// The verdict, with the witness of a violation.
+    /// The verdict. A failure includes a witness.
     pub verdict: Verdict,
-    /// One line on why.
+    /// One-line explanation of the verdict.
     pub detail: String,
 }
 
-/// The parts of a scenario's run.
+/// Returns the times at which the run's faults heal, its quiet period begins and its clients stop.
 pub(crate) fn phases(scenario: &Scenario) -> Phases {
     let run = &scenario.run;
     let schedule = run.schedule();
@@ -55,7 +55,7 @@ pub(crate) fn phases(scenario: &Scenario) -> Phases {
     }
 }
 
-/// The interval in which a scenario's clients offer their load.
+/// Returns the interval during which the scenario's clients generate load.
 pub(crate) fn load(scenario: &Scenario) -> Range<Time> {
     let stop_at = scenario.run.schedule().stop_at;
     let start = scenario.clients.iter().map(|group| group.start).min().unwrap_or_default();
@@ -63,12 +63,12 @@ pub(crate) fn load(scenario: &Scenario) -> Range<Time> {
     Time::ZERO + start..Time::ZERO + stop.min(stop_at)
 }
 
-/// All checks of a scenario.
+/// Evaluates all of a scenario's checks on a finished run.
 pub(crate) fn judge(scenario: &Scenario, record: &Record, metrics: &Metrics) -> Vec<CheckResult> {
     let phases = phases(scenario);
     let result = |check: &CheckSpec| {
         let (verdict, detail) = if judges_values(check) && !scenario.model.get().facts().values {
-            unknown(format!("nothing to check: {} tells clients no values", scenario.model.name()))
+            unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
         } else {
             one(scenario, check, record, &phases, metrics)
         };
@@ -81,7 +81,7 @@ pub(crate) fn judge(scenario: &Scenario, record: &Record, metrics: &Metrics) -> 
     scenario.judged().map(result).chain(unsupported).collect()
 }
 
-/// All checks of a scenario whose run ended before they could tell.
+/// Returns an `Unknown` result for every check, for a run that ended too early to evaluate.
 pub(crate) fn undecided(scenario: &Scenario, why: &str) -> Vec<CheckResult> {
     let result = |check: &CheckSpec| CheckResult {
         name: check.name(),
@@ -165,7 +165,7 @@ fn fresh(named: Named<'_>) -> Judged {
     verdict::told(verdict, "no read missed a completed write")
 }
 
-/// Whether a check compares the values that clients wrote and read.
+/// Returns whether a check compares the values that clients wrote and read.
 fn judges_values(check: &CheckSpec) -> bool {
     matches!(
         check,
@@ -180,7 +180,7 @@ fn judges_values(check: &CheckSpec) -> bool {
     )
 }
 
-/// The records of logs, which keep these or all.
+/// Checks that a log neither lost, duplicated nor reordered records, allowing for the retention rules in `keeps`.
 fn delivered(record: &Record, after: Span, pipelined: bool, keeps: impl Iterator<Item = Keeps>) -> Judged {
     let clients = pipelined.then_some(record.clients.len() as u32);
     let keeps: Vec<Keeps> = keeps.collect_vec();
@@ -192,7 +192,7 @@ fn delivered(record: &Record, after: Span, pipelined: bool, keeps: impl Iterator
     verdict::told(verdict, "no record lost, duplicated or out of order")
 }
 
-/// The effects of consumers.
+/// Checks that consumers applied each record's effect as the delivery guarantee requires.
 fn effect(record: &Record, after: Span, may_repeat: bool, may_lose: bool) -> Judged {
     let promise = Promise { after, may_repeat, may_lose };
     verdict::told(consumed::check_run(record, &promise), "no effect lost, repeated or out of order")
@@ -203,7 +203,7 @@ fn in_places(record: &Record, after: Span, repeats: bool) -> Judged {
     verdict::told(verdict, "every effect is in all places or in none")
 }
 
-/// A metric that a run does not have, with the nearest that it has.
+/// Adds a "did you mean" suggestion to the result for a metric that the run lacks.
 fn with_nearest(judged: Judged, name: &str, metrics: &Metrics) -> Judged {
     match nearest(name, metrics.keys().map(String::as_str)) {
         Some(near) => unknown(format!("{}; did you mean \"{near}\"?", judged.1)),
@@ -233,7 +233,7 @@ fn search(record: &Record) -> linearizability::Options {
     linearizability::Options { configurations_max: CONFIGURATIONS_MAX, names, ..Default::default() }
 }
 
-/// The keys whose operations are not linearizable, in words, if they are several: the witness shows one.
+/// Lists the keys whose operations are not linearizable, if there are several. The witness shows only one key.
 pub(crate) fn violated_keys(clients: &[ClientConfig], record: &Record) -> Option<String> {
     let (object, options) = (object(clients).ok()?, search(record));
     keys::violated(&record.history, &options.names, |part| {
@@ -260,7 +260,7 @@ fn linearizable(clients: &[ClientConfig], record: &Record) -> Judged {
                 history.entries.iter().any(|entry| entry.is_ok() && entry.operation.call.is_read_only());
             let weak = match (weak, reads) {
                 (true, _) => "; no writes, so all reads show the initial state",
-                (_, false) => "; no reads, so only the answers to writes were checked",
+                (_, false) => "; no reads, so only the replies to writes were checked",
                 _ => "",
             };
             format!("{operations} operations on {keys} {objects}{weak}")
@@ -271,7 +271,7 @@ fn linearizable(clients: &[ClientConfig], record: &Record) -> Judged {
     (verdict, detail)
 }
 
-/// Which kind of object the clients use, for linearizability.
+/// Infers the object type for the linearizability check from the clients' operations.
 pub(crate) fn object(clients: &[ClientConfig]) -> Result<linearizability::Model, String> {
     use linearizability::Model;
     let asks = || {
@@ -294,14 +294,16 @@ pub(crate) fn object(clients: &[ClientConfig]) -> Result<linearizability::Model,
     })
 }
 
-/// The worst of the checks' verdicts.
+/// Returns the worst verdict of the checks: `fail`, then `unknown`, then `pass`.
 pub(crate) fn worst(checks: &[CheckResult]) -> &'static str {
     let words = || checks.iter().map(|check| check.verdict.word());
     ["fail", "unknown"].into_iter().find(|word| words().any(|own| own == *word)).unwrap_or("pass")
 }
 
-/// Whether a single run said what is expected. A check that is expected to fail on some seeds may do either; where it may also
-/// hold on all, and does, the way there (`Reaches`) need not be gone.
+/// Returns whether a run's verdicts match the scenario's expectation.
+///
+/// A check that is expected to fail on only some seeds may pass or fail. If it is allowed to always pass and does pass,
+/// `Reaches` checks may fail, since the run need not reach the bug.
 pub(crate) fn as_expected<'s>(
     specs: impl Iterator<Item = &'s CheckSpec>,
     expect: &Expect,
@@ -320,7 +322,7 @@ pub(crate) fn as_expected<'s>(
         },
         (_, Verdict::Pass) => true,
         (_, Verdict::Unknown(_)) => {
-            // That a model states no invariants is no fault of the run.
+            // A model without invariants does not make the run unexpected.
             matches!(spec, CheckSpec::Sometimes(_) | CheckSpec::Invariants)
                 || stopped_by_expectation(expect, checks)
         }
@@ -328,7 +330,7 @@ pub(crate) fn as_expected<'s>(
     })
 }
 
-/// Whether the run ended at a violation that the scenario is about, so that other checks cannot tell.
+/// Returns whether an expected invariant violation ended the run, which leaves the other checks inconclusive.
 fn stopped_by_expectation(expect: &Expect, checks: &[CheckResult]) -> bool {
     let expected = |name: &str| matches!(expect, Expect::Violates { check, .. } if check == name);
     checks.iter().any(|check| check.name == "invariants" && check.verdict.is_fail() && expected(&check.name))

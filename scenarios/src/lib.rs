@@ -1,9 +1,9 @@
-//! Squall's scenarios: the file format, the library of files, and what runs them.
+//! Squall's scenario file format, the built-in scenario library, and the code that runs scenarios.
 //!
-//! [`load()`] reads a scenario from a file or the library, with overrides; [`run`] runs it once, a [`campaign`] with many
-//! seeds, [`determinism`] twice; [`replay`] tells a run event by event, [`inspect`] shows its nodes at an
-//! instant, [`recording`] records it for the player; [`capsule`] is a run that fits in a file, and [`regressions`] keeps
-//! failing ones beside their scenario.
+//! [`load()`] reads a scenario from a file or the library and applies overrides. [`run`] runs it once, [`campaign`]
+//! runs it with many seeds, and [`determinism`] checks that runs are repeatable. [`replay`] prints a run event by
+//! event, [`inspect`] shows its nodes at an instant, and [`recording`] records it for the player. [`capsule`] saves a
+//! reproducible run to a file, and [`regressions`] stores failing runs next to their scenario.
 
 pub mod advise;
 #[cfg(test)]

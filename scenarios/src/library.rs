@@ -1,5 +1,7 @@
-//! The scenarios and comparisons that come with the program, embedded in it. A file `library/<group>/<name>.ron` is here
-//! as the scenario `<group>/<name>`, `comparisons/<group>/<name>.ron` as a comparison; nothing else is needed to add one.
+//! The scenarios and comparisons embedded in the program.
+//!
+//! `library/<group>/<name>.ron` becomes the scenario `<group>/<name>`, and `comparisons/<group>/<name>.ron` becomes a
+//! comparison. Adding the file is enough to register it.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
@@ -7,37 +9,37 @@ use sim_core::describe::Shape;
 
 use crate::text::Document;
 
-/// Names and texts, sorted by name.
+/// Name and contents of each library scenario, sorted by name.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
-/// The same of comparisons.
+/// Name and contents of each library comparison.
 const COMPARISONS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/comparisons.rs"));
 
-/// The names of scenarios, sorted: `raft/healthy` …
+/// Returns the sorted names of the library's scenarios, such as `raft/healthy`.
 #[must_use]
 pub fn names() -> Vec<&'static str> {
     FILES.iter().map(|(name, _)| *name).collect_vec()
 }
 
-/// The names of comparisons, sorted: `compare/jitter` …
+/// Returns the sorted names of the library's comparisons, such as `compare/jitter`.
 #[must_use]
 pub fn comparisons() -> Vec<&'static str> {
     COMPARISONS.iter().map(|(name, _)| *name).collect_vec()
 }
 
-/// The text of a comparison.
+/// Returns the text of a library comparison.
 #[must_use]
 pub fn comparison(name: &str) -> Option<&'static str> {
     COMPARISONS.iter().find(|(own, _)| *own == name).map(|(_, text)| *text)
 }
 
-/// The text of a scenario or a comparison.
+/// Returns the text of a library scenario or comparison.
 #[must_use]
 pub fn either(name: &str) -> Option<&'static str> {
     text(name).or_else(|| comparison(name))
 }
 
-/// The text of a scenario.
+/// Returns the text of a library scenario.
 #[must_use]
 pub fn text(name: &str) -> Option<&'static str> {
     FILES.iter().find(|(own, _)| *own == name).map(|(_, text)| *text)
@@ -49,14 +51,14 @@ pub fn about(name: &str) -> Option<String> {
     Document::parse(either(name)?, name, Shape::NOTHING, &[]).ok()?.field("description")?.read().ok()
 }
 
-/// The tags of a scenario.
+/// Returns the tags of a library scenario.
 #[must_use]
 pub fn tags(name: &str) -> Vec<String> {
     let read = || Document::parse(text(name)?, name, Shape::NOTHING, &[]).ok()?.field("tags")?.read().ok();
     read().unwrap_or_default()
 }
 
-/// The tags that any scenario has, sorted.
+/// Returns all tags used in the library, sorted.
 #[must_use]
 pub fn all_tags() -> Vec<String> {
     let mut all: Vec<String> = names().into_iter().flat_map(tags).collect_vec();
@@ -65,13 +67,13 @@ pub fn all_tags() -> Vec<String> {
     all
 }
 
-/// What its opening comment says, without the comment marks.
+/// Returns the header comment of a library scenario or comparison, without the `//` markers.
 #[must_use]
 pub fn comment(name: &str) -> Option<String> {
     either(name).map(comment_of)
 }
 
-/// The comment that a file's text opens with, without its comment marks.
+/// Returns the comment at the top of `text`, without the `//` markers.
 #[must_use]
 pub fn comment_of(text: &str) -> String {
     let lines = text.lines().map_while(|line| line.trim_end().strip_prefix("//"));
@@ -79,7 +81,7 @@ pub fn comment_of(text: &str) -> String {
     lines.join("\n")
 }
 
-/// The command that runs a file of the library: `run` for a scenario, `compare` for a comparison.
+/// Returns the subcommand that runs a library file: `run` for a scenario, `compare` for a comparison.
 #[must_use]
 pub fn verb(name: &str) -> &'static str {
     if text(name).is_some() { "run" } else { "compare" }

@@ -1,4 +1,4 @@
-//! The limits of a scenario's run: their defaults, and the result of a run that reached one.
+//! Default resource limits for a run, and the result reported when a run hits a limit.
 
 use checks::verdict::Verdict;
 use sim_core::record::Record;
@@ -11,21 +11,21 @@ use crate::schema::Scenario;
 
 pub use sim_core::world::limits::Pulse;
 
-/// The name of the result that says which limit a run reached.
+/// Name of the check result that reports a limit.
 pub const CHECK: &str = "limit";
 
-/// Default limit on the events at one instant, and its increase for each node and client.
+/// Base limit on events at a single simulated instant, and the extra allowance per node and client.
 const AT_ONCE: u64 = 1_000_000;
 const AT_ONCE_PER_PEER: u64 = 100;
-/// Its increase for each pair of nodes, and the maximum of that: without latency, all nodes can exchange messages with
-/// all others at one instant.
+/// Extra events allowed at one instant per pair of nodes, and the cap on their total. With zero latency, every node can
+/// message every other node at the same instant.
 const AT_ONCE_PER_PAIR: u64 = 4;
 const AT_ONCE_PAIRS_MAX: u64 = 100_000_000;
-/// Bytes.
+/// Default memory limit, in bytes.
 const MEMORY: u64 = 2_000_000_000;
 
-/// The limits of a scenario: its own, or the defaults. The defaults guard against a standstill of simulated time and
-/// against exhaustion of memory. They do not limit the number of events.
+/// Returns the scenario's limits, with defaults filled in. The defaults guard against stalled simulated time and memory
+/// exhaustion. They do not limit the total number of events.
 #[must_use]
 pub fn of(scenario: &Scenario) -> Limits {
     let clients: u64 = scenario.clients.iter().map(|group| u64::from(group.count)).sum();
@@ -39,7 +39,7 @@ pub fn of(scenario: &Scenario) -> Limits {
     }
 }
 
-/// What ended a run from outside, in the words of its part.
+/// Describes where and why a run was interrupted, and how to stop a run at the same event.
 pub(crate) fn ended_part(scenario: &Scenario, record: &Record, events: u64) -> String {
     let reason = match record.violation.as_ref().and_then(Limit::of) {
         Some(Limit::Machine) => "before the machine ran out of memory",
@@ -52,14 +52,14 @@ pub(crate) fn ended_part(scenario: &Scenario, record: &Record, events: u64) -> S
     )
 }
 
-/// Makes the record of a run that was ended from outside that of the same run with a limit of events.
+/// Relabels an interrupted run's record as having hit the event limit.
 pub(crate) fn at_events(mut record: Record) -> Record {
     record.violation.iter_mut().for_each(|violation| violation.property = Limit::Events.name().to_string());
     record
 }
 
-/// What a run leaves that a limit ended. Where the clock on the wall or the machine's memory did, it might be another on each
-/// machine: then no more than its name.
+/// Returns the record to report for a run that hit a limit. If wall-clock time or the machine's memory stopped the run,
+/// the result is not reproducible, so only identifying fields are kept.
 pub(crate) fn ended(mut record: Record) -> Record {
     let reason = record.violation.take().as_ref().and_then(Limit::of);
     if !matches!(reason, Some(Limit::Stopped | Limit::Machine)) {
@@ -68,7 +68,7 @@ pub(crate) fn ended(mut record: Record) -> Record {
     named(&record)
 }
 
-/// Nothing of a record but whose it is.
+/// Returns a record with only the identifying fields: scenario, seed, nodes and clients.
 pub(crate) fn named(record: &Record) -> Record {
     Record {
         scenario: record.scenario.clone(),
@@ -81,7 +81,8 @@ pub(crate) fn named(record: &Record) -> Record {
     }
 }
 
-/// The result of a run that a limit ended: which limit, when, and how to set another. `None` for a run that none did.
+/// Returns a check result that says which limit the run hit, when, and how to raise it. Returns `None` if it hit no
+/// limit.
 pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
     let violation = record.violation.as_ref()?;
     let limits = of(scenario);
@@ -101,7 +102,7 @@ pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<CheckResul
             "stopped {after}, at the memory limit of {}; raise it with --max-memory or run.limits.memory",
             Bytes(limits.memory)
         ),
-        Limit::Stopped => "stopped by --max-time or Ctrl-C; only --out has the run so far, because another machine would get further or less far".to_string(),
+        Limit::Stopped => "stopped by --max-time or Ctrl-C; the partial run is saved only with --out, because where it stops depends on the machine".to_string(),
         Limit::Machine => {
             "stopped before the machine ran out of memory; use fewer nodes or clients, a shorter run, or \
                            --max-events"

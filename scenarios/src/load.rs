@@ -1,4 +1,4 @@
-//! From a text to a scenario that has been checked: afterwards, running it cannot fail.
+//! Parses and validates scenario text. A scenario that loads successfully can always be run.
 
 use std::path::Path;
 
@@ -17,53 +17,54 @@ use crate::presets;
 use crate::schema::{CheckSpec, Expect, LimitsSpec, Scenario, plain_link};
 use crate::text::{Diagnostic, Document, Source, brief, standard_path, standard_text, with_former_names};
 
-/// A scenario that has been read and checked; running it cannot fail.
+/// A parsed and validated scenario, ready to run.
 #[derive(Clone, Debug)]
 pub struct Loaded {
-    /// Its name: the one in the library, or the path it was read from.
+    /// The scenario's library name, or the path it was read from.
     pub name: String,
-    /// The text as it was read, without overrides.
+    /// The source text, without overrides.
     pub text: String,
     /// The overrides, `path=value` each.
     pub overrides: Vec<String>,
-    /// What it says, overrides applied.
+    /// The scenario with overrides applied.
     pub scenario: Scenario,
-    /// The hash of what it says; comments, spacing and defaults written out do not matter to it.
+    /// Hash of the scenario's contents. Ignores comments, whitespace and whether defaults are written out.
     pub hash: String,
-    /// What was understood of other files that it names, and what it sets to no effect, a line each.
+    /// One-line notes for the user: how referenced files were interpreted, and which settings have no effect.
     pub notes: Vec<String>,
-    /// Whether overrides make it another scenario than the file's, without stating what they expect. Then a violation
-    /// that the file expects may come or not.
+    /// True if overrides change the scenario's behavior without setting `expect`. A violation that the file expects is
+    /// then optional.
     pub changed: bool,
-    /// The seed of the run that a capsule holds.
+    /// The capsule's seed, if the scenario was loaded from a capsule.
     pub seed: Option<u64>,
 }
 
-/// Recorded arrivals of one group of clients, from a file that the scenario names.
+/// Arrival times for one client group, read from a CSV file that the scenario references.
 struct Arrivals {
-    /// The file, as messages name it.
+    /// Path of the file, for messages.
     file: String,
-    /// `clients[0].load=Replay([…])`.
+    /// The override that inlines the arrivals: `clients[0].load=Replay([…])`.
     line: String,
-    /// How many there are, and from when to when.
+    /// The arrival times.
     instants: Vec<Span>,
-    /// The heading of their column.
+    /// Header of the CSV column that contains the times.
     heading: Option<String>,
     /// The date that counts as second 0.
     origin: Option<String>,
 }
 
 impl Loaded {
-    /// The seed to use where none is given.
+    /// Returns the default seed: the capsule's, else the scenario's, else 1.
     #[must_use]
     pub fn seed(&self) -> u64 {
         self.seed.or(self.scenario.seed).unwrap_or(1)
     }
 
-    /// A scenario from a text with overrides. `name` is what results and messages call it.
+    /// Parses `text`, applies `overrides` and validates the result. `name` identifies the scenario in results and
+    /// messages.
     ///
     /// # Errors
-    /// What is wrong, and where.
+    /// Describes the syntax or validation error and its location.
     pub fn parse(name: &str, text: &str, overrides: &[String]) -> Result<Loaded, ScenarioError> {
         let arrivals = arrivals(name, text)?;
         let mut scenario = match read(name, text, &arrivals, overrides) {
@@ -77,7 +78,7 @@ impl Loaded {
                 .map_or(true, |written| behaviour(written) != behaviour(scenario.clone()));
         let changed = differs && !overrides.iter().any(states);
         let skipped = if differs { without_shown(&mut scenario) } else { None };
-        // Whoever names no such file keeps comments and spacing.
+        // Re-serialize only if arrival files must be inlined, since that loses comments and formatting.
         let text = match arrivals.as_slice() {
             [] => text.to_string(),
             _ => read(name, text, &arrivals, &[])?.to_text(),
@@ -98,13 +99,13 @@ impl Loaded {
 }
 
 impl Loaded {
-    /// A scenario that was made rather than read. It must be valid.
+    /// Wraps a generated scenario, which must already be valid.
     pub(crate) fn of(name: &str, scenario: Scenario) -> Loaded {
         let (text, hash) = (scenario.to_brief_text(), scenario.hash());
         Loaded { name: name.to_string(), text, hash, ..Loaded::bare(scenario) }
     }
 
-    /// The same for a run that nobody is told of: without a name, a text and a hash.
+    /// Wraps a valid scenario for an internal run, without computing a name, text or hash.
     pub(crate) fn bare(scenario: Scenario) -> Loaded {
         Loaded {
             name: String::new(),
@@ -118,8 +119,8 @@ impl Loaded {
         }
     }
 
-    /// What is expected of the checks, overrides considered: a violation that the file expects of itself may be cured by
-    /// them or come more often.
+    /// Returns the expectation, adjusted for overrides. After an override, an expected violation may occur at any rate,
+    /// including never.
     #[must_use]
     pub fn expects(&self) -> Expect {
         match &self.scenario.expect {
@@ -130,13 +131,14 @@ impl Loaded {
         }
     }
 
-    /// What the comment says that the file opens with.
+    /// Parses the file's header comment.
     #[must_use]
     pub fn opening(&self) -> Opening {
         Opening::of(&comment_of(&self.text))
     }
 
-    /// How results compare with what the scenario expects, in a few words that follow the verdict.
+    /// Returns a short phrase, printed after the verdict, that says whether the results match the scenario's
+    /// expectation.
     #[must_use]
     pub fn expectation(&self, as_expected: bool) -> String {
         match (&self.scenario.expect, as_expected) {
@@ -154,18 +156,18 @@ impl Loaded {
     }
 }
 
-/// A share between two others, in words: `99% to 100%`, or `100%` if they are equal.
+/// Formats a range of ratios as `99% to 100%`, or as `100%` if both ends are equal.
 pub(crate) fn stretch(least: Ratio, most: Ratio) -> String {
     if least == most { least.to_string() } else { format!("{least} to {most}") }
 }
 
-/// What a scenario says of its runs: neither its limits, which change none that ends before them, nor what is expected.
+/// Hashes the settings that affect a run's behavior. Excludes the expectation, and limits, which only cut a run short.
 fn behaviour(mut scenario: Scenario) -> String {
     (scenario.run.limits, scenario.expect) = (LimitsSpec::default(), Expect::default());
     scenario.hash()
 }
 
-/// Leaves out what only the scenario as written shows; then its names, in words.
+/// Removes the `shows` checks, which apply only to the unmodified scenario. Returns a note that lists them, if any.
 fn without_shown(scenario: &mut Scenario) -> Option<String> {
     let names: Vec<String> = std::mem::take(&mut scenario.shows).iter().map(CheckSpec::name).collect_vec();
     (!names.is_empty()).then(|| {
@@ -176,7 +178,8 @@ fn without_shown(scenario: &mut Scenario) -> Option<String> {
     })
 }
 
-/// Valid settings that are hardly meant: without effect beside the others, or against the model's purpose.
+/// Returns warnings for valid settings that are probably mistakes, because they have no effect or defeat the model's
+/// purpose.
 fn doubtful(scenario: &Scenario) -> Vec<String> {
     let mut found = Vec::new();
     let network = &scenario.network;
@@ -191,7 +194,7 @@ fn doubtful(scenario: &Scenario) -> Vec<String> {
         let (keep_up, nodes) = (line.keep_up, scenario.cluster.nodes);
         if keep_up >= nodes && keep_up > 0 {
             found.push(format!(
-                "faults[{i}].min_running: {keep_up} of {nodes} nodes: the fault strikes nobody"
+                "faults[{i}].min_running: {keep_up} of {nodes} nodes: the fault can never be injected"
             ));
         }
     }
@@ -203,7 +206,7 @@ fn doubtful(scenario: &Scenario) -> Vec<String> {
 }
 
 impl Arrivals {
-    /// What was understood of the file.
+    /// Returns a note that summarizes how the arrivals file was interpreted.
     fn note(&self, end: Span) -> String {
         let (file, count) = (&self.file, self.instants.len());
         let seconds = |instant: Option<&Span>| instant.map_or(0.0, |instant| instant.as_secs_f64());
@@ -225,7 +228,7 @@ impl Arrivals {
     }
 }
 
-/// The arrivals that a scenario names in other files.
+/// Reads the CSV files of arrival times that the scenario references.
 fn arrivals(name: &str, text: &str) -> Result<Vec<Arrivals>, Box<Diagnostic>> {
     if !text.contains("ReplayCsv") {
         return Ok(Vec::new());
@@ -267,14 +270,14 @@ fn read(
     let mut scenario = sized(document.read::<Scenario>()?);
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
-        // A check of one's own stands for one of the same name.
+        // An overriding check replaces a `shows` check with the same name.
         let own: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect_vec();
         scenario.shows.retain(|check| !own.contains(&check.name()));
     }
     valid(&document, scenario)
 }
 
-/// The scenario with as many nodes as its model needs, if it does not say how many.
+/// Fills in the node count from the model if the scenario does not set it.
 pub(crate) fn sized(mut scenario: Scenario) -> Scenario {
     if scenario.cluster.nodes == 0 {
         scenario.cluster.nodes = scenario.model.get().size().unwrap_or(0);
@@ -282,8 +285,8 @@ pub(crate) fn sized(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// Fits the cluster to a graph of services that overrides made larger or smaller, if the two fitted before and no override
-/// says how many nodes there are. A graph of more than any cluster has is refused as a graph.
+/// Resizes the cluster when overrides change the size of a service graph. Applies only if the sizes matched before and
+/// no override sets the node count. An oversized graph is left for validation to reject.
 fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[String]) {
     let nodes = |scenario: &Scenario| scenario.model.get().size().unwrap_or(scenario.cluster.nodes);
     let wanted = nodes(scenario);
@@ -299,8 +302,8 @@ fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[Str
     }
 }
 
-/// The overrides in the scenario with every default written out: one may name a part of something that the text leaves
-/// to its default (`cluster.disk.sync` where there is no `disk`). `None` if that is wrong too.
+/// Applies the overrides to the scenario with all defaults written out. This lets an override address a field inside an
+/// omitted default, such as `cluster.disk.sync` when there is no `disk`. Returns `None` if that fails too.
 fn written_out(name: &str, text: &str, arrivals: &[Arrivals], overrides: &[String]) -> Option<Scenario> {
     if overrides.is_empty() {
         return None;
@@ -309,7 +312,7 @@ fn written_out(name: &str, text: &str, arrivals: &[Arrivals], overrides: &[Strin
     read(name, &plain.to_text(), &[], overrides).ok()
 }
 
-/// Reads the typed form and checks it.
+/// Deserializes a document into a `Scenario` and validates it.
 pub(crate) fn check(document: &Document) -> Result<Scenario, Box<Diagnostic>> {
     valid(document, sized(document.read()?))
 }
@@ -321,21 +324,21 @@ fn valid(document: &Document, scenario: Scenario) -> Result<Scenario, Box<Diagno
     }
 }
 
-/// A value behind a table: RON's writer is compiled once for all types.
+/// Erases a value's type, so that the RON serializer is compiled only once.
 pub(crate) fn erased<T: serde::Serialize>(value: &T) -> &dyn erased_serde::Serialize {
     value
 }
 
 impl Scenario {
-    /// Reads and checks a text. `origin` is the file as messages name it.
+    /// Parses and validates a scenario. `origin` names the file in error messages.
     ///
     /// # Errors
-    /// What is wrong, and where.
+    /// Describes the syntax or validation error and its location.
     pub fn parse(text: &str, origin: &str) -> Result<Scenario, ScenarioError> {
         Loaded::parse(origin, text, &[]).map(|loaded| loaded.scenario)
     }
 
-    /// The scenario as RON, every field written out.
+    /// Serializes the scenario as RON, including fields with default values.
     #[must_use]
     pub fn to_text(&self) -> String {
         standard_text(&self.serialized(), Scenario::SHAPE)
@@ -344,18 +347,18 @@ impl Scenario {
     /// The scenario as RON, with the names that serde writes.
     fn serialized(&self) -> String {
         let style = ron::ser::PrettyConfig::new().indentor("    ");
-        // Nothing in it can fail to be written: no maps with odd keys, no bytes.
+        // Serialization cannot fail: a scenario has no unusual map keys and no byte strings.
         ron::ser::to_string_pretty(erased(self), style).unwrap_or_default()
     }
 
-    /// The same without the fields that have their default, as a person would write it.
+    /// Serializes the scenario as RON, omitting fields with default values.
     #[must_use]
     pub fn to_brief_text(&self) -> String {
         standard_text(&brief(self, Scenario::serialized), Scenario::SHAPE)
     }
 
-    /// A hash of what it says. Tags do not count: they say where a scenario is listed, not what it does. Nor does it matter
-    /// whether a check stands under `checks` or `shows`.
+    /// Returns a hash of the scenario's contents. Ignores tags, which only affect listings, and whether a check is
+    /// under `checks` or `shows`.
     #[must_use]
     pub fn hash(&self) -> String {
         let is_plain = self.tags.is_empty() && self.shows.is_empty();
@@ -372,7 +375,7 @@ impl Scenario {
         )
     }
 
-    /// The same without tags, as capsules have it: a run is no piece of the library.
+    /// Returns a copy without tags, for capsules, which are not part of the library.
     #[must_use]
     pub fn untagged(&self) -> Scenario {
         Scenario { tags: Vec::new(), ..self.clone() }
@@ -463,7 +466,7 @@ mod tests {
         assert_eq!(loaded.scenario.clients[0].load, Load::Replay(vec![Span::ms(250), Span::ms(2500)]));
         assert_eq!(loaded.scenario.clients[0].count, 2);
         assert!(loaded.notes[0].contains("log.csv: 2 arrivals, 0.25 s to 2.5 s"), "{:?}", loaded.notes);
-        // What was read does not need the file any more.
+        // The loaded scenario embeds the data, so it does not need the file.
         std::fs::remove_file(folder.join("log.csv")).expect("a file");
         let again = Loaded::parse("elsewhere", &loaded.text, &loaded.overrides).expect("a scenario");
         assert_eq!(again.hash, loaded.hash);
@@ -471,7 +474,7 @@ mod tests {
         write("log.csv", "0.25\nlater\n");
         let why = load(&path, &[]).expect_err("no number").to_string();
         assert!(why.contains("line 2, column 1: expected seconds, 0 or more, found \"later\""), "{why}");
-        // Errors point into the scenario as its author wrote it.
+        // Error positions refer to the original scenario text.
         write("log.csv", "0.25\n");
         write("mine.ron", &text("log.csv").replace("attempts: 1", "attempts: 0"));
         let why = load(&path, &[]).expect_err("no attempt").to_string();

@@ -1,15 +1,15 @@
-//! The process' memory between runs.
+//! Tunes the allocator to reuse memory between runs.
 //!
-//! A run of a few seconds takes some megabytes, and the next run the same again. glibc hands freed memory back to the
-//! system, so that every run pays anew for each page it touches, a tenth of its time; once it has seen a large block
-//! freed, it keeps what is smaller.
+//! Each run allocates a few megabytes. glibc returns freed memory to the OS, so the next run faults the pages in again,
+//! which costs about a tenth of its time. Freeing one large block raises glibc's thresholds, so that it retains smaller
+//! blocks.
 
 use std::hint::black_box;
 
-/// Freed memory of up to twice as much stays with the process.
+/// Size of the warm-up allocation. glibc then retains up to twice this much freed memory.
 const BLOCK_BYTES: usize = 16 << 20;
 
-/// Keeps freed memory for the runs that follow. For whatever runs many worlds one after another.
+/// Makes glibc retain freed memory for later runs. Call before executing many runs in sequence.
 pub fn keep_freed() {
     drop(black_box(Vec::<u8>::with_capacity(BLOCK_BYTES)));
 }

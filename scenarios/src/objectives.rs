@@ -1,4 +1,4 @@
-//! The error budgets of a run: how much of each objective's budget it spent, and what spent it.
+//! Error budget reports: how much of each service level objective's budget a run spent, and on which causes.
 
 use checks::bounds::{Goal, Stretch, periods, stretches};
 use checks::budget::{Account, Cause, Planned, account};
@@ -11,22 +11,23 @@ use sim_core::time::{Span, Time};
 
 use crate::schema::{CheckSpec, Scenario};
 
-/// An objective of a scenario after a run.
+/// The error budget report for one service level objective after a run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Objective {
-    /// What it asks.
+    /// The objective's target.
     pub goal: Goal,
-    /// The period that its budget is for, if that is not the run.
+    /// Budget period, or `None` if the budget covers the whole run.
     pub period: Option<Span>,
-    /// The budget, with what spent it.
+    /// Budget spent, broken down by cause.
     pub account: Account,
-    /// What each whole period of a long run has spent of its own budget, with its start.
+    /// Start time and fraction of budget spent for each complete period. Empty unless the run spans at least two
+    /// periods.
     pub periods: Vec<(Time, f64)>,
-    /// The run in sixty stretches, each with its burn rate.
+    /// Burn rate in each of sixty windows of the run.
     pub stretches: Vec<Stretch>,
 }
 
-/// The goals of a scenario's objectives, each with the period of its budget.
+/// Returns the target and budget period of each of a scenario's objectives.
 pub fn goals(scenario: &Scenario) -> impl Iterator<Item = (Goal, Option<Span>)> {
     scenario.judged().filter_map(|check| match check {
         CheckSpec::Objective { share, within, full, period } => {
@@ -36,7 +37,7 @@ pub fn goals(scenario: &Scenario) -> impl Iterator<Item = (Goal, Option<Span>)> 
     })
 }
 
-/// The objectives of a scenario after a run; none if nobody asked anything.
+/// Returns the budget report for each of a scenario's objectives. Empty if the run had no client operations.
 #[must_use]
 pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
     let planned = |(name, from, until)| Planned { name, from: Time::ZERO + from, until: Time::ZERO + until };
@@ -51,7 +52,7 @@ pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
     goals(scenario).filter_map(objective).collect_vec()
 }
 
-/// The rollouts of services, as their controllers told them.
+/// Returns the intervals of service rollouts and rollbacks, derived from their controllers' status changes.
 fn rollouts(record: &Record) -> Vec<Planned> {
     let roles = Roles::of(record);
     let mut found: Vec<(Peer, Planned)> = Vec::new();
@@ -72,7 +73,7 @@ fn rollouts(record: &Record) -> Vec<Planned> {
 }
 
 impl Objective {
-    /// The objective as `run --json` has it.
+    /// Encodes the report as JSON for `run --json`.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let Account { budget, causes } = &self.account;

@@ -1,4 +1,4 @@
-//! One more request: a client that asks a node once, as an override of a scenario.
+//! Builds an override that adds a probe client, which sends a single request to a chosen node.
 
 use sim_core::client::Routing;
 use sim_core::client::load::Load;
@@ -9,10 +9,11 @@ use sim_core::time::Span;
 use crate::drive;
 use crate::load::{Loaded, erased};
 
-/// The override that adds a client like those of the first group. It sends one request to this node at this time.
+/// Returns an override that adds a client, modeled on the first client group, that sends one request to `node` at time
+/// `at`.
 ///
 /// # Errors
-/// The scenario has no clients to be like, or no such node.
+/// The scenario has no clients, or `node` does not exist.
 pub fn one_request(loaded: &Loaded, at: Span, node: &str) -> Result<String, String> {
     let scenario = &loaded.scenario;
     let mut client = scenario.clients.first().ok_or("this scenario has no clients")?.clone();
@@ -21,7 +22,7 @@ pub fn one_request(loaded: &Loaded, at: Span, node: &str) -> Result<String, Stri
         names.iter().position(|name| name == node).ok_or_else(|| format!("there is no node {node}"))?;
     (client.count, client.start, client.stop) = (1, Span::ZERO, None);
     client.load = Load::Script(vec![Scripted::new(at)]);
-    // Who may turn to any node follows redirects too.
+    // If the original client follows redirects, so does the probe.
     client.routing = match client.routing {
         Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => Routing::StickyFrom(index as u32),
         _ => Routing::Node(index as u32),

@@ -1,4 +1,4 @@
-//! From a name or a path to a scenario: one of the library, a file, or a capsule.
+//! Resolves a name or path to a scenario from the library, a file or a capsule.
 
 use std::path::Path;
 
@@ -13,8 +13,8 @@ use crate::plain::file_argument;
 use crate::text::{Document, Kind};
 use crate::version::program;
 
-/// The scenarios that a comparison's text names; `None` if it is none. One that cannot be parsed is taken for a scenario,
-/// which will tell why.
+/// Returns the scenario names in a comparison file, or `None` if `text` is not a comparison. Unparsable text also gives
+/// `None`, so that the scenario loader reports the error.
 pub(crate) fn compared(text: &str, origin: &str) -> Option<Vec<String>> {
     let document = Document::parse(text, origin, Shape::NOTHING, &[]).ok()?;
     let mut names: Vec<String> = Vec::new();
@@ -30,21 +30,21 @@ pub(crate) fn compared(text: &str, origin: &str) -> Option<Vec<String>> {
     Some(names)
 }
 
-/// A comparison was asked for where a scenario is wanted.
+/// Builds the error for a comparison given where a scenario is required.
 fn no_scenario(name: &str, scenarios: &[String]) -> ScenarioError {
     ScenarioError::Comparison(format!(
-        "{name} is a comparison, not a scenario: `squall compare {name}`; it is of {}",
+        "{name} is a comparison, not a scenario: `squall compare {name}`; it compares {}",
         scenarios.join(", ")
     ))
 }
 
-/// The scenario of a capsule, with the seed of its run.
+/// Loads a capsule's scenario with overrides, keeping the capsule's seed.
 fn held(name: &str, capsule: &Capsule, overrides: &[String]) -> Result<Loaded, ScenarioError> {
     let scenario = Loaded::parse(name, &capsule.loaded.text, overrides)?;
     Ok(Loaded { seed: Some(capsule.seed), ..scenario })
 }
 
-/// What to do with a folder that was named instead of a scenario.
+/// Returns the error message for a directory given in place of a scenario.
 fn of_folder(name: &str) -> String {
     let has_run = [CAPSULE, RECIPE].iter().any(|file| Path::new(name).join(file).exists());
     let hint = if has_run {
@@ -55,7 +55,7 @@ fn of_folder(name: &str) -> String {
     format!("{name} is a directory; {hint}")
 }
 
-/// What to do with a file that is no scenario, if that shows.
+/// Returns an error message if the file looks like a history or a CSV table and not a scenario.
 fn other_kind(name: &str, text: &str) -> Option<String> {
     let file = file_argument(name);
     let start = text.trim_start();
@@ -69,7 +69,8 @@ fn other_kind(name: &str, text: &str) -> Option<String> {
     is_table.then(|| format!("{name} is a table, not a scenario; a scenario reads arrivals from it with load: ReplayCsv({name:?})"))
 }
 
-/// One of the runs in a file of several: `failover.capsules:2` is the second. `None` if there is no such file.
+/// Loads one run from a multi-run file: `failover.capsules:2` is the second. Returns `None` if `name` does not refer to
+/// such a file.
 fn numbered(name: &str) -> Option<Result<Capsule, ScenarioError>> {
     let (path, number) = name.rsplit_once(':')?;
     let number = number.parse().ok()?;
@@ -78,11 +79,11 @@ fn numbered(name: &str) -> Option<Result<Capsule, ScenarioError>> {
     Some(Capsule::nth(&text, path, number))
 }
 
-/// Reads a scenario by its name in the library or its path, which may be that of a capsule, applies overrides `path=value`,
-/// and checks it.
+/// Loads and validates a scenario, given its library name or the path of a scenario or capsule file. Applies
+/// `path=value` overrides.
 ///
 /// # Errors
-/// Whatever keeps it from being run.
+/// The scenario is missing, unreadable or invalid.
 pub fn load(name_or_path: &str, overrides: &[String]) -> Result<Loaded, ScenarioError> {
     if let Some(text) = library::text(name_or_path) {
         return Loaded::parse(name_or_path, text, overrides);

@@ -1,6 +1,7 @@
-//! The comment that a scenario file opens with, in its parts: what happens, `Source:`, `Look for:` and `Change next:`.
+//! Parses a scenario file's header comment into sections: description, `Source:`, `Look for:` and `Change next:`.
 //!
-//! Every file of the library has them all but the source, which tells of bugs that happened. Files of users may say what they like: what has another form is text.
+//! Library files must have every section except `Source:`, which cites real-world bugs. Users' files may be free-form.
+//! Unrecognized text becomes part of the description.
 
 use sim_core::lists::CollectVec as _;
 
@@ -8,42 +9,42 @@ use crate::library;
 use crate::plain::{file_argument, quoted};
 use crate::version::program;
 
-/// An opening comment in its parts; a part that is missing is empty.
+/// A scenario file's header comment, split into sections. Missing sections are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Opening {
-    /// What happens in the run, a paragraph each.
+    /// Paragraphs that describe what happens in the run.
     pub story: Vec<String>,
-    /// Where the story is known from: names and addresses.
+    /// The `Source:` section: references and URLs for the incident or paper.
     pub source: String,
-    /// What shows it.
+    /// The `Look for:` section: what to watch for in the results.
     pub look_for: String,
-    /// What to change, and what that does.
+    /// The `Change next:` section: suggested experiments and their effects.
     pub changes: Vec<Change>,
 }
 
-/// An item of `Change next:`.
+/// A suggested experiment: one item of the `Change next:` section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// What a reader types.
+    /// The override or command to try.
     pub action: Action,
-    /// What that does.
+    /// Description of the expected effect.
     pub effect: String,
 }
 
-/// What a reader types, in code spans before the colon.
+/// The action of a `Change next:` item, parsed from the code spans before its colon.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Overrides of this file: `path=value`.
+    /// Overrides for this scenario, each `path=value`.
     Set(Vec<String>),
-    /// Another file of the library: `raft/healthy`.
+    /// The name of another library file, such as `raft/healthy`.
     Other(String),
-    /// A whole command, word by word.
+    /// A complete command line, split into words.
     Command(Vec<String>),
-    /// The item has no such form.
+    /// The item is plain text with no recognized action.
     None,
 }
 
-/// To what a line belongs.
+/// The section of the header comment that a line belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Part {
     Story,
@@ -56,13 +57,13 @@ const HEADINGS: [(&str, Part); 3] =
     [("Source:", Part::Source), ("Look for:", Part::LookFor), ("Change next:", Part::Changes)];
 
 impl Opening {
-    /// That of a file of the library; empty if there is none of this name.
+    /// Parses the header of a library file. Returns an empty header if there is no such file.
     #[must_use]
     pub fn of_library(name: &str) -> Opening {
         Opening::of(&library::comment(name).unwrap_or_default())
     }
 
-    /// The parts of a comment without its comment marks.
+    /// Parses a header comment whose `//` markers have been removed.
     #[must_use]
     pub fn of(comment: &str) -> Opening {
         let mut paragraphs: Vec<(Part, String)> = Vec::new();
@@ -91,7 +92,7 @@ impl Opening {
         }
     }
 
-    /// The first part that a file of the library must have and this one has not.
+    /// Returns a message about the first missing or malformed section that a library file requires.
     #[must_use]
     pub fn lacks(&self) -> Option<String> {
         let unclear = self.changes.iter().find(|change| change.action == Action::None);
@@ -105,7 +106,7 @@ impl Opening {
         }
     }
 
-    /// All of it in paragraphs, with the commands of the changes.
+    /// Renders the header as paragraphs, with a full command for each suggested change.
     #[must_use]
     pub fn paragraphs(&self, verb: &str, name: &str) -> Vec<String> {
         let named = [("Source", &self.source), ("Look for", &self.look_for)];
@@ -125,7 +126,7 @@ impl Change {
         let Some((actions, effect)) = item.split_once("`: ").filter(|_| item.starts_with('`')) else {
             return plain();
         };
-        // Every second piece is a code span.
+        // After splitting on backticks, every second piece is a code span.
         let codes: Vec<String> = actions.split('`').skip(1).step_by(2).map(String::from).collect_vec();
         let action = match codes.first() {
             Some(first) if first.starts_with("squall ") => {
@@ -138,7 +139,7 @@ impl Change {
         Change { action, effect: effect.to_string() }
     }
 
-    /// The command that makes it, where `verb` runs the file of this name.
+    /// Returns the command line that tries this change. `verb` is the subcommand that runs the file `name`.
     #[must_use]
     pub fn command(&self, verb: &str, name: &str, seed: Option<u64>) -> Option<String> {
         let seed = seed.map_or_else(String::new, |seed| format!(" --seed {seed}"));

@@ -1,6 +1,7 @@
-//! Panics as results: a caught panic has its source line, and fails the check [`CHECK`].
+//! Converts panics into results. A caught panic fails the check [`CHECK`] and records its source line.
 //!
-//! Only a panic hook learns the source line. The first catch installs one, which passes all other panics to the previous hook.
+//! The source line is only available to a panic hook. The first catch installs a hook, which forwards all other panics
+//! to the previous hook.
 
 use std::cell::Cell;
 use std::panic::{self, AssertUnwindSafe};
@@ -18,15 +19,15 @@ use crate::plain::{message, shortened};
 /// The name of the check that a panic fails. Its anomaly is the source line: `src/main.rs:14`.
 pub const CHECK: &str = "panic";
 
-/// Prefix of the property in the record of a run that a panic ended. The source line follows.
+/// Prefix of the violation's property name when a panic ends a run. The source line follows it.
 const PROPERTY: &str = "panic at ";
-/// The most characters of a message. A failed `assert_eq!` can print a whole log.
+/// Maximum length of a panic message, in characters. A failed `assert_eq!` can print a whole log.
 const MESSAGE_MAX: usize = 400;
 
 /// A caught panic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Panic {
-    /// File and line.
+    /// Source location, as `file:line`.
     line: String,
     /// The message, on one line.
     message: String,
@@ -38,10 +39,10 @@ thread_local! {
     static LINE: Cell<Option<String>> = const { Cell::new(None) };
 }
 
-/// Number of calls of [`quietly`] in progress.
+/// Number of [`quietly`] calls in progress.
 static QUIET: AtomicUsize = AtomicUsize::new(0);
 
-/// Runs `work`. Until it returns, no thread prints its panics.
+/// Runs `work` with panic messages suppressed on all threads.
 pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
     install_hook();
     QUIET.fetch_add(1, Ordering::Relaxed);
@@ -60,7 +61,7 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     result.map_err(|payload| {
         let message = message(&*payload).split_whitespace().collect::<Vec<_>>().join(" ");
         Panic {
-            // The program has replaced the hook, or has resumed a panic from elsewhere.
+            // The location is unknown if the program replaced the hook or resumed a panic from elsewhere.
             line: line.unwrap_or_else(|| "unknown line".into()),
             message: shortened(&message, MESSAGE_MAX).into_owned(),
         }
@@ -69,7 +70,7 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
 
 fn install_hook() {
     static INSTALLED: Once = Once::new();
-    // Where a panic aborts, as in the player, its message must reach the previous hook.
+    // If panics abort, as in the player, the message must still reach the previous hook.
     if !cfg!(panic = "unwind") {
         return;
     }
@@ -86,19 +87,20 @@ fn install_hook() {
 }
 
 impl Panic {
-    /// The panic that ended a run, if one did.
+    /// Returns the panic that ended the recorded run, if any.
     pub(crate) fn of(record: &Record) -> Option<Panic> {
         let violation = record.violation.as_ref()?;
         let line = violation.property.strip_prefix(PROPERTY)?;
         Some(Panic { line: line.into(), message: violation.detail.clone() })
     }
 
-    /// The panic as a record stores it.
+    /// Converts the panic to a violation for the run's record.
     pub(crate) fn violation(self, at: Time, node: Peer) -> Violation {
         Violation { at, node, property: format!("{PROPERTY}{}", self.line), detail: self.message }
     }
 
-    /// The failed check. It names the time and the node if the panic ended the recorded run; a panic in a check has neither.
+    /// Converts the panic to a failed check result. Includes the time and node if the panic ended the recorded run. A
+    /// panic inside a check has neither.
     pub(crate) fn result(&self, record: &Record) -> CheckResult {
         let ended =
             record.violation.as_ref().filter(|_| Panic::of(record).is_some_and(|own| own.line == self.line));

@@ -1,19 +1,19 @@
-//! Work on several processors. The results are those of one after the other.
+//! Parallel helpers whose results match sequential execution.
 //!
-//! All items take one way through rayon, whose code would else be compiled for each kind of them.
+//! They pass only indexes and trait objects to rayon, so that its code is not compiled again for each item type.
 
 use std::sync::OnceLock;
 
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use sim_core::lists::CollectVec as _;
 
-/// The most threads.
+/// Maximum number of threads.
 const JOBS_MAX: usize = 256;
 
-/// Lets a piece of work use this many processors; 0 for all of them.
+/// Runs `work` in a pool of `jobs` threads. 0 means one thread per CPU.
 pub fn with_jobs<R: Send>(jobs: usize, work: impl FnOnce() -> R + Send) -> R {
     let builder = rayon::ThreadPoolBuilder::new;
-    // Where no threads are to be had, this one does all the work.
+    // If threads cannot be spawned, do all the work on the current thread.
     let alone = |_| builder().num_threads(1).use_current_thread().build();
     match builder().num_threads(jobs.min(JOBS_MAX)).build().or_else(alone) {
         Ok(pool) => pool.install(work),
@@ -21,20 +21,20 @@ pub fn with_jobs<R: Send>(jobs: usize, work: impl FnOnce() -> R + Send) -> R {
     }
 }
 
-/// The first item that passes. Not all that come after it are tried.
+/// Returns the first item that satisfies `passes`. Later items may not be tested.
 pub(crate) fn first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Option<T> {
     let passes: &(dyn Fn(usize) -> bool + Sync) = &|place| passes(&items[place]);
     let found = (0..items.len()).into_par_iter().find_first(|place| passes(*place))?;
     Some(items.swap_remove(found))
 }
 
-/// The items that pass, in their order.
+/// Filters `items` in parallel, preserving their order.
 pub(crate) fn filtered<T: Sync>(items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Vec<T> {
     let passed = tested(items.len(), &|place| passes(&items[place]));
     items.into_iter().zip(passed).filter_map(|(item, passed)| passed.then_some(item)).collect_vec()
 }
 
-/// What becomes of each item.
+/// Maps `items` in parallel, preserving their order.
 pub(crate) fn mapped<T: Sync, R: Send + Sync>(items: &[T], change: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let made: Vec<OnceLock<R>> = items.iter().map(|_| OnceLock::new()).collect_vec();
     tested(items.len(), &|place| made[place].set(change(&items[place])).is_ok());

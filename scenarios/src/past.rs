@@ -1,4 +1,4 @@
-//! What led to an event, or to what a failed check reports: its causes in a run's trace.
+//! Extracts the causal history of an event, or of a failed check's violation, from a run's trace.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -12,15 +12,16 @@ use crate::load::Loaded;
 use crate::replay::each;
 use crate::run::{Outcome, RunOptions};
 
-/// Faults that the past of a failed check has, the latest ones.
+/// Maximum number of recent faults included in a failed check's causal history.
 const FAULTS_MAX: usize = 6;
 
-/// The lines that lead to one, the first cause first. Without one, those that lead to what a failed check is about: the operation
-/// that it reports, the operations that this one contradicts, and the latest faults before it. Lines are numbered as a whole
-/// trace has them.
+/// Returns the trace lines that caused `line`, oldest first, with their ids from the full trace.
+///
+/// If `line` is `None`, returns the causes of a failed check: of the reported operation, the operations it contradicts,
+/// and the latest faults before it.
 ///
 /// # Errors
-/// There is no such line, or no check failed.
+/// The line does not exist, or no check failed.
 pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, String> {
     let mut causes: Vec<Option<u64>> = Vec::new();
     let mut ends: SortedMap<u64, u64> = SortedMap::new();
@@ -49,7 +50,7 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
                 outcome.told().filter_map(|operation| ends.get(&operation).copied()).collect_vec();
             let last = stopped.then_some(causes.len() as u64);
             let end = told.last().copied().or(last);
-            let end = end.ok_or("no check failed on an operation: say which line, as --why 1234")?;
+            let end = end.ok_or("no check failed on an operation: select a trace line, as in --why 1234")?;
             roots.extend(told.into_iter().filter(|line| *line < end));
             let before = faults.partition_point(|line| *line < end);
             roots.extend(&faults[before.saturating_sub(FAULTS_MAX)..before]);
@@ -58,12 +59,12 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
         }
     }
     if let Some(line) = roots.iter().find(|line| !(1..=causes.len() as u64).contains(line)) {
-        return Err(format!("there is no line {line}: they are 1 to {}", causes.len()));
+        return Err(format!("there is no line {line}: the trace has lines 1 to {}", causes.len()));
     }
     let before = |line: &u64| causes[*line as usize - 1];
     let wanted: SortedSet<u64> =
         roots.iter().flat_map(|line| std::iter::successors(Some(*line), before)).collect();
-    // What an event made of its node is no cause, but says what the event meant.
+    // Also include the status changes and marks of these events. They are not causes, but they explain the events.
     let is_effect = |line: &Line| {
         matches!(line.what, "status" | "mark") && line.cause.is_some_and(|cause| wanted.contains(&cause))
     };
@@ -76,7 +77,8 @@ pub fn past(loaded: &Loaded, seed: u64, line: Option<u64>) -> Result<Vec<Line>, 
     Ok(lines)
 }
 
-/// Where several nodes lead at once before a line, the lines in which they began to: whoever reads the story must know of all.
+/// Returns a function that, if several nodes are leader at a given line, lists the lines at which each became leader.
+/// An explanation must mention them all.
 fn leading(
     record: &Record,
     terminology: &Terminology,

@@ -1,8 +1,8 @@
-//! The fields of one scenario by path: what `--set` and `--vary` can reach, with type, value, default and description.
+//! Lists the field paths of a scenario that `--set` and `--vary` accept, with type, value, default and description.
 //!
-//! The paths are read off the scenario as it is written out in full, so each is one that an override takes; types and
-//! descriptions come from the types. A variant that the scenario does not use has no paths; naming it
-//! (`clients[0].retry.backoff=Exponential(…)`) brings them in.
+//! Paths come from the fully serialized scenario, so each is a valid override path. Types and descriptions come from
+//! the schema. An enum variant that the scenario does not use has no paths until an override selects it
+//! (`clients[0].retry.backoff=Exponential(…)`).
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
 use sim_core::lists::CollectVec as _;
@@ -16,27 +16,27 @@ use crate::text::{Document, Kind, Name, Node, nearest, standard_path};
 /// A field of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct FieldPath {
-    /// Its path, as `--set` takes it.
+    /// Path of the field, as `--set` takes it.
     pub path: String,
-    /// What may stand there, with its unit, in words.
+    /// Description of the field's type, including its unit.
     #[serde(rename = "type")]
     pub of: String,
-    /// What stands there in this scenario.
+    /// The field's value in this scenario.
     pub value: String,
-    /// What stands there if it is left out; absent if it must not be.
+    /// The field's default value, or `None` if it is required.
     pub default: Option<String>,
-    /// What it is.
+    /// First sentence of the field's documentation.
     pub about: String,
 }
 
-/// A longer value is shown as its beginning.
+/// Values longer than this many characters are truncated for display.
 const VALUE_MAX: usize = 60;
 
-/// All fields of a scenario whose paths begin so, in the file's order. Defaults are looked up only where `defaults` is
-/// set; that takes a reading of the scenario a field.
+/// Returns a scenario's fields whose paths start with `prefix`, in file order. Computes defaults only if `defaults` is
+/// set, because that reparses the scenario once per field.
 ///
 /// # Errors
-/// None for a scenario that has been loaded; the reading is the same.
+/// Does not fail in practice, since a loaded scenario always reparses.
 pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<FieldPath>, ScenarioError> {
     let text = loaded.scenario.to_text();
     let document = Document::parse(&text, &loaded.name, Scenario::SHAPE, &[])?;
@@ -53,8 +53,9 @@ pub fn of_scenario(loaded: &Loaded, prefix: &str, defaults: bool) -> Result<Vec<
     Ok(found.into_iter().map(|(field, _)| field).collect_vec())
 }
 
-/// The fields that any scenario may have, from the types alone: those of every model, and of the variants one step deep.
-/// A list's first item stands for all. The value is empty; the default is empty where a field may be left out.
+/// Returns the fields that any scenario may have, from the schema alone. Covers every model, and enum variants one
+/// level deep. Index `[0]` stands for any list item. `value` is empty, and `default` is an empty string for optional
+/// fields.
 #[must_use]
 pub fn of_any(prefix: &str) -> Vec<FieldPath> {
     let mut found = Vec::new();
@@ -70,10 +71,10 @@ pub fn standard(path: &str) -> String {
     standard_path(path, None, Scenario::SHAPE)
 }
 
-/// Deeper than this no path is listed without a scenario.
+/// Maximum nesting depth of the paths listed from the schema alone.
 const DEPTH_MAX: usize = 5;
 
-/// The fields of a type; `inside` are the types it lies in, so that one within itself ends.
+/// Collects the fields of a type. `inside` lists the enclosing types, so that recursive types terminate.
 fn generic(of: Shape, path: &str, inside: &mut Vec<Description>, found: &mut Vec<FieldPath>) {
     let Some(own) = of.description() else { return };
     if inside.iter().any(|outer| outer.is_same(&own)) || inside.len() > DEPTH_MAX {
@@ -101,16 +102,16 @@ fn generic(of: Shape, path: &str, inside: &mut Vec<Description>, found: &mut Vec
     inside.pop();
 }
 
-/// The field of a scenario whose path is nearest to one that it has not.
+/// Returns the scenario's field path that is closest to the unknown `path`.
 ///
 /// # Errors
-/// As [`of_scenario`].
+/// See [`of_scenario`].
 pub fn near(loaded: &Loaded, path: &str) -> Result<Option<String>, ScenarioError> {
     let all = of_scenario(loaded, "", false)?;
     Ok(nearest(path, all.iter().map(|field| field.path.as_str())).map(str::to_string))
 }
 
-/// Where a field stands in the text, name and value.
+/// Byte range of a field's name and value in the scenario text.
 type Cut = (usize, usize);
 
 struct Walk<'a> {
@@ -121,7 +122,8 @@ struct Walk<'a> {
 impl Walk<'_> {
     fn add(&mut self, node: &Node, path: &str, of: Shape, about: &str, cut: Option<Cut>) {
         let value = self.text[node.place.start..node.place.end].split_whitespace().collect_vec().join(" ");
-        // A variant called `None` is written so that RON does not take it for an absent value; a file need not.
+        // RON writes a variant named `None` as `r#None` to distinguish it from an absent value. Users can omit the
+        // prefix.
         let value = value.replace("r#", "");
         let field = FieldPath {
             path: path.to_string(),
@@ -133,7 +135,7 @@ impl Walk<'_> {
         self.found.push((field, cut));
     }
 
-    /// Lists a node and what is in it.
+    /// Lists a syntax node and its descendants.
     fn field(&mut self, node: &Node, path: &str, of: Shape, about: &str, cut: Option<Cut>) {
         match &node.kind {
             Kind::Tuple(Some(name), items) if name.text == "Some" && items.len() == 1 => {
@@ -175,7 +177,7 @@ impl Walk<'_> {
         }
     }
 
-    /// What lies in a list or behind a variant's name.
+    /// Lists the items of a list or tuple, or the fields of an enum variant.
     fn inside(&mut self, node: &Node, path: &str, of: Shape) {
         match &node.kind {
             Kind::List(items) => {
@@ -191,7 +193,7 @@ impl Walk<'_> {
                     _ => self.parts(parts, &path, of, about),
                 }
             }
-            // `Raft(…)` too: the variant holds a struct, whose fields stand in the same brackets.
+            // This also covers `Raft(…)`, where the variant wraps a struct whose fields share its parentheses.
             Kind::Record(Some(name), fields) => {
                 self.fields(fields, &joined(path, &name.text), member(of, name).0)
             }
@@ -200,7 +202,7 @@ impl Walk<'_> {
     }
 }
 
-/// The shape and the comment of a field or a variant.
+/// Returns the shape and documentation of a field or variant.
 fn member(of: Shape, name: &Name) -> (Shape, &'static str) {
     of.member(&name.text).map_or((Shape::NOTHING, ""), |member| (member.shape, member.text))
 }
@@ -225,7 +227,7 @@ fn shortened(value: &str) -> String {
     format!("{}…", value.chars().take(VALUE_MAX - 1).collect::<String>())
 }
 
-/// A type in words, with its units.
+/// Describes a type for users, including its units.
 fn words(of: Shape) -> String {
     let text = match (of.item(), of.description()) {
         (Shape::Plain(_, words), _) => words.to_string(),
@@ -240,7 +242,7 @@ fn words(of: Shape) -> String {
     if of.is_list() { format!("list of {text}") } else { text }
 }
 
-/// What the field is if its text is cut out; `None` if it cannot be.
+/// Finds a field's default by removing it from the text and reparsing. Returns `None` if the field is required.
 fn default(text: &str, (start, end): Cut, path: &str) -> Option<String> {
     let after = text[end..].trim_start().strip_prefix(',').unwrap_or(&text[end..]);
     let without = format!("{}{after}", &text[..start]);
@@ -295,7 +297,7 @@ mod tests {
         assert!(all.contains(&"model.Raft.admin[0].do".to_string()), "{all:?}");
     }
 
-    /// Every path that is listed can be set: to the value it has, which changes nothing.
+    /// Setting any listed path to its current value must succeed and change nothing.
     #[test]
     fn every_listed_path_can_be_set() {
         for name in

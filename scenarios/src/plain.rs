@@ -1,16 +1,16 @@
-//! Texts of users on their way to a terminal or a shell, where some characters are commands: there they stay text.
+//! Escapes user-supplied text for terminals and shells, so that special characters are not interpreted.
 
 use std::any::Any;
 use std::borrow::Cow;
 
-/// A text in which no character commands a terminal: each that would is replaced by one that shows it, so widths stay.
-/// Line ends and tabs stay.
+/// Replaces each terminal control character with one visible character, which preserves widths. Keeps newlines and
+/// tabs.
 #[must_use]
 pub fn visible(text: &str) -> Cow<'_, str> {
     if text.chars().all(|c| shown(c) == c) { Cow::Borrowed(text) } else { text.chars().map(shown).collect() }
 }
 
-/// At most this many characters of a text, and an ellipsis where more follow.
+/// Truncates `text` to `most` characters and appends an ellipsis if anything was cut.
 #[must_use]
 pub fn shortened(text: &str, most: usize) -> Cow<'_, str> {
     match text.char_indices().nth(most) {
@@ -19,7 +19,7 @@ pub fn shortened(text: &str, most: usize) -> Cow<'_, str> {
     }
 }
 
-/// A JSON document in which the characters that command a terminal are escaped; it says the same.
+/// Escapes terminal control characters in a JSON document without changing its meaning.
 #[must_use]
 pub fn escaped_json(document: &str) -> Cow<'_, str> {
     if document.chars().all(|c| shown(c) == c) {
@@ -40,17 +40,16 @@ pub fn escaped_json(document: &str) -> Cow<'_, str> {
 fn shown(c: char) -> char {
     match c {
         '\n' | '\t' => c,
-        // The pictures of control characters stand in their order.
+        // Unicode's Control Pictures block has the same order as the control characters.
         '\0'..='\u{1f}' => char::from_u32(0x2400 + c as u32).unwrap_or('\u{fffd}'),
         '\u{7f}' => '\u{2421}',
-        // Single characters that some terminals take for the beginning of a command, and marks that turn the direction of
-        // what follows.
+        // C1 controls, which start escape sequences on some terminals, and bidirectional formatting characters.
         '\u{80}'..='\u{9f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => '\u{fffd}',
         c => c,
     }
 }
 
-/// A word as a shell takes it.
+/// Quotes a word for a POSIX shell, if necessary.
 #[must_use]
 pub fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,%@".contains(c);
@@ -60,7 +59,7 @@ pub fn quoted(word: &str) -> String {
     if word.chars().all(|c| shown(c) == c && c != '\n' && c != '\t') {
         return format!("'{}'", word.replace('\'', "'\\''"));
     }
-    // What cannot be printed as it is has names in this form, which bash, zsh and POSIX 2024 read.
+    // Escape unprintable characters with `$'…'` quoting, which bash, zsh and POSIX 2024 support.
     let named = |c: char| match c {
         '\'' | '\\' => format!("\\{c}"),
         c if shown(c) == c && c != '\n' && c != '\t' => c.to_string(),
@@ -69,13 +68,13 @@ pub fn quoted(word: &str) -> String {
     format!("$'{}'", word.chars().map(named).collect::<String>())
 }
 
-/// A file's name, or a name in the library, as an argument in a shell: never taken for an option.
+/// Quotes a file or library name as a shell argument that cannot be mistaken for an option.
 #[must_use]
 pub fn file_argument(name: &str) -> String {
     if name.starts_with('-') { quoted(&format!("./{name}")) } else { quoted(name) }
 }
 
-/// What a panic said.
+/// Extracts the message from a panic payload.
 pub(crate) fn message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic without a message").to_string()

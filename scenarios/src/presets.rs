@@ -1,7 +1,7 @@
-//! Fault plans that have a name in the field, each a few lines of the scenario's own notation.
+//! Named presets for well-known fault plans, each written in scenario syntax.
 //!
-//! `squall list faults` lists them, `squall explain NAME` prints the lines, and `--set faults=NAME` puts them into a
-//! scenario.
+//! `squall list faults` lists them, `squall explain NAME` prints a preset's faults, and `--set faults=NAME` applies a
+//! preset to a scenario.
 
 use std::borrow::Cow;
 
@@ -12,11 +12,11 @@ use crate::text::{Place, Problem};
 /// A named fault plan.
 #[derive(Clone, Copy, Debug)]
 pub struct Preset {
-    /// Its name.
+    /// Name in kebab case, such as `crash-loop`.
     pub name: &'static str,
-    /// What happens, in a sentence.
+    /// One-sentence description.
     pub about: &'static str,
-    /// Its lines, as in a scenario file.
+    /// The preset's faults, in scenario syntax.
     pub lines: &'static str,
 }
 
@@ -24,7 +24,7 @@ const fn preset(name: &'static str, about: &'static str, lines: &'static str) ->
     Preset { name, about, lines }
 }
 
-/// All of them.
+/// All built-in fault presets.
 pub const PRESETS: &[Preset] = &[
     preset(
         "clog",
@@ -43,7 +43,7 @@ pub const PRESETS: &[Preset] = &[
     ),
     preset(
         "isolated-leader",
-        "whoever leads is cut off, again and again",
+        "each new leader is cut off from the other nodes",
         r#"(when: On(event: Becomes("leader"), after: "1s", times: 1000), target: Cause, fault: Partition(shape: Isolate), duration: Fixed("2s"))"#,
     ),
     preset(
@@ -153,7 +153,7 @@ pub const PRESETS: &[Preset] = &[
     ),
     preset(
         "swarm",
-        "each seed has another choice of twenty kinds and rates of faults and workload, of which a sound system loses nothing",
+        "each seed enables a random subset of twenty faults and workload changes that a correct system must tolerate",
         r#"(when: Every(gap: Exponential(mean: "2s")), fault: Crash(LoseUnsynced), duration: Uniform(min: "50ms", max: "2s"), probability: "40%"),
   (when: Every(gap: Exponential(mean: "400ms")), fault: Crash(LoseUnsynced), duration: Uniform(min: "10ms", max: "200ms"), probability: "10%"),
   (when: Every(gap: Exponential(mean: "400ms")), fault: Partition(shape: Halves), duration: Uniform(min: "50ms", max: "500ms"), probability: "10%"),
@@ -177,20 +177,21 @@ pub const PRESETS: &[Preset] = &[
     ),
 ];
 
-/// The plan of this name.
+/// Looks up a preset by name.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Preset> {
     PRESETS.iter().find(|preset| preset.name == name)
 }
 
-/// The lines of a plan, by its name as a file writes it: `CrashLoop` for `crash-loop`.
+/// Returns a preset's faults, given its name as written in scenario files: `CrashLoop` for `crash-loop`.
 pub(crate) fn lines(word: &str) -> Option<&'static str> {
     let is_it = |preset: &&Preset| preset.name.replace('-', "") == word.to_lowercase();
     let is_name = word.starts_with(|first: char| first.is_ascii_uppercase());
     PRESETS.iter().find(is_it).filter(|_| is_name).map(|preset| preset.lines)
 }
 
-/// An override with the lines of the plan that it names: `faults=clog`, or `faults+=clog` beside the scenario's own.
+/// Expands a preset name in an override such as `faults=clog` (replace) or `faults+=clog` (append). Returns other
+/// overrides unchanged.
 pub(crate) fn expanded(line: &str) -> Cow<'_, str> {
     match named(line).and_then(|(path, name)| Some((path, find(name)?))) {
         Some((path, preset)) => format!("{path}=[{}]", preset.lines).into(),
@@ -198,7 +199,7 @@ pub(crate) fn expanded(line: &str) -> Cow<'_, str> {
     }
 }
 
-/// What is wrong with an override that names a plan which is not there.
+/// Returns an error if the override names a preset that does not exist.
 pub(crate) fn unknown(line: &str) -> Option<Problem> {
     let (_, name) = named(line).filter(|(_, name)| find(name).is_none())?;
     let is_name =
@@ -240,7 +241,7 @@ mod tests {
                 let loaded = load(name, &set).unwrap_or_else(|why| panic!("{}: {why}", preset.name));
                 run(&loaded, 1, &RunOptions { unchecked: true }).record.effective_faults().count() > 0
             };
-            // Raft never reads the wall clock.
+            // Raft never reads the wall clock, so clock presets need the second scenario.
             assert!(
                 ["raft/healthy", "quorum/lww-skew-loses-writes"].iter().any(has_effect),
                 "{}",

@@ -1,7 +1,7 @@
-//! A run recorded for the player: the part around what matters in it, and the objects that matter.
+//! Records a run for the player, choosing the most relevant time window and keys.
 //!
-//! A run is a function of its scenario and seed, so it is recorded by running it again, when its outcome is known. A run that
-//! nobody wants to step through pays nothing.
+//! A run is deterministic, so it is recorded by rerunning it once its outcome is known. Runs that are never viewed pay
+//! no recording cost.
 
 use checks::outage;
 use checks::verdict::Verdict;
@@ -24,13 +24,13 @@ use crate::schema::CheckSpec;
 
 pub use sim_core::recording::{Annotations, Recording};
 
-/// The most events of a recording.
+/// Maximum number of events in a recording.
 const EVENTS_MAX: usize = 120_000;
-/// The most objects whose values are recorded.
+/// Maximum number of keys whose values are recorded.
 const KEYS_MAX: usize = 6;
 
-/// Records a run that came to this outcome: all of it if it is short, else the part around its violation or first fault.
-/// `from` chooses another part. `None` for a run with more than a thousand nodes, or one that ended before its first event.
+/// Records the run that produced `outcome`: all of it if short, otherwise a window around its violation or first fault.
+/// `from` overrides the window's start. Returns `None` if the run has more than 1,000 nodes or no events.
 #[must_use]
 pub fn record(loaded: &Loaded, outcome: &Outcome, from: Option<Time>) -> Option<Recording> {
     record_annotated(loaded, outcome, from).map(|(recording, _)| recording)
@@ -58,7 +58,7 @@ pub fn record_annotated(
     Some(recorder.finish_annotated(world.now(), &model.terminology(), &involved(loaded, outcome)))
 }
 
-/// The positions in the history of the operations that violations are about.
+/// Returns the history indexes of the operations in all failed checks' witnesses.
 fn accused(outcome: &Outcome) -> impl Iterator<Item = usize> {
     outcome
         .checks
@@ -70,17 +70,17 @@ fn accused(outcome: &Outcome) -> impl Iterator<Item = usize> {
         .copied()
 }
 
-/// Where the part begins that is worth recording.
+/// Chooses the start of the window to record.
 fn beginning(loaded: &Loaded, outcome: &Outcome) -> Time {
     let record = &outcome.record;
-    // An event makes about two lines.
+    // Each event produces about two trace lines.
     let share = EVENTS_MAX as f64 / (2.0 * record.events as f64);
     if share >= 1.0 {
         return Time::ZERO;
     }
     let entries = &record.history.entries;
     let operation = accused(outcome).filter_map(|place| entries.get(place)).map(|entry| entry.invoked).min();
-    // That a system does not recover shows long after its collapse.
+    // A failure to recover is detected long after the outage began, so record the start of the outage.
     let is_down = |spec: &CheckSpec, result: &CheckResult| {
         result.verdict.is_fail()
             && matches!(spec, CheckSpec::Live(_) | CheckSpec::Recovers(_) | CheckSpec::Available(_))
@@ -95,7 +95,7 @@ fn beginning(loaded: &Loaded, outcome: &Outcome) -> Time {
     Time::ZERO + matter.since(Time::ZERO + before)
 }
 
-/// The objects that matter: those of violations, then those asked for most.
+/// Chooses the keys to record: those involved in violations first, then the most requested.
 fn keys(outcome: &Outcome) -> Vec<Option<Key>> {
     let entries = &outcome.record.history.entries;
     let mut keys: Vec<Option<Key>> = Vec::new();

@@ -1,7 +1,8 @@
-//! Failing runs that are kept beside their scenario and run first from then on: `failover.capsules` beside `failover.ron`.
+//! Regression files: failing runs saved next to their scenario (`failover.capsules` for `failover.ron`) and replayed
+//! before any new runs.
 //!
-//! A kept run has the cluster, the clients, the faults and the seed with which it failed. The model's settings are those that
-//! the scenario has now, for a setting may be the cure.
+//! A saved run keeps the cluster, clients, faults and seed with which it failed. It uses the scenario's current model
+//! settings, because the fix may be a changed setting.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -21,25 +22,25 @@ use crate::run::{CheckResult, Outcome, attempt};
 use crate::schema::Scenario;
 use crate::version::program;
 
-/// How the name of the file ends.
+/// File extension of regression files.
 const ENDING: &str = "capsules";
 
-/// The failing runs that are kept beside a scenario.
+/// A scenario's regression file and the failing runs saved in it.
 #[derive(Debug)]
 pub struct Regressions {
     path: PathBuf,
     runs: Vec<Kept>,
 }
 
-/// A capsule of the file.
+/// One saved run in a regression file.
 #[derive(Debug)]
 struct Kept {
-    /// Its text, and the comment before it.
+    /// Source text of the capsule, including the comment before it.
     text: String,
     capsule: Capsule,
 }
 
-/// How a run fails.
+/// The way in which a replayed run failed.
 #[derive(Clone, Debug)]
 pub enum Failure {
     /// A check fails.
@@ -48,25 +49,24 @@ pub enum Failure {
     Panic,
 }
 
-/// A kept run that still fails.
+/// A saved regression run that still fails.
 #[derive(Clone, Debug)]
 pub struct Failing {
-    /// Its name for every command: `failover.capsules:2`.
+    /// Name that commands accept for this run, such as `failover.capsules:2`.
     pub name: String,
-    /// The run.
     pub capsule: Capsule,
-    /// How it fails.
     pub failure: Failure,
 }
 
 impl Capsule {
-    /// Runs it again, and answers how it fails. A capsule that names a check fails by that check alone, or by a panic.
+    /// Replays the capsule and returns its failure, if any. If the capsule names a check, only that check or a panic
+    /// counts as a failure.
     #[must_use]
     pub fn failure(&self) -> Option<Failure> {
         self.again().err()
     }
 
-    /// Runs it again. A run that does not fail returns the reasons why that proves nothing, if there are any.
+    /// Replays the capsule. If it does not fail, returns any reasons why the pass is inconclusive.
     fn again(&self) -> Result<Vec<String>, Failure> {
         let outcome = attempt(&self.loaded, self.seed);
         if outcome.checks.iter().any(|check| check.name == panics::CHECK) {
@@ -89,17 +89,18 @@ impl Capsule {
     }
 }
 
-/// What became of the kept runs.
+/// The result of replaying all saved regression runs.
 #[derive(Clone, Debug, Default)]
 pub struct Repeated {
-    /// Those that still fail.
+    /// Runs that still fail.
     pub failing: Vec<Failing>,
-    /// Those that pass and prove nothing, because the scenario has changed or the run has no verdict: each name with the reasons.
+    /// Name and reasons for each run that passed inconclusively, because the scenario changed or the run has no
+    /// verdict.
     pub stale: Vec<(String, Vec<String>)>,
 }
 
 impl Failing {
-    /// The check that fails; `None` after a panic.
+    /// Returns the failed check, or `None` if the run panicked.
     #[must_use]
     pub fn check(&self) -> Option<&CheckResult> {
         let Failure::Check(outcome) = &self.failure else { return None };
@@ -107,7 +108,8 @@ impl Failing {
         outcome.checks.iter().filter(is_own).find(|check| check.verdict.is_fail())
     }
 
-    /// The check that fails, or the panic as a failed check. A panic takes another run, because [`Failure`] has no source line.
+    /// Returns the failed check, or the panic as a failed check. A panic requires a rerun, because [`Failure`] does not
+    /// store its source line.
     #[must_use]
     pub fn result(&self) -> Option<CheckResult> {
         let Failure::Panic = self.failure else { return self.check().cloned() };
@@ -117,7 +119,7 @@ impl Failing {
             .find(|check| check.name == panics::CHECK)
     }
 
-    /// Whether it fails this check by this kind of violation.
+    /// Returns whether the run fails the check `name` with the given anomaly.
     #[must_use]
     pub fn is_like(&self, name: &str, anomaly: &str) -> bool {
         self.result().is_some_and(|check| match &check.verdict {
@@ -128,11 +130,11 @@ impl Failing {
 }
 
 impl Regressions {
-    /// Reads the file beside a scenario. `None` for a scenario without a file of its own (of the library, built in code, in a
-    /// capsule), and for one with overrides, which is an experiment.
+    /// Reads the regression file next to a scenario. Returns `None` if the scenario is not a file (library, generated
+    /// or capsule), or has overrides other than limits.
     ///
     /// # Errors
-    /// The file is there, and cannot be read.
+    /// The file exists but cannot be read.
     pub fn beside(loaded: &Loaded) -> Result<Option<Regressions>, ScenarioError> {
         let own = Path::new(&loaded.name);
         let is_experiment = loaded.overrides.iter().any(|line| !line.starts_with("run.limits."));
@@ -151,26 +153,24 @@ impl Regressions {
         Ok(Some(Regressions { path, runs }))
     }
 
-    /// The file.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// How many runs it holds.
+    /// Returns the number of saved runs.
     #[must_use]
     pub fn len(&self) -> usize {
         self.runs.len()
     }
 
-    /// Whether it holds none.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.runs.is_empty()
     }
 
-    /// The model's settings that have changed since a run was kept, in words. One of them may be the cure, or only have moved
-    /// the luck.
+    /// Returns the comma-separated model settings that changed since any run was saved. Such a change may be the fix,
+    /// or may only have shifted the random draws.
     #[must_use]
     pub fn changed_settings(&self, loaded: &Loaded) -> String {
         let now = settings(&loaded.scenario);
@@ -183,7 +183,7 @@ impl Regressions {
         changed.into_iter().collect_vec().join(", ")
     }
 
-    /// Runs all of them again.
+    /// Replays all saved runs.
     #[must_use]
     pub fn repeat(&self) -> Repeated {
         let mut repeated = Repeated::default();
@@ -198,15 +198,15 @@ impl Regressions {
         repeated
     }
 
-    /// The name of a run for every command.
+    /// Returns the name that commands accept for a saved run, such as `failover.capsules:2`.
     fn name(&self, place: usize) -> String {
         format!("{}:{}", self.path.display(), place + 1)
     }
 
-    /// Keeps a run, in place of itself if it is there already, and answers its name.
+    /// Saves a run, replacing any entry with the same seed, check and scenario. Returns the run's name.
     ///
     /// # Errors
-    /// The file cannot be written; it is as it was.
+    /// The file cannot be written. It is left unchanged.
     pub fn keep(&mut self, capsule: Capsule) -> io::Result<String> {
         let same = |kept: &Kept| {
             let own = &kept.capsule;
@@ -228,14 +228,14 @@ impl Regressions {
     }
 }
 
-/// The settings of a scenario's model, each by its name.
+/// Returns the settings of a scenario's model, by name.
 fn settings(scenario: &Scenario) -> SortedMap<String, String> {
     let model = serde_json::to_value(&scenario.model).unwrap_or_default();
     let fields = model.as_object().and_then(|model| model.values().next()?.as_object().cloned());
     fields.into_iter().flatten().map(|(name, value)| (name, value.to_string())).collect()
 }
 
-/// The comment with which a new file begins.
+/// Returns the header comment for a new regression file.
 fn opening(path: &Path) -> String {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let program = program();
@@ -251,7 +251,7 @@ mod tests {
     use crate::capsule::Capsule;
     use crate::open::load;
 
-    /// One server that answers before its disk has synced, and loses power.
+    /// A scenario with one server that replies before syncing its disk and then loses power.
     const FORGETFUL: &str = r#"(
         about: "A server that forgets",
         model: Solo(durable: false),
@@ -297,13 +297,13 @@ mod tests {
         let found: Vec<&String> = failing.iter().map(|run| &run.name).collect();
         assert_eq!(found, names.iter().collect::<Vec<_>>());
         assert!(failing[0].check().is_some_and(|check| check.name == "linearizable"));
-        // Every command takes a run by its name, and says what to type where one is missing.
+        // A saved run can be loaded by name. An ambiguous name gives an error that says what to type.
         assert_eq!(load(&names[1], &[]).expect("the second").seed(), seeds[1]);
         let several = load(&kept.path().display().to_string(), &[]).expect_err("two runs").to_string();
         assert!(several.contains("holds 2 runs") && several.contains(&names[0]), "{several}");
         assert!(load(&names[0].replace(":1", ":7"), &[]).is_err());
 
-        // An experiment has no part in it. Once the scenario's own setting is the cure, the runs pass.
+        // Saved runs are skipped when overrides are given. They pass once the fix is in the scenario file itself.
         assert!(beside(&["model.Solo.durable=true".into()]).1.is_none());
         std::fs::write(&path, FORGETFUL.replace("durable: false", "durable: true")).expect("a file");
         assert!(beside(&[]).1.expect("a scenario with a file").repeat().failing.is_empty());

@@ -1,5 +1,5 @@
-//! The runs of a folder again: every run that its log has, from the scenarios that were kept with it, held against what came
-//! of it then.
+//! Verifies an output directory by rerunning every logged run from the saved scenarios and comparing the results with
+//! the log.
 
 use std::path::PathBuf;
 
@@ -19,25 +19,25 @@ use crate::plain::file_argument;
 use crate::replay::command;
 use crate::version::{VERSION, build, program};
 
-/// A run that came out another way.
+/// A rerun whose result differs from the logged result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
     /// The scenario's name.
     pub scenario: String,
-    /// Its overrides.
+    /// Overrides applied to the scenario.
     pub overrides: Vec<String>,
-    /// The seed.
     pub seed: u64,
-    /// What differs, with both values.
+    /// The first field that differs, with its logged and current values.
     pub what: String,
-    /// The build that kept it, if that is not this one.
+    /// The build that logged the run, if different from the current build.
     pub build: Option<String>,
 }
 
-/// One run of a folder, with what its log has of it. `set` tells which scenario, where there are several.
+/// Builds a capsule for one run in an output directory, with its logged fingerprint. If the directory has several
+/// scenarios, the overrides in `set` select one.
 ///
 /// # Errors
-/// No scenario of the folder, or more than one, ran with these overrides.
+/// `set` does not match exactly one scenario.
 pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, ScenarioError> {
     let recipe = Recipe::read(folder)?;
     let has_all = |own: &Variant| set.iter().all(|wanted| own.set.contains(wanted));
@@ -47,14 +47,14 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
         logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
     }
     if matching.windows(2).all(|pair| pair[0].1.is_as_typed(pair[1].1)) {
-        // A file that was edited between two explorations gives two scenarios: the one that ran later is meant.
+        // Editing a file between two explorations logs two scenarios. Pick the one that ran last.
         matching.order_by_key(|(hash, _)| logs.iter().filter_map(|log| log.begins(hash, seed)).max());
         matching.drain(..matching.len().saturating_sub(1));
     }
     let [(hash, _)] = matching.as_slice() else {
         let own = if matching.is_empty() { recipe.scenarios().iter().collect_vec() } else { matching };
         let path = folder.path().display();
-        // Where overrides do not tell them apart, their files do.
+        // If overrides do not distinguish the scenarios, suggest their file names instead.
         let is_told = own.iter().enumerate().all(|(i, (_, a))| own[..i].iter().all(|(_, b)| a.set != b.set));
         let how = if is_told { "add the --set of one of them" } else { "replay the file of one of them" };
         let lines = own.iter().take(SHOWN).map(|(_, own)| {
@@ -75,22 +75,22 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
     Ok(Capsule { loaded: recipe.load(hash)?, seed, fingerprint, check: None, build: None })
 }
 
-/// How many scenarios a message lists.
+/// Maximum number of scenarios listed in an error message.
 const SHOWN: usize = 5;
 
-/// What came of the repetition.
+/// The result of rerunning the runs in an output directory.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Repeated {
-    /// How many runs were repeated.
+    /// Number of runs repeated.
     pub runs: u64,
-    /// Those that differ.
+    /// Runs whose results differ from the log.
     pub differences: Vec<Difference>,
-    /// How many runs have no scenario in the folder: an earlier version left them.
+    /// Number of logged runs whose scenario is missing from the directory, because an older version did not save it.
     pub lost: u64,
 }
 
 impl Repeated {
-    /// The document that `replay --json` prints of a folder.
+    /// Returns the JSON document that `replay --json` prints for a directory.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let difference = |own: &Difference| {
@@ -107,20 +107,21 @@ impl Repeated {
     }
 }
 
-/// Repeats the runs of a folder. A campaign that is stopped ends early.
+/// Reruns all runs logged in `folder` and compares the results. Returns early if the campaign is interrupted.
 ///
 /// # Errors
-/// A folder without a campaign; a scenario that this build cannot run.
+/// The directory has no logged runs, or this build cannot load one of its scenarios.
 pub fn repeat(folder: &Folder, campaign: &mut Campaign) -> Result<Repeated, ScenarioError> {
     let (mut found, remeasured) = repeat_across_builds(folder, campaign)?;
     found.differences.extend(remeasured);
     Ok(found)
 }
 
-/// Like [`repeat`], but returns separately the runs that another build measured differently although their events are equal.
+/// Like [`repeat`], but separately returns the runs whose events are identical and whose measurements differ only
+/// because another build logged them.
 ///
 /// # Errors
-/// As of [`repeat`].
+/// See [`repeat`].
 pub fn repeat_across_builds(
     folder: &Folder,
     campaign: &mut Campaign,
@@ -150,7 +151,7 @@ pub fn repeat_across_builds(
         let hint = match files.filter(is_capsule).min() {
             Some(capsule) => {
                 let file = file_argument(&capsule.display().to_string());
-                format!("its capsules can be, one by one: {} replay {file}", program())
+                format!("replay its capsules one by one: {} replay {file}", program())
             }
             None => "so nothing can be repeated".into(),
         };
@@ -159,7 +160,7 @@ pub fn repeat_across_builds(
     Ok((found, remeasured))
 }
 
-/// The fingerprint in a line of a log.
+/// Extracts the fingerprint from a log entry.
 fn fingerprint_of(run: &Value) -> Option<&str> {
     run["fingerprint"].as_str().or(run["run"]["fingerprint"].as_str())
 }
@@ -181,7 +182,7 @@ fn again<T: Kept>(
             for (key, run) in campaign.run::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
                 found.runs += 1;
                 let then = lines.get::<Value>(hash, key.seed).unwrap_or_default();
-                // Both as a log has them.
+                // Compare both results in their JSON log form.
                 let now = serde_json::to_value(&run).unwrap_or_default();
                 if let Some(what) = difference("", &then, &now) {
                     let build =
@@ -202,7 +203,7 @@ fn again<T: Kept>(
     Ok(())
 }
 
-/// Seeds that follow each other, as ranges.
+/// Groups consecutive seeds into ranges.
 fn stretches(seeds: impl Iterator<Item = u64>) -> Vec<std::ops::Range<u64>> {
     let mut all: Vec<std::ops::Range<u64>> = Vec::new();
     for seed in seeds {
@@ -214,7 +215,8 @@ fn stretches(seeds: impl Iterator<Item = u64>) -> Vec<std::ops::Range<u64>> {
     all
 }
 
-/// The first value that the run had then and that is another one now. What a later build keeps besides is no difference.
+/// Describes the first value in `then` that differs in `now`. Ignores fields that only `now` has, which a newer build
+/// may have added.
 fn difference(path: &str, then: &Value, now: &Value) -> Option<String> {
     let Value::Object(fields) = then else {
         return (then != now).then(|| format!("{path} was {then}, is {now}"));

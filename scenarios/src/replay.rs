@@ -1,4 +1,4 @@
-//! A run told event by event, for people or for programs.
+//! Prints a run event by event, as text or JSON Lines.
 
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -15,38 +15,37 @@ use crate::run::{Outcome, RunOptions, named, reports_panics};
 use crate::schema::{AnyModel, Scenario};
 use crate::version::program;
 
-/// In which form a run is told.
+/// Output format of a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// Lines for people.
+    /// Human-readable text, one line per event.
     Text,
-    /// One JSON object a line, the first of which says what run it is.
+    /// One JSON object per line. The first line identifies the run.
     JsonLines,
 }
 
-/// Which part of a run is told, and how.
+/// Output format and time window of a replay.
 #[derive(Clone, Copy, Debug)]
 pub struct TellOptions {
-    /// The form.
     pub form: Form,
-    /// Nothing before this is told.
+    /// Events before this time are not printed.
     pub from: Time,
-    /// The run ends here; [`Time::NEVER`] for its own end.
+    /// Time at which to stop the run. [`Time::NEVER`] runs it to the end.
     pub until: Time,
 }
 
 impl TellOptions {
-    /// All of it.
+    /// Returns options that print the entire run.
     #[must_use]
     pub fn whole(form: Form) -> TellOptions {
         TellOptions { form, from: Time::ZERO, until: Time::NEVER }
     }
 }
 
-/// Runs a scenario and tells it. The outcome is that of the whole run, or of the part until `until`.
+/// Runs a scenario and writes its trace to `out`. The returned outcome covers the run up to `until`.
 ///
 /// # Errors
-/// What `out` says; the run itself goes on to its end.
+/// The first I/O error from `out`, returned after the run has finished.
 pub fn tell(loaded: &Loaded, seed: u64, options: &TellOptions, out: &mut dyn Write) -> io::Result<Outcome> {
     let mut result = match options.form {
         Form::Text => Ok(()),
@@ -64,25 +63,25 @@ pub fn tell(loaded: &Loaded, seed: u64, options: &TellOptions, out: &mut dyn Wri
     Ok(Outcome::of(loaded, record, &RunOptions::default()))
 }
 
-/// The lines of a run's trace up to an instant, or up to a panic.
+/// Returns a run's trace up to `until`, or up to a panic.
 pub(crate) fn lines(loaded: &Loaded, seed: u64, until: Time) -> Vec<Line> {
     let mut lines = Vec::new();
     traced(drive_until_panic, loaded, seed, (Time::ZERO, until), |line| lines.push(line));
     lines
 }
 
-/// The message of the panic that ends a run, and the event that the run did not survive; `None` if it reaches its end.
+/// Runs a scenario and returns its panic message and the last event before the panic, or `None` if it does not panic.
 #[must_use]
 pub fn panic(loaded: &Loaded, seed: u64) -> Option<(String, Option<Line>)> {
     let mut last = None;
-    // A run owns all it touches, so nothing half-done outlives its panic.
+    // A run owns all its state, so nothing inconsistent survives the panic.
     let ended = catch_unwind(AssertUnwindSafe(|| {
         traced(drive, loaded, seed, (Time::ZERO, Time::NEVER), |line| last = Some(line));
     }));
     ended.err().map(|panic| (message(&*panic), last))
 }
 
-/// Runs a scenario, to its end or to an instant, and hands over each line of its trace from another on.
+/// Runs a scenario until the end of the window `part`, and calls `see` with each trace line in the window.
 pub(crate) fn each(loaded: &Loaded, seed: u64, part: (Time, Time), see: impl FnMut(Line)) -> Record {
     traced(if reports_panics(loaded) { drive_until_panic } else { drive }, loaded, seed, part, see)
 }
@@ -99,11 +98,12 @@ fn traced(
     named(loaded, drive(scenario, model, seed, until, Some(&mut trace)))
 }
 
-/// Lines of a long chain that are told: its first, and its last, where the conclusion is.
+/// Number of lines to print from the start and from the end of a long causal chain. The end gets more, because it
+/// contains the conclusion.
 const CHAIN_ENDS: (usize, usize) = (5, 45);
 
-/// Lines with their numbers, for people. A chain of causes that goes round, such as a timer that arms itself again, is told once,
-/// with how often it goes round; of a chain that is still long, the middle is left out.
+/// Formats a causal chain as numbered lines. Folds repeating cycles, such as a timer that rearms itself, into a repeat
+/// count. Omits the middle if the chain is still long.
 #[must_use]
 pub fn chain(lines: &[Line]) -> String {
     let text = folded(lines);
@@ -126,7 +126,7 @@ fn folded(lines: &[Line]) -> String {
     let same = |a: &Line, b: &Line| (&a.who, a.what, &a.peer, &a.text) == (&b.who, b.what, &b.peer, &b.text);
     let (mut text, mut at) = (String::new(), 0);
     while at < lines.len() {
-        // How often the next lines, up to four of them, come again at once.
+        // Count how often the next `length` lines (up to four) repeat consecutively.
         let rounds = |length: usize| {
             let comes_again = |round: &usize| {
                 let start = at + round * length;
@@ -147,13 +147,13 @@ fn folded(lines: &[Line]) -> String {
     text
 }
 
-/// A line with its number, for people.
+/// Formats a trace line as text, prefixed with its id.
 #[must_use]
 pub fn numbered(line: &Line) -> String {
     format!("{:>8} {}", line.id, visible(&text(line)))
 }
 
-/// The first of the JSON lines: of what run the others are.
+/// Returns the JSON Lines header, which identifies the run.
 fn heading(loaded: &Loaded, seed: u64) -> serde_json::Value {
     serde_json::json!({
         "schema": 1,
@@ -164,14 +164,14 @@ fn heading(loaded: &Loaded, seed: u64) -> serde_json::Value {
     })
 }
 
-/// A line for programs.
+/// Formats a trace line as JSON.
 #[must_use]
 pub fn json(line: &Line) -> String {
-    // Strings and numbers can always be written.
+    // Serialization cannot fail: the line has only strings and numbers.
     escaped_json(&serde_json::to_string(line).unwrap_or_default()).into_owned()
 }
 
-/// A line for people: time in seconds, who, what.
+/// Formats a trace line as text: time in seconds, node, and event.
 fn text(line: &Line) -> String {
     let at = format!("{:>12.6}", line.at.as_secs_f64());
     let arrow = match line.what {
@@ -180,7 +180,7 @@ fn text(line: &Line) -> String {
         _ => "",
     };
     let peer = if line.peer.is_empty() { String::new() } else { format!("{arrow} {} ", line.peer) };
-    // What a handler asked for is set in below the event that called it.
+    // Indent a handler's effects under the event that invoked it.
     let indent = match line.what {
         "send" | "reply" | "arm" | "disarm" | "sync" | "mark" | "status" | "measure" | "halt" => "  ",
         _ => "",
@@ -189,7 +189,7 @@ fn text(line: &Line) -> String {
     told.trim_end().to_string()
 }
 
-/// The command that does this with a scenario: `run`, `replay`, and others that need no seed.
+/// Builds a shell command line that applies the subcommand `verb` to a scenario, with overrides and an optional seed.
 #[must_use]
 pub fn command(verb: &str, scenario: &str, overrides: &[String], seed: impl Into<Option<u64>>) -> String {
     let seed = seed.into().map_or_else(String::new, |seed| format!(" --seed {seed}"));

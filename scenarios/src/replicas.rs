@@ -1,8 +1,9 @@
-//! Looks at the replicas of a run from time to time, and writes down whether they were alike: in the record's measures
-//! `replica_behind` and `replica_versions` of each node and `replicas_unsettled`, and in its list of what was agreed.
+//! Samples replica state during a run and records whether the replicas agree. Results go into the record's per-node
+//! measures `replica_behind` and `replica_versions`, its measure `replicas_unsettled`, and its list of agreed values.
 //!
-//! A look changes nothing; it lies between two steps of the world. It costs time, so replicas are compared only at the end
-//! unless a check is about them. Later writes hide a lost one, so a run with faults also has a few looks at the objects held.
+//! Sampling happens between events and does not affect the run. It is slow, so replicas are compared only at the end
+//! unless a check needs more. Later writes can hide a lost write, so a run with faults also samples the stored objects
+//! a few times.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -22,31 +23,31 @@ use sim_core::world::{States, World};
 
 use crate::schema::{CheckSpec, Holdings, Look, Scenario};
 
-/// The time between two looks.
+/// Interval between replica comparisons.
 const EVERY: Span = Span::ms(10);
-/// At most this many looks at a run: of a long one, the time between them is longer.
+/// Maximum number of replica comparisons per run. Long runs use a longer interval.
 const LOOKS_MAX: u64 = 100_000;
 
-/// Number of looks for lost writes while faults are injected.
+/// Number of samples taken to detect lost writes while faults are injected.
 const LOOKS_FOR_LOSS: u64 = 32;
-/// These looks stop once they have stored one object for this many events, so that they cost a fraction of the run.
+/// Lost-write sampling may store one object per this many events, which keeps its cost a fraction of the run's.
 const EVENTS_PER_OBJECT: u64 = 20;
 
-/// What was seen.
+/// Samples the nodes' state during a run and accumulates the results for the record.
 #[derive(Default)]
 pub(crate) struct Looks {
-    /// Whether it looks while the run goes on too.
+    /// True to compare replicas periodically, and not only at the end.
     often: bool,
-    /// The instants of the looks for lost writes that lie ahead, the next one last.
+    /// Remaining times at which to sample for lost writes, latest first.
     ahead: Vec<Time>,
-    /// Shows other threads how far the run is.
+    /// Handle that reports the run's progress to other threads.
     pub(crate) pulse: Option<Arc<Pulse>>,
-    /// Whether the run lists the messages that its links lose or duplicate.
+    /// True if the run should list the messages that the network drops or duplicates.
     pub(crate) notes_messages: bool,
     behind: Vec<Measure>,
     versions: Vec<Measure>,
     unsettled: Vec<Measure>,
-    /// Looks that saw every object of the system.
+    /// Samples that captured every object in the system, with their times.
     complete: Vec<(Time, Held)>,
     backlog: Option<Vec<(Peer, i64)>>,
     open: SortedMap<Option<Key>, Agreed>,
@@ -54,26 +55,27 @@ pub(crate) struct Looks {
 }
 
 impl Looks {
-    /// For a scenario: at the end alone, unless a check asks for more.
+    /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has an `Agrees`
+    /// check.
     pub(crate) fn of(scenario: &Scenario) -> Looks {
         let is_asked = scenario.judged().any(|check| matches!(check, CheckSpec::Agrees(_)));
         let often = is_asked && scenario.model.get().facts().replicated;
         Looks { often, ahead: looks_for_loss(scenario), ..Looks::default() }
     }
 
-    /// The same for a run that lists what its links do to single messages.
+    /// Enables listing the messages that the network drops or duplicates.
     pub(crate) fn noting(mut self) -> Looks {
         self.notes_messages = true;
         self
     }
 
-    /// The same for a run that others follow.
+    /// Attaches a handle that reports progress to other threads.
     pub(crate) fn with_pulse(mut self, pulse: Option<Arc<Pulse>>) -> Looks {
         self.pulse = pulse;
         self
     }
 
-    /// Runs a world until an instant, and looks at it on the way.
+    /// Runs `world` until `end`, pausing to take each scheduled sample.
     pub(crate) fn drive<N: Machine>(
         &mut self,
         world: &mut World<N>,
@@ -109,12 +111,12 @@ impl Looks {
         }
     }
 
-    /// Keeps what the nodes held at the end of the run.
+    /// Stores the final sample, taken at the end of the run.
     fn finish(&mut self, at: Time, is_whole: bool, holdings: Holdings) {
         self.backlog = holdings.backlog;
         self.complete.extend(holdings.held.map(|held| (at, held)));
         if let Some(found) = holdings.replicas {
-            // Where all nodes are up and all they hold is alike, what is not there is held by none.
+            // If all nodes are up and agree, the agreed objects are the complete state: no node stores any other.
             if is_whole && found.unsettled == 0 {
                 self.complete.push((at, found.agreed.clone()));
             }
@@ -150,7 +152,8 @@ impl Looks {
         self.over.extend(before.into_values());
     }
 
-    /// Adds what the complete looks saw, with the objects that clients had written and that no replica held.
+    /// Adds the complete samples to the agreed values. A key that clients wrote but that no replica stored is recorded
+    /// as empty.
     fn add_complete(&mut self, record: &Record) {
         if self.complete.is_empty() {
             return;
@@ -174,7 +177,7 @@ impl Looks {
         }
     }
 
-    /// Puts what was seen into the record.
+    /// Writes the sampled results into the record.
     pub(crate) fn keep(mut self, record: &mut Record) {
         self.add_complete(record);
         if let Some(jobs) = self.backlog {
@@ -196,8 +199,9 @@ impl Looks {
     }
 }
 
-/// The instants of the looks for lost writes, the last one first: evenly spaced while faults are injected, when they heal, and
-/// at doubling intervals afterwards. They do not depend on the time to settle, so a longer run sees all that a shorter one sees.
+/// Returns the times at which to sample for lost writes, latest first. Samples are evenly spaced during faults, taken
+/// when faults heal, and then at doubling intervals. The times do not depend on the recovery period, so a longer run
+/// takes every sample that a shorter run takes.
 fn looks_for_loss(scenario: &Scenario) -> Vec<Time> {
     let schedule = scenario.run.schedule();
     let mut looks = vec![schedule.heal_at];
@@ -207,18 +211,19 @@ fn looks_for_loss(scenario: &Scenario) -> Vec<Time> {
         let later = std::iter::successors(Some(step), |wait| wait.checked_mul(2));
         looks.extend(later.map(|wait| schedule.heal_at.saturating_add(Span(wait))));
     }
-    // Once clients have stopped, no write hides a loss from the final look.
+    // After clients stop, no write can hide a loss from the final sample.
     looks.retain(|at| *at < schedule.stop_at);
     looks.sort_unstable();
     looks.into_iter().rev().map(|at| Time::ZERO + at).collect()
 }
 
-/// What the nodes of a model hold together.
+/// Collects the state that `look` requests from all live nodes.
 pub(crate) fn holdings<M: Model>(states: States<'_, M::Node>, at: Time, look: Look) -> Holdings {
     let nodes: Vec<(Peer, &M::Node)> = states.live().collect_vec();
     let is_whole = nodes.len() == states.len();
     let replicas = if M::REPLICATED && look != Look::Held { M::replicas(&nodes, at) } else { None };
-    // A replica that is down may hold anything, and replicas that agree have told all.
+    // Skip the stored objects if a replica is down, since it may store anything, or if the replicas agree, since that
+    // already gives the full state.
     let is_unsettled = replicas.as_ref().is_none_or(|found| found.unsettled > 0);
     let needs_held = look != Look::Replicas && (!M::REPLICATED || is_whole && is_unsettled);
     Holdings {
@@ -228,7 +233,7 @@ pub(crate) fn holdings<M: Model>(states: States<'_, M::Node>, at: Time, look: Lo
     }
 }
 
-/// Whether all nodes are up.
+/// Returns whether all nodes are up.
 fn is_whole<N: Machine>(world: &World<N>) -> bool {
     world.states().live().count() == world.states().len()
 }

@@ -1,4 +1,4 @@
-//! One run: scenario and seed in, outcome out.
+//! Runs one scenario with one seed and evaluates its checks and metrics.
 
 use std::sync::Arc;
 
@@ -28,28 +28,28 @@ pub use sim_core::fault::WITHOUT_TARGET;
 pub use sim_core::history::History;
 pub use sim_core::record::{Injection, Record};
 
-/// What to do besides running.
+/// Options for a single run.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RunOptions {
-    /// Leave the checks out; for timing the engine alone.
+    /// Skips the checks, to benchmark the engine alone.
     pub unchecked: bool,
 }
 
-/// What a run came to.
+/// The result of a run: its record, check results and metrics.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// What the run left.
+    /// Everything recorded during the run.
     pub record: Record,
-    /// What each check said, in the scenario's order.
+    /// Result of each check, in scenario order.
     pub checks: Vec<CheckResult>,
     /// The metrics, by name.
     pub metrics: Metrics,
-    /// Whether the checks said what the scenario expects of a single run.
+    /// True if the verdicts match what the scenario expects of a single run.
     pub as_expected: bool,
 }
 
 impl Outcome {
-    /// That this run passes the check with which most seeds are expected to fail, in words.
+    /// Returns a note if this run passed a check that the scenario expects most seeds to fail.
     #[must_use]
     pub fn seldom_passed(&self, loaded: &Loaded) -> Option<String> {
         let Expect::Violates { check, share: (least, most) } = &loaded.scenario.expect else { return None };
@@ -65,7 +65,7 @@ impl Outcome {
             return Outcome::of_panic(loaded, record, &panic);
         }
         if let Some(limit) = limits::reached(scenario, &record) {
-            // Half a run proves nothing, and its metrics are those of another length.
+            // A partial run proves nothing, and its metrics are not comparable with those of full runs.
             record = limits::ended(record);
             let mut checks = judge::undecided(scenario, "the run ended early, at a limit");
             checks.push(limit);
@@ -83,19 +83,20 @@ impl Outcome {
         Outcome { record, checks, metrics: Metrics::default(), as_expected: false }
     }
 
-    /// `pass`, `fail` or `unknown`: the worst of the checks.
+    /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
         judge::worst(&self.checks)
     }
 
-    /// The operation that a failed check's story ends with, by its `invoked_index`.
+    /// Returns the `invoked_index` of the last operation in a failed check's witness.
     #[must_use]
     pub fn blamed(&self) -> Option<u64> {
         self.told().last()
     }
 
-    /// The operations of the first failed check whose story has any, by their `invoked_index`; it ends with the last.
+    /// Returns the `invoked_index` of each operation in the first non-empty witness of a failed check. The offending
+    /// operation is last.
     pub(crate) fn told(&self) -> impl Iterator<Item = u64> {
         let mut stories = self.checks.iter().filter_map(|check| match &check.verdict {
             checks::verdict::Verdict::Fail(witness) => Some(witness.entries.as_slice()),
@@ -106,7 +107,7 @@ impl Outcome {
         story.iter().filter_map(|place| Some(entries.get(*place)?.invoked_index))
     }
 
-    /// All keys of which a check by keys is violated, where there are several and its witness shows one.
+    /// Lists all keys that violate linearizability, if there are several. The witness shows only one key.
     #[must_use]
     pub fn violated_keys(&self, loaded: &Loaded) -> Option<String> {
         let failed =
@@ -115,7 +116,8 @@ impl Outcome {
         judge::violated_keys(&loaded.scenario.clients, &self.record)
     }
 
-    /// The changes that did not apply, each with the reason: the scenario has become another one since.
+    /// Returns a message for each of the scenario's `changes` that never took effect, usually because the scenario was
+    /// edited after the change was recorded.
     #[must_use]
     pub fn unapplied(&self, loaded: &Loaded) -> Vec<String> {
         let Scenario { faults, changes, .. } = &loaded.scenario;
@@ -150,22 +152,22 @@ impl Outcome {
         missing.map(line).collect_vec()
     }
 
-    /// The fault lines that never struck, in words.
+    /// Returns a message for each fault that was never injected.
     #[must_use]
     pub fn idle_faults(&self, loaded: &Loaded) -> Vec<String> {
         let struck = |place: usize| self.record.faults.iter().any(|fault| fault.line == place);
         let idle = (0..loaded.scenario.faults.len()).filter(|place| !struck(*place));
-        idle.map(|place| format!("faults[{place}] never struck")).collect_vec()
+        idle.map(|place| format!("faults[{place}] was never injected")).collect_vec()
     }
 
-    /// The marks that a scenario's `Sometimes` wants and that this run never made.
+    /// Returns the marks named by `Sometimes` checks that did not occur in this run.
     #[must_use]
     pub fn never_fired(&self) -> Vec<&str> {
         let unseen = self.checks.iter().filter(|check| check.verdict.word() == "unknown");
         unseen.filter_map(|check| check.name.strip_prefix("sometimes ")).collect_vec()
     }
 
-    /// The document that `run --json` prints.
+    /// Returns the JSON document that `run --json` prints.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let record = &self.record;
@@ -210,7 +212,7 @@ impl Outcome {
     }
 }
 
-/// A check's result in JSON; a violation with its witness.
+/// Encodes a check result as JSON, including the witness of a failure.
 pub(crate) fn check_json(check: &CheckResult) -> Value {
     let mut value = json!({ "name": check.name, "verdict": check.verdict.word(), "detail": check.detail });
     if let checks::verdict::Verdict::Fail(witness) = &check.verdict {
@@ -225,14 +227,15 @@ pub(crate) fn check_json(check: &CheckResult) -> Value {
     value
 }
 
-/// By name, so that the order in which marks were first made does not show.
+/// Sorts marks by name, so that output does not depend on the order of their first occurrence.
 pub(crate) fn sorted(marks: &indexmap::IndexMap<String, u64>) -> indexmap::IndexMap<String, u64> {
     let mut marks = marks.clone();
     marks.sort_unstable_keys();
     marks
 }
 
-/// Runs a scenario once. A panic in the model unwinds, unless the scenario is that of a capsule: see [`attempt`].
+/// Runs a scenario once. A panic in the model propagates, unless the scenario came from a capsule. Use [`attempt`] to
+/// catch panics.
 #[must_use]
 pub fn run(loaded: &Loaded, seed: u64, options: &RunOptions) -> Outcome {
     Outcome::of(loaded, record(loaded, seed, None), options)
@@ -244,8 +247,10 @@ pub fn attempt(loaded: &Loaded, seed: u64) -> Outcome {
     or_panic(loaded, seed, || run(loaded, seed, &RunOptions::default()))
 }
 
-/// The outcome of `run`, or else that of its panic. Only a second run finds the node and the time, so runs without a panic pay
-/// nothing. The panic counts even if it was in a check, or if the second run does not repeat it.
+/// Calls `run` and converts a panic into a failed outcome.
+///
+/// A second run finds the panic's node and time, so runs without a panic pay nothing. The panic counts even if it
+/// occurred in a check or the second run does not reproduce it.
 fn or_panic(loaded: &Loaded, seed: u64, run: impl FnOnce() -> Outcome) -> Outcome {
     catch(run).unwrap_or_else(|panic| {
         let record = catch(|| until_panic(loaded, seed)).unwrap_or_default();
@@ -257,28 +262,28 @@ fn until_panic(loaded: &Loaded, seed: u64) -> Record {
     drive::drive_until_panic(&loaded.scenario, loaded.scenario.model.get(), seed, Time::NEVER, None)
 }
 
-/// Whether a panic is a result of this scenario's runs. A capsule may have been stored for its panic.
+/// Returns whether to report panics as results. True for capsules, which may have been saved to reproduce a panic.
 pub(crate) fn reports_panics(loaded: &Loaded) -> bool {
     loaded.seed.is_some()
 }
 
-/// Runs a scenario once; `pulse` shows other threads how far it is.
+/// Runs a scenario once, reporting progress to other threads through `pulse`.
 #[must_use]
 pub fn run_with_pulse(loaded: &Loaded, seed: u64, options: &RunOptions, pulse: &Arc<Pulse>) -> Outcome {
     Outcome::of(loaded, record(loaded, seed, Some(pulse)), options)
 }
 
-/// The part of a run that was there when a pulse's holder ended it.
+/// The completed portion of a run that was interrupted through its progress handle.
 #[derive(Clone, Debug)]
 pub struct Part {
-    /// The scenario with a limit of events: a run of it ends at the same event on any machine.
+    /// The scenario with an event limit that stops at the same event on any machine.
     pub loaded: Loaded,
-    /// What such a run comes to.
+    /// Outcome of the run up to the interruption.
     pub outcome: Outcome,
 }
 
-/// The same as [`run_with_pulse`], and the part of a run that the pulse's holder ended. The outcome has nothing of it, for it
-/// would be another on each machine.
+/// Like [`run_with_pulse`], but also returns the partial run if it was interrupted. The main outcome omits the partial
+/// data, which would differ between machines.
 #[must_use]
 pub fn run_in_part(
     loaded: &Loaded,
@@ -316,12 +321,12 @@ fn record(loaded: &Loaded, seed: u64, pulse: Option<&Arc<Pulse>>) -> Record {
     named(loaded, record)
 }
 
-/// The record of a run with the scenario's name.
+/// Sets the scenario's name and hash in a record.
 pub(crate) fn named(loaded: &Loaded, record: Record) -> Record {
     Record { scenario: loaded.name.clone(), scenario_hash: loaded.hash.clone(), ..record }
 }
 
-/// The same as [`attempt`], under an observer.
+/// Like [`attempt`], but with an observer.
 pub(crate) fn run_watched(loaded: &Loaded, seed: u64, observer: &mut dyn Watcher<AnyNode>) -> Outcome {
     let scenario = &loaded.scenario;
     or_panic(loaded, seed, || {
@@ -330,7 +335,8 @@ pub(crate) fn run_watched(loaded: &Loaded, seed: u64, observer: &mut dyn Watcher
     })
 }
 
-/// Runs a scenario once without judging it; answers the messages that its links lost or duplicated too.
+/// Runs a scenario without evaluating its checks. Returns the record and the messages that the network dropped or
+/// duplicated.
 pub(crate) fn run_noting(loaded: &Loaded, seed: u64) -> (Record, Vec<Change>) {
     let (scenario, mut looks) = (&loaded.scenario, Looks::of(&loaded.scenario).noting());
     let (world, _) =

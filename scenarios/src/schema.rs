@@ -1,8 +1,7 @@
-//! Types of a scenario file.
+//! The types that make up a scenario file.
 //!
-//! The engine's own types (links, clients, fault lines, distributions) appear here as they are, so a fault added to the
-//! engine is available in files at once. [`crate::text`] reads the files; `assemble` checks that the parts fit
-//! together.
+//! The engine's types (links, clients, faults, distributions) are used directly, so a new engine fault is immediately
+//! available in files. [`crate::text`] parses the files, and `assemble` validates that their parts are consistent.
 
 mod check;
 mod check_text;
@@ -40,13 +39,12 @@ pub struct Scenario {
     #[serde(alias = "description")]
     #[describe(prefer_alias)]
     pub about: String,
-    /// Subjects under which `squall list scenarios --tag` finds the scenario, such as `bug`. Tags change no run. Default:
-    /// none.
+    /// Tags for `squall list scenarios --tag`, such as `bug`. They do not affect runs. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
     /// Model that runs on the nodes, with its settings.
     pub model: ModelSpec,
-    /// Machines of the cluster. Default: as many as a graph of services needs.
+    /// Machines of the cluster. Default: as many as the service graph needs.
     #[serde(default)]
     pub cluster: ClusterSpec,
     /// Network between nodes and clients.
@@ -57,7 +55,7 @@ pub struct Scenario {
     /// Faults to inject. Default: none.
     #[serde(default)]
     pub faults: Vec<PlannedFault>,
-    /// Changes to single messages and to the random draws of single entities. Default: none.
+    /// Targeted changes to the run, such as dropping one message or reseeding one node. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "interventions")]
     #[describe(prefer_alias)]
     pub changes: Vec<Change>,
@@ -65,7 +63,7 @@ pub struct Scenario {
     pub run: RunSpec,
     /// Checks to evaluate.
     pub checks: Vec<CheckSpec>,
-    /// Checks of what the scenario demonstrates as written. A run with changed settings (`--set`) skips them. Default:
+    /// Checks that apply only to the unmodified scenario. A run with changed settings (`--set`) skips them. Default:
     /// none.
     #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "demonstrates")]
     #[describe(prefer_alias)]
@@ -85,7 +83,7 @@ pub struct Scenario {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ClusterSpec {
-    /// Number of nodes. Default: as many as a graph of services needs; other models need the number.
+    /// Number of nodes. Default: as many as the service graph needs; other models require a value.
     #[serde(default)]
     #[describe(size)]
     pub nodes: u32,
@@ -98,10 +96,10 @@ pub struct ClusterSpec {
     /// Clock error. Default: perfect clocks.
     #[serde(default)]
     pub clock: ClockConfig,
-    /// Zones of the nodes, assigned in turn. Default: all zones of the topology.
+    /// Zones of the nodes, assigned round-robin. Default: all zones of the topology.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
-    /// Nodes with settings of their own. Default: all nodes have those of `model`.
+    /// Nodes that run with different model settings. Default: all nodes use `model`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<Version>,
     /// Prices, for the metric `cost`. Default: none.
@@ -113,7 +111,7 @@ pub struct ClusterSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Prices {
-    /// Price of a node for an hour, whether it is up or not. Default: 0.
+    /// Price per node-hour, whether the node is up or not. Default: 0.
     pub node_hour: f64,
     /// Price of a gigabyte that a node or client sends to another region. Default: 0.
     pub region_gigabyte: f64,
@@ -125,16 +123,16 @@ impl Default for ClusterSpec {
     }
 }
 
-/// Nodes with settings of their own. With `from` and faults that restart nodes, this is a rolling upgrade.
+/// Nodes that run with different model settings. Combine `from` with restart faults to model a rolling upgrade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Version {
     /// Names of the nodes.
     pub nodes: Vec<String>,
-    /// Time from which a node has these settings when it boots. Default: 0.
+    /// Time from which a booting node uses these settings. Default: 0.
     #[serde(default)]
     pub from: Span,
-    /// The model with its other settings: `Raft(pre_vote: true)`.
+    /// The model with the settings for these nodes: `Raft(pre_vote: true)`.
     pub model: ModelSpec,
 }
 
@@ -148,7 +146,7 @@ pub struct NetworkSpec {
     /// Zones and regions, with the distances between them. Default: none, so `link` applies everywhere.
     #[serde(default)]
     pub topology: Option<Topology>,
-    /// Random stream that decides the fate of each message. Default: `PerLink`.
+    /// Scope of the random streams that decide each message's latency and loss. Default: `PerLink`.
     #[serde(default, alias = "rng_scope")]
     #[describe(prefer_alias)]
     pub draws: Draws,
@@ -158,27 +156,28 @@ pub struct NetworkSpec {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct RunSpec {
-    /// Length of the fault phase. Clients issue operations and faults strike; at its end all faults heal.
+    /// Length of the fault phase, in which clients issue operations and faults are injected. All faults heal at its
+    /// end.
     pub duration: Span,
     /// Recovery time after all faults have healed. Clients still issue operations. Default: 0.
     #[serde(default, alias = "recovery")]
     #[describe(prefer_alias)]
     pub settle: Span,
-    /// Length of the quiet period after recovery. Clients still issue operations, and `Live` judges these. Default: 0.
+    /// Length of the quiet period after recovery. Clients still issue operations, which `Live` checks. Default: 0.
     #[serde(default, rename = "quiet_period", alias = "calm")]
     pub calm: Span,
     /// Time for pending operations to complete. Clients issue no new ones. Default: 0.
     #[serde(default)]
     pub drain: Span,
-    /// Event that ends the run early, for studies of how long something takes. Default: none.
+    /// Event that ends the run early, to measure how long something takes. Default: none.
     #[serde(default)]
     pub stop: Option<Stop>,
-    /// Limits on the run's work. A run that reaches one ends as `unknown`.
+    /// Resource limits. A run that hits a limit ends with the verdict `unknown`.
     #[serde(default, skip_serializing_if = "LimitsSpec::is_default")]
     pub limits: LimitsSpec,
 }
 
-/// Limits on the work of a run.
+/// Resource limits of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LimitsSpec {
@@ -230,13 +229,13 @@ pub enum CheckSpec {
     Agrees(Span),
     /// Acknowledged writes are present this long after a key's last write: nothing lost, nothing resurrected.
     Durable(Span),
-    /// No lost updates: this long after a key's last write, each acknowledged write is present, or one that knew of it.
-    /// A write knows everything that its session read and wrote before.
+    /// No lost updates: this long after a key's last write, each acknowledged write is present or superseded by a
+    /// causally later write. A write causally follows everything that its session read and wrote before.
     #[serde(alias = "NoLostUpdates")]
     #[describe(prefer_alias)]
     Updates(Span),
-    /// Delivery of the records that clients append to logs: each acknowledged record is there, no record is there twice,
-    /// and their order agrees with real time. Reads may be stale.
+    /// Log delivery: every acknowledged record is in the log, no record appears twice, and their order agrees with real
+    /// time. Reads may be stale.
     Delivery {
         /// Time after the last append to a log from which reads must return every acknowledged record.
         after: Span,
@@ -244,18 +243,18 @@ pub enum CheckSpec {
         /// replies. Default: false.
         #[serde(default)]
         pipelined: bool,
-        /// Time for which a log must keep a record. Default: without end.
+        /// Time for which a log must retain a record. Default: forever.
         #[serde(default)]
         retention: Option<Span>,
-        /// Number of records that a partition must keep, the newest. Default: all.
+        /// Number of newest records that a partition must retain. Default: all.
         #[serde(default)]
         retention_records: Option<usize>,
         /// Whether a log must keep only the latest record of each key. Default: false.
         #[serde(default)]
         compacted: bool,
     },
-    /// Effects of consumer groups: each record that clients append takes effect exactly once in each group, and records
-    /// of a key take effect in their order.
+    /// Exactly-once consumption: each appended record takes effect once in each consumer group, and records with the
+    /// same key take effect in order.
     Consumed {
         /// Time after its acknowledgement, and after the last fault, within which a record must take effect.
         after: Span,
@@ -266,12 +265,11 @@ pub enum CheckSpec {
         #[serde(default)]
         may_lose: bool,
     },
-    /// Effects of operations, as for tasks of a queue and for transactions over several services. A read returns the
-    /// values whose effects stand in one place, and its key is the number of the place. In the end, the effect of an
-    /// acknowledged operation is in all places, and once; that of a failed one is in none; and that of one with an
-    /// unknown outcome is in all places or in none.
+    /// Atomic effects, as for queued tasks or transactions across services. A read's key selects a location, and the
+    /// read returns the effects applied there. In the end, an acknowledged operation is applied exactly once in every
+    /// location, a failed operation in none, and an operation with an unknown outcome in all or none.
     Effects {
-        /// Time after the last operation and the last fault from which reads are judged.
+        /// Time after the last operation and the last fault from which reads are checked.
         after: Span,
         /// Whether an operation may take effect several times. Default: false.
         #[serde(default, alias = "may_repeat")]
@@ -307,15 +305,15 @@ pub enum CheckSpec {
         #[serde(default, alias = "degraded_counts_as_failure")]
         #[describe(prefer_alias)]
         full: bool,
-        /// Period of the error budget, of which the run is a part: `30d`. Default: the run.
+        /// Period that the error budget covers, which may exceed the run: `30d`. Default: the run.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         period: Option<Span>,
     },
-    /// Success rate of the operations issued in one part of the run, between two bounds.
+    /// The success rate of the operations issued in a time window lies between two bounds.
     Share {
-        /// Start of the part.
+        /// Start of the window.
         from: Span,
-        /// End of the part.
+        /// End of the window.
         until: Span,
         /// Minimum success rate.
         #[serde(alias = "min")]
@@ -336,10 +334,9 @@ pub enum CheckSpec {
     Steady(u32),
     /// Every run records this mark at least once.
     Reaches(String),
-    /// At least one run of an exploration records this mark. A run without it is no violation, but does not exercise
-    /// the check.
+    /// At least one run of an exploration records this mark. A single run without the mark is not a violation.
     Sometimes(String),
-    /// A check of another crate. A file names it as the built-in ones: `Decided(within: "2s")`.
+    /// A custom check from another crate. Files name it like a built-in check: `Decided(within: "2s")`.
     #[serde(skip)]
     Own(OwnCheck),
 }
@@ -369,7 +366,7 @@ pub(crate) fn plain_link() -> LinkConfig {
 }
 
 impl CheckSpec {
-    /// Whether the check judges a share, a length or a metric over all operations.
+    /// Returns whether the check bounds an aggregate over all operations: a success rate, a duration or a metric.
     pub(crate) fn is_figure(&self) -> bool {
         matches!(
             self,
@@ -383,7 +380,7 @@ impl CheckSpec {
         )
     }
 
-    /// Name of the check in results and in `expect`.
+    /// Returns the check's name, as used in results and in `expect`.
     #[must_use]
     pub fn name(&self) -> String {
         match self {
@@ -418,19 +415,19 @@ impl CheckSpec {
 }
 
 impl Scenario {
-    /// The checks that judge a run.
+    /// Returns all checks to evaluate: `checks`, then `shows`.
     pub fn judged(&self) -> impl Iterator<Item = &CheckSpec> {
         self.checks.iter().chain(&self.shows)
     }
 
-    /// The same, each with its place in the file.
+    /// Returns all checks to evaluate, each with its path in the file, such as `checks[0]`.
     pub(crate) fn placed_checks(&self) -> impl Iterator<Item = (String, &CheckSpec)> {
         let places = |list: &'static str, count| (0..count).map(move |i| format!("{list}[{i}]"));
         let places = places("checks", self.checks.len()).chain(places("shows", self.shows.len()));
         places.zip(self.judged())
     }
 
-    /// The identities of the fault lines: their own, or their places.
+    /// Returns each fault's id: its explicit id, or else its index.
     #[must_use]
     pub fn fault_ids(&self) -> Vec<u32> {
         identities(&self.faults)
@@ -457,7 +454,7 @@ impl Scenario {
 }
 
 impl ClusterSpec {
-    /// The machines as a model sees them.
+    /// Converts the settings to the `Cluster` that models receive.
     #[must_use]
     pub fn machines(&self) -> Cluster {
         Cluster {
@@ -471,7 +468,7 @@ impl ClusterSpec {
 }
 
 impl NetworkSpec {
-    /// The network in the engine's form.
+    /// Converts the settings to the engine's `NetworkConfig`.
     #[must_use]
     pub fn config(&self) -> NetworkConfig {
         NetworkConfig { link: self.link.clone(), topology: self.topology.clone(), draws: self.draws }
@@ -485,7 +482,7 @@ impl LimitsSpec {
 }
 
 impl RunSpec {
-    /// Times at which faults heal, clients stop and the run ends.
+    /// Returns the times at which faults heal, clients stop and the run ends.
     #[must_use]
     pub fn schedule(&self) -> Schedule {
         let stop_at = self.duration + self.settle + self.calm;
@@ -493,7 +490,7 @@ impl RunSpec {
     }
 }
 
-/// The share of everything.
+/// Serde default of 100%.
 fn all() -> Ratio {
     Ratio::ONE
 }

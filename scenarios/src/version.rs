@@ -1,4 +1,4 @@
-//! Which program made something: only what one build has made may stand in for each other.
+//! Identifies the current build. Results can be reused or merged only if the same build produced them.
 
 use std::sync::LazyLock;
 use std::{env, fs, process};
@@ -7,25 +7,27 @@ use sim_core::fingerprint::content;
 
 use crate::schema::registry;
 
-/// The version that users are told.
+/// The version shown to users.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The version and a hash of the sources that decide what a run is (see this crate's `build.rs`).
+/// The version plus a hash of the sources that affect run results (see this crate's `build.rs`).
 const SOURCES: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SQUALL_SOURCES"));
 
-/// The identity of finished worlds in a log, and of shards. Two builds of one version may differ in a model; a program with
-/// models of its own is identified by its bytes, because their sources are not known here.
+/// Returns the build ID stored in run logs and shards.
+///
+/// The version is not enough, because two builds of one version may differ in a model. A program with custom models is
+/// identified by a hash of its executable, because their sources are unknown here.
 #[must_use]
 pub fn build() -> &'static str {
     static OWN: LazyLock<String> = LazyLock::new(|| match env::current_exe().and_then(fs::read) {
         Ok(program) => format!("{SOURCES}.{:016x}", content(&program)),
-        // Nothing can be said of it, so it is like no other.
+        // The executable is unreadable, so use the process ID to avoid matching another build.
         Err(_) => format!("{SOURCES}.{}", process::id()),
     });
     if registry::is_extended() { &OWN } else { SOURCES }
 }
 
-/// How this program is called in the commands that it prints: a crate with models of its own is run by Cargo.
+/// Returns the program name for printed commands: `squall`, or `cargo run --` in a crate with custom models.
 #[must_use]
 pub fn program() -> &'static str {
     if registry::is_extended() { "cargo run --" } else { "squall" }

@@ -1,4 +1,4 @@
-//! Nodes with settings of their own: mixed versions, and upgrades that take effect when a node boots again.
+//! Per-node model settings: mixed-version clusters, and upgrades that take effect at a node's next boot.
 
 use sim_core::any::AnyConfig;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -7,7 +7,7 @@ use sim_core::world::{ConfigError, NodeGroup};
 
 use crate::schema::{AnyModel, Scenario, Wrong};
 
-/// The nodes of a scenario, each with the settings of its versions.
+/// Returns the scenario's node groups with `cluster.versions` applied.
 pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup<AnyConfig>> {
     let machines = scenario.cluster.machines();
     let base = model.groups(&machines);
@@ -17,7 +17,7 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
     }
     let names = scenario.world(base.clone(), 0).names();
     let mut nodes = singles(base, &names.places);
-    // The latest that has begun applies, whatever the order of the lines.
+    // Sort by start time so that the most recent version wins, regardless of order in the file.
     let mut versions = versions.iter().collect_vec();
     versions.order_by_key(|version| version.from);
     for version in versions {
@@ -32,7 +32,7 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
     nodes
 }
 
-/// The same nodes, each in a group of its own.
+/// Splits the groups into one group per node.
 fn singles(groups: Vec<NodeGroup<AnyConfig>>, places: &[String]) -> Vec<NodeGroup<AnyConfig>> {
     let each = groups.into_iter().flat_map(|group| (0..group.count).map(move |_| group.clone()));
     let single = |(place, group): (usize, NodeGroup<AnyConfig>)| NodeGroup {
@@ -43,7 +43,7 @@ fn singles(groups: Vec<NodeGroup<AnyConfig>>, places: &[String]) -> Vec<NodeGrou
     each.enumerate().map(single).collect_vec()
 }
 
-/// Whether the versions fit the scenario.
+/// Checks that each entry of `cluster.versions` names existing nodes and has valid settings for the scenario's model.
 pub(crate) fn validate(scenario: &Scenario) -> Result<(), Wrong> {
     if scenario.cluster.versions.is_empty() {
         return Ok(());
@@ -56,7 +56,7 @@ pub(crate) fn validate(scenario: &Scenario) -> Result<(), Wrong> {
             Err(Wrong { error: ConfigError { path, message }, names: names.to_vec() })
         };
         if version.nodes.is_empty() {
-            return wrong("nodes".into(), "a version without nodes is nobody's".into(), &known);
+            return wrong("nodes".into(), "a version requires at least one node".into(), &known);
         }
         if let Some(place) = version.nodes.iter().position(|name| !known.contains(name)) {
             let name = &version.nodes[place];
@@ -64,7 +64,7 @@ pub(crate) fn validate(scenario: &Scenario) -> Result<(), Wrong> {
         }
         if version.model.name() != scenario.model.name() {
             let own = scenario.model.name();
-            return wrong("model".into(), format!("all nodes run {own}; a version has other settings"), &[]);
+            return wrong("model".into(), format!("all nodes run {own}; a version can change the settings, but not the model"), &[]);
         }
         if let Err((field, message)) = version.model.get().validate(&machines) {
             return wrong(format!("model.{}.{field}", version.model.name()), message, &[]);

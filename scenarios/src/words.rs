@@ -1,15 +1,14 @@
-//! Whether the free words of a scenario are words that its model uses: roles, marks, kinds of messages. A word that no
-//! node ever says would strike nobody, or wait for ever, and nothing would tell.
+//! Checks that the roles, marks and message kinds named in a scenario exist in its model. Otherwise a misspelled name
+//! would silently match no node or wait forever.
 //!
-//! Not covered: names of nodes, zones and groups, which the engine checks, and of metrics, which are known
-//! only after a run.
+//! The engine checks the names of nodes, zones and groups. Metric names are known only after a run.
 
 use models::model::Words;
 use sim_core::fault::words::UnknownWord;
 
 use crate::schema::{CheckSpec, Scenario, Stop};
 
-/// Whether all of them are known to the model.
+/// Checks the names used in faults, the stop condition and checks against the model's vocabulary.
 pub(crate) fn validate(scenario: &Scenario, words: &Words) -> Result<(), UnknownWord> {
     words.check_fault_specs(&scenario.fault_specs())?;
     match &scenario.run.stop {

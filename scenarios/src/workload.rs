@@ -1,5 +1,5 @@
-//! Operations that a model does not support. A run with such operations does not test the workload as written, so it has
-//! an additional check whose verdict is unknown.
+//! Detects client operations that the model does not support. A run with such operations does not test the workload as
+//! written, so it gets an extra check with the verdict "unknown".
 
 use sim_core::client::ClientConfig;
 use sim_core::client::load::Load;
@@ -9,10 +9,10 @@ use sim_core::value::Value;
 
 use crate::schema::Scenario;
 
-/// The name of the additional check.
+/// Name of the check that reports unsupported operations.
 pub(crate) const CHECK: &str = "workload";
 
-/// One example of each kind of operation, with its name in scenario files.
+/// Returns one example of each operation kind.
 fn kinds() -> impl Iterator<Item = Ask> {
     Ask::PLAIN.into_iter().chain([Ask::TxnAppend { steps: 1 }, Ask::TxnWrite { steps: 1 }, Ask::Invoke(0)])
 }
@@ -26,7 +26,7 @@ fn name(ask: Ask) -> String {
     }
 }
 
-/// The kinds of operations that the clients of a group can issue.
+/// Returns the operation kinds that a client group can issue.
 fn issued(group: &ClientConfig) -> Vec<Ask> {
     let drawn = || group.mix.operations.iter().filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask);
     match &group.load {
@@ -39,7 +39,7 @@ fn issued(group: &ClientConfig) -> Vec<Ask> {
     }
 }
 
-/// One message for each client group that can issue operations that the model does not support.
+/// Returns an error message for each client group that can issue unsupported operations.
 pub(crate) fn unsupported(scenario: &Scenario) -> Vec<String> {
     let offers = |ask: &Ask| scenario.model.get().offers(&ask.call(Value::Nil, 0));
     let message = |(index, group): (usize, &ClientConfig)| {
@@ -64,7 +64,7 @@ pub(crate) fn unsupported(scenario: &Scenario) -> Vec<String> {
     scenario.clients.iter().enumerate().filter_map(message).collect()
 }
 
-/// The message for a run in which a client issued an unsupported operation.
+/// Returns an error message if a client actually issued an unsupported operation in this run.
 pub(crate) fn objection(scenario: &Scenario, history: &History) -> Option<String> {
     let why = unsupported(scenario).into_iter().next()?;
     let was_issued = history.entries.iter().any(|entry| !scenario.model.get().offers(&entry.operation.call));

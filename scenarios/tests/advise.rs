@@ -1,4 +1,5 @@
-//! Advice on an architecture: the file's errors, the choice by finished runs, and the candidates as files.
+//! Tests of `squall advise`: errors in the requirements file, the choice of architecture, and the exported candidate
+//! files.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -38,7 +39,8 @@ fn what_is_wrong_is_shown_in_place_with_the_nearest_name() {
     }
 }
 
-/// Runs of two architectures with 3 nodes whose figures are made up; all others miss everything.
+/// Returns the advice for made-up metrics of the named three-node architectures. All other candidates miss every
+/// requirement.
 fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
     let mut worlds = Worlds::default();
     for (candidate, (architecture, nodes)) in study.designs.iter().enumerate() {
@@ -117,13 +119,13 @@ fn simulated_candidates_show_what_their_protocols_promise() {
     assert!(study.designs.iter().all(|(architecture, _)| !architecture.products.is_empty()));
     assert!(advice.evidence[choice].misses.is_empty() && advice.labels[choice].ends_with("3 nodes"));
 
-    // The files say the same: their checks are the requirements.
+    // The exported files must agree with the advice, because their checks encode the requirements.
     let files = study.files().expect("files");
     assert_eq!(files.len(), study.designs.len() + 1);
     for ((name, text), own) in files.iter().skip(1).zip(&advice.evidence) {
         let loaded = Loaded::parse(name, text, &[]).unwrap_or_else(|why| panic!("{why}"));
         let is_good = run(&loaded, 1, &RunOptions::default()).as_expected;
-        // No run proves a guarantee, so one that held may be missing all the same.
+        // A passing run does not prove a consistency guarantee, so the advice may still list it as missing.
         let is_lucky = own.misses.iter().all(|(subject, ..)| *subject == Subject::Consistency);
         assert!(if is_good { is_lucky } else { !own.misses.is_empty() }, "{name}: {own:?}");
     }
@@ -141,11 +143,11 @@ fn regions_are_lost_and_cut_off_in_turn() {
     let lengths: Vec<_> = study.plan.candidates.iter().map(|own| own.loaded.scenario.run.duration).collect();
     assert!(lengths.windows(2).all(|pair| pair[0] == pair[1]), "costs of other lengths cannot be compared");
     let raft = study.designs.iter().position(|own| own.0.name == "Raft").expect("Raft");
-    // Each region is cut off and loses its power, and then each cannot reach the others.
+    // Three faults per region: isolation, power loss, and a partition from the other regions.
     assert_eq!(study.plan.candidates[raft].loaded.scenario.faults.len(), 9);
 }
 
-/// The advice on a file with one seed.
+/// The result of `squall advise` for one requirements file and one seed.
 struct Advised(Study, Advice, Worlds);
 
 impl Advised {
@@ -160,7 +162,7 @@ impl Advised {
         &self.1.evidence[self.1.labels.iter().position(|own| own == label).expect(label)]
     }
 
-    /// The recommendation, which the second reading must have confirmed.
+    /// Returns the recommended architecture, and asserts that the independent audit confirmed it.
     fn choice(&self) -> Option<&str> {
         let choice = self.1.choice?;
         assert!(

@@ -1,10 +1,11 @@
-//! The book says nothing that the program does not: every RON block of the page on the format is read, and what the
-//! page on checkers shows is what they say.
+//! Tests that the book matches the program: every RON block on the format page must parse, and the checker page must
+//! show real output.
 //!
-//! A block marked `ron` holds top-level fields, which replace those of [`BASE`]; one marked `ron,each=PATH` a value a
+//! A `ron` block contains top-level fields that replace those of [`BASE`]. A `ron,each=PATH` block has one value per
 //! line, each of which is set at that path. Whole scenarios are included from the library, which has its own tests.
 //!
-//! What the library's opening comments suggest can be typed, and the pages made of them have no broken link.
+//! The commands suggested in library header comments must also be valid, and the generated pages must have no broken
+//! links.
 
 #[path = "../examples/book/contents.rs"]
 mod contents;
@@ -32,7 +33,7 @@ use page::{Figure, Material};
 
 const PAGE: &str = include_str!("../../book/src/scenario-format.md");
 
-/// A scenario with everything in it that the fragments lean on.
+/// A base scenario that defines everything the book's fragments refer to.
 const BASE: &[(&str, &str)] = &[
     ("about", r#""a base for fragments""#),
     ("model", "Raft()"),
@@ -62,7 +63,7 @@ const BASE: &[(&str, &str)] = &[
     ("checks", "[Linearizable]"),
 ];
 
-/// The marks after `ron` and the text of every such block, in the page's order.
+/// Returns the attributes and text of each `ron` block, in page order.
 fn blocks() -> Vec<(&'static str, &'static str)> {
     let parts = PAGE.split("\n```ron").skip(1);
     let block = |part: &'static str| {
@@ -72,7 +73,7 @@ fn blocks() -> Vec<(&'static str, &'static str)> {
     parts.map(block).filter(|(_, text)| !text.contains("{{#include")).collect()
 }
 
-/// A scenario file with these top-level fields, and the base's for all others.
+/// Completes `fragment` into a scenario file, taking missing top-level fields from `BASE`.
 fn filled(fragment: &str) -> String {
     let given = |name: &str| fragment.lines().any(|line| line.starts_with(&format!("{name}: ")));
     let missing = BASE.iter().filter(|(name, _)| !given(name));
@@ -130,7 +131,7 @@ fn the_page_on_checkers_shows_what_they_say() {
     }
 }
 
-/// Why a suggestion of an opening comment cannot be typed.
+/// Returns the error that a change suggested in a header comment causes, if any.
 fn refused(name: &str, action: &Action) -> Option<String> {
     let takes = |name: &str, overrides: &[String]| load(name, overrides).err().map(|why| why.to_string());
     match action {

@@ -1,4 +1,4 @@
-//! Chain replication, Multi-Paxos, PBFT and Zab: published figures, and what the checks find.
+//! Tests of chain replication, Multi-Paxos, PBFT and Zab against published results and expected check verdicts.
 
 use scenarios::load;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -24,7 +24,7 @@ fn a_chain_takes_94_ms_for_an_update_and_7_ms_for_a_query() {
     }
 }
 
-/// The paper's comparison: 25 clients in closed loops. The slowest server bounds each system.
+/// Reproduces the paper's comparison with 25 closed-loop clients. The slowest server limits each system's throughput.
 #[test]
 fn a_chain_completes_more_than_a_primary_whatever_the_share_of_updates() {
     let throughput = |name: &str, operations: String| {
@@ -66,7 +66,8 @@ fn a_leader_that_ignores_accepted_proposals_overwrites_chosen_commands() {
     }
 }
 
-/// The verdicts of `linearizable` and `invariants`, and the share of operations that succeeded.
+/// Runs PBFT with the given Byzantine replicas. Returns the `linearizable` and `invariants` verdicts and the
+/// availability.
 fn with_liars(liars: &[(u32, &str)], seed: u64) -> (&'static str, &'static str, f64) {
     let liars: Vec<String> =
         liars.iter().map(|(replica, lie)| format!("(replica: {replica}, lie: {lie})")).collect();

@@ -1,4 +1,4 @@
-//! Workers that share the cores of their machine, against the theory of processor sharing.
+//! Tests of workers that share CPU cores against processor-sharing theory.
 
 use scenarios::Loaded;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -11,7 +11,7 @@ fn outcome(text: &str, set: &[&str]) -> Outcome {
     run(&loaded, 1, &RunOptions { unchecked: true })
 }
 
-/// One core that is busy for 70% of the time, and room for everybody.
+/// A scenario with one core at 70% utilisation and enough workers that no request queues.
 const SHARED: &str = r#"(
     about: "One core, shared",
     model: Service(
@@ -26,7 +26,7 @@ const SHARED: &str = r#"(
     checks: [],
 )"#;
 
-/// The mean response is the mean work divided by the idle share, whatever the distribution (Kleinrock II, §4.4).
+/// Mean response time is mean work / (1 − utilisation), for any distribution (Kleinrock II, §4.4).
 #[test]
 fn the_mean_response_depends_on_the_mean_work_alone() {
     for work in ["Exponential(mean: \"10ms\")", "Fixed(\"10ms\")", "Uniform(min: \"0\", max: \"20ms\")"] {
@@ -46,7 +46,7 @@ fn a_core_for_each_worker_is_as_none_stated() {
     assert!((shared - stated).abs() < 1e-3, "{shared} and {stated} ms");
 }
 
-/// A pool of more workers than the cores can serve makes all slower, and a processor that is slowed twice as much.
+/// More workers than cores slow every request down, and a fault that halves CPU speed doubles the latency again.
 #[test]
 fn switching_and_faults_cost_what_they_say() {
     let busy = [
@@ -56,7 +56,7 @@ fn switching_and_faults_cost_what_they_say() {
         "clients[0].count=48",
         "run.duration=20s",
     ];
-    // Six workers a core: each is served for a sixth of the time, less what switching takes.
+    // With six workers per core, each gets a sixth of the time, minus context switch overhead.
     let expected = 10.0 * 6.0 * (1.0 + 0.05 * 5.0);
     let plain = outcome(SHARED, &busy).metrics["latency_ms_p50"];
     assert!((plain / expected - 1.0).abs() < 0.02, "{plain} ms instead of {expected}");
@@ -65,7 +65,7 @@ fn switching_and_faults_cost_what_they_say() {
     assert!((slowed / (2.0 * expected) - 1.0).abs() < 0.02, "{slowed} ms instead of {}", 2.0 * expected);
 }
 
-/// Short and long work is slowed alike: a request of x takes x divided by the idle share (Kleinrock II, §4.4).
+/// Short and long requests slow down equally: work x takes x / (1 − utilisation) (Kleinrock II, §4.4).
 #[test]
 fn a_response_is_in_proportion_to_its_work() {
     let routes = "model.Service.users.calls=[(to: \"app\"), (to: \"app\", route: \"long\")]";

@@ -1,4 +1,4 @@
-//! Databases behind services: every kind answers, and survives what it should.
+//! Tests of databases embedded in service graphs: each kind serves requests and survives the faults it should.
 
 use scenarios::load;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -54,7 +54,8 @@ fn what_a_database_cannot_do_is_refused() {
     assert!(model.contains("1 to 2, the nodes besides the primary"), "{model}");
 }
 
-/// A database behind services that lost all disks says so, whatever its protocol; one that lost none does not.
+/// Wiping all disks of an embedded database must be reported as lost writes, for any protocol. Without the wipe, none
+/// are reported.
 #[test]
 fn a_shop_hears_of_the_orders_that_its_database_lost() {
     let wipe = "faults=[(when:At(\"20s\"),target:Nodes([\"orders0\",\"orders1\",\"orders2\"]),fault:Crash(Wipe),\

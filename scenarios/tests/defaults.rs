@@ -1,4 +1,4 @@
-//! A configuration built in code by its constructors equals one read from a file that leaves everything else out.
+//! Tests that constructors in code give the same defaults as a file that omits the optional fields.
 
 use indexmap::IndexMap;
 use models::quorum::Quorum;

@@ -1,4 +1,4 @@
-//! A model that is not a function of its inputs is caught, and the first event that differs is named.
+//! Tests that a nondeterministic model is detected and the first differing event is reported.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -12,10 +12,10 @@ use sim_core::peer::Peer;
 use sim_core::time::Span;
 use sim_core::world::NodeGroup;
 
-/// What leaks from one run into the next.
+/// Global state that leaks from one run into the next.
 static LEAK: AtomicU64 = AtomicU64::new(0);
 
-/// A ring whose third node, in its third life as a sender, puts a global counter into a message.
+/// A ring of nodes in which n2 puts a global counter into its third message.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 struct Leaky {
     leaks: bool,
@@ -68,7 +68,7 @@ fn a_leak_from_run_to_run_is_caught_and_named() {
     check_model(&loaded, &Leaky { leaks: false }, 1).expect("a deterministic model");
     let found = check_model(&loaded, &Leaky { leaks: true }, 1).expect_err("a leak");
     let second = found.second.as_deref().unwrap_or_default();
-    // The third message of n2 is the first event that differs: it is named with its receiver, sender and content.
+    // The first differing event is n2's third message. The report names its receiver, sender and content.
     assert!(second.contains("n0 gets a message: 1001 from n2"), "{found}");
     assert!(found.first.as_deref().is_some_and(|first| first.contains("n0 gets a message")), "{found}");
 }

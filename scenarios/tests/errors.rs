@@ -1,9 +1,9 @@
-//! What is wrong with a scenario is shown in place. The table below is wrong in as many ways as came to mind; the
-//! messages are in a snapshot, to be read in review.
+//! Tests of scenario error messages and their source positions. The tables below list invalid edits, and the resulting
+//! messages are kept in a snapshot for review.
 
 use scenarios::load::Loaded;
 
-/// A scenario in which everything is right; each line of the tables spoils one thing.
+/// A valid scenario. Each table entry below breaks one part of it.
 const GOOD: &str = r#"(
     about: "All is well",
     model: Solo(durable: true),
@@ -40,9 +40,9 @@ fn message(text: &str, overrides: &[&str]) -> String {
     }
 }
 
-/// (what is right, what is put in its place)
+/// Invalid edits of `GOOD`, as (original text, replacement).
 const SPOILED: &[(&str, &str)] = &[
-    // RON itself.
+    // Syntax errors.
     ("durable: true)", "durable: true"),
     ("nodes: 3,", "nodes 3,"),
     ("nodes: 3,", "nodes: 3 processor: (),"),
@@ -52,7 +52,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("\"All is well\"", "\"All \\q well\""),
     (")\n", ") )\n"),
     ("nodes: 3", "nodes: @3"),
-    // Names.
+    // Misspelled names.
     ("nodes: 3", "nods: 3"),
     ("Solo(", "Sol("),
     ("Solo(", "solo("),
@@ -62,7 +62,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("Read, 0.5", "Reed, 0.5"),
     ("Linearizable", "Linearisable"),
     ("Isolate", "\"Isolate\""),
-    // Types.
+    // Wrong types.
     ("nodes: 3", "nodes: three"),
     ("nodes: 3", "nodes: \"3\""),
     ("nodes: 3", "nodes: 3.5"),
@@ -83,7 +83,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("Loss(\"10%\")", "Loss"),
     ("Open(rate: \"50/s\")", "Open(\"50/s\")"),
     ("(latency: Uniform(min: \"1ms\", max: \"2ms\"))", "\"1ms\""),
-    // Missing.
+    // Missing fields.
     ("    about: \"All is well\",\n", ""),
     ("count: 2,", ""),
     ("(min: \"1ms\", max: \"2ms\")", "(min: \"1ms\")"),
@@ -103,10 +103,10 @@ const SPOILED: &[(&str, &str)] = &[
     ("(Read, 0.5)", "(Read, inf)"),
     ("(Read, 0.5)", "(Read, 1e999)"),
     ("(Read, 0.5)", "(Read, -0.5)"),
-    // Twice.
+    // Duplicate fields and keys.
     ("nodes: 3,", "nodes: 3, nodes: 4,"),
     ("\"west\": []", "\"west\": [], \"east\": []"),
-    // What does not fit together.
+    // Inconsistent settings.
     ("nodes: 3", "nodes: 0"),
     ("\"n0\"", "\"n7\""),
     ("Nodes([\"n0\"])", "Zone(\"eats\")"),
@@ -130,7 +130,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("Partition(shape: Isolate)", "Partition(shape: Isolate, only: \"repyl\")"),
 ];
 
-/// Overrides that are wrong, of the scenario in which everything is right.
+/// Invalid overrides of `GOOD`.
 const OVERRIDES: &[&str] = &[
     "cluster.nodes",
     "=5",
@@ -178,7 +178,7 @@ fn what_is_wrong_with_an_override_is_shown_in_it() {
     insta::assert_snapshot!("overrides", told);
 }
 
-/// Settings of a model that do not fit its cluster, by the scenario that they spoil.
+/// Model settings that do not fit the cluster, as (scenario, override).
 const MISFITS: &[(&str, &str)] = &[
     ("raft/healthy", "model.Raft.eligible=[0, 7]"),
     ("raft/healthy", "model.Raft.eligible=[]"),
@@ -219,7 +219,7 @@ fn overrides_reach_everything() {
     assert_eq!(set(&["faults[1].fault.Loss=20%"]), set(&["faults[1].fault=Loss(20%)"]));
     assert_eq!(set(&["faults=[]"]).faults.len(), 0);
     assert_eq!(set(&["faults[2]=(when: At(1s), fault: Restart)"]).faults.len(), 3);
-    // A list that is not there begins with its first item.
+    // Setting item 0 of a missing list creates the list.
     let healthy = |line: &str| scenarios::load("raft/healthy", &[line.to_string()]);
     let first = healthy("faults[0]=(when: At(\"1s\"), fault: Restart)").expect("sound");
     assert_eq!(first.scenario.faults.len(), 1);
@@ -250,17 +250,17 @@ fn layers_that_mean_nothing_to_a_client_are_refused_with_the_reason() {
         (
             "policies: [Hedge((after: Fixed(\"1ms\"), tied: true))],",
             "clients[0].policies[0]",
-            "only services tell",
+            "only for calls between services",
         ),
         ("policies: [Deadline(margin: \"1ms\")],", "clients[0].policies[0]", "none before it"),
-        ("policies: [Timeout(\"0s\")],", "clients[0].policies[0]", "a length above 0"),
+        ("policies: [Timeout(\"0s\")],", "clients[0].policies[0]", "must be above 0"),
         ("policies: [Timout(\"1s\")],", "clients[0].policies[0]", "did you mean `Timeout`?"),
         ("policies: [Bulkhead((places: 0))],", "clients[0].policies[0]", "at least 1"),
-        ("policies: [],", "clients[0]", "how long an answer is waited for"),
+        ("policies: [],", "clients[0]", "clients need a timeout"),
         (
             "policies: [Timeout(\"1s\")], retry: (timeout: \"1s\", attempts: 1),",
             "clients[0].policies",
-            "write one of the two",
+            "set only one of them",
         ),
     ] {
         let told = message(&GOOD.replace(patience, instead), &[]);

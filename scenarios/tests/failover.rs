@@ -1,5 +1,5 @@
-//! A primary with replicas, and workers with a lock: each mistake of the library is found, its fix holds, and a failover takes
-//! as long as the lease.
+//! Tests of the replication and lock service models. Each known bug in the library must be detected, its fix must pass,
+//! and failover must take about one lease period.
 
 use scenarios::run::{Outcome, RunOptions, run};
 use scenarios::{Loaded, load};
@@ -9,7 +9,7 @@ fn outcome(loaded: &Loaded, seed: u64) -> Outcome {
     run(loaded, seed, &RunOptions::default())
 }
 
-/// Names of the checks that fail on any of the first seeds.
+/// Returns the names of the checks that fail on any of seeds 1 to `seeds`.
 fn failing(name: &str, set: &[&str], seeds: u64) -> Vec<String> {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let loaded = load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -74,8 +74,8 @@ fn each_mistake_is_found_and_its_fix_holds() {
     }
 }
 
-/// A cluster of three databases with these settings, and faults that strike the primary from 20 s to 65 s. Readers with a
-/// single attempt stay with a node that does not answer.
+/// Returns a scenario with three databases and `faults` injected into the primary from 20 s to 65 s. With one attempt,
+/// readers stay with an unresponsive node.
 fn cluster(model: &str, attempts: u32, faults: &[&str], checks: &str) -> Loaded {
     let line =
         |fault| format!(r#"(when: At("20s"), target: Role("primary"), fault: {fault}, lasts: "45s"), "#);
@@ -100,7 +100,7 @@ fn cluster(model: &str, attempts: u32, faults: &[&str], checks: &str) -> Loaded 
     Loaded::parse("inline", &text, &[]).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// On how many of ten seeds a check fails.
+/// Returns how many of ten seeds fail a check.
 fn failures(loaded: &Loaded) -> usize {
     (1..=10).filter(|seed| outcome(loaded, *seed).verdict() == "fail").count()
 }
@@ -115,19 +115,19 @@ fn a_failover_takes_as_long_as_the_lease() {
         let next =
             outcome.record.statuses.iter().find(|status| status.role == "primary" && status.at > crash);
         let without = next.expect("another primary").at.since(crash);
-        // The last refresh was up to 10 s before the crash, and the lease lasts 30 s. Candidates wait 2 s for the dead one.
+        // The 30 s lease was last refreshed up to 10 s before the crash. Candidates then wait 2 s for the dead primary.
         assert!((Span::secs(22)..Span::secs(33)).contains(&without), "seed {seed}: {without}");
     }
 }
 
 #[test]
 fn only_a_watchdog_stops_a_primary_that_was_suspended() {
-    // As when a virtual machine is suspended: messages of the other nodes do not wait for it.
+    // Models a suspended virtual machine: messages sent to it are lost, not queued.
     let suspended = ["Pause", "Partition(shape: Isolate)"];
     let failing = |fencing: &str| {
         let model = format!("commit: Synchronous(), fencing: {fencing}");
         let mut loaded = cluster(&model, 1, &suspended, "[Linearizable]");
-        // One reader stays with each node. A sticky one would leave the primary before it resumes.
+        // Pin one reader to each node. A sticky reader would leave the primary before it resumes.
         loaded.scenario.clients[1].routing = sim_core::client::Routing::Own;
         failures(&loaded)
     };

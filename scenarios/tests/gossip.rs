@@ -1,8 +1,8 @@
-//! Published numbers of epidemic protocols, from the library's scenarios (../shared references: Demers et al. 1987).
+//! Tests of epidemic protocols against published results, mainly Demers et al. 1987 (see the references in ../shared).
 
 use scenarios::run::{RunOptions, run};
 
-/// The means of metrics over seeds, of a scenario with overrides.
+/// Runs scenario `name` with overrides and returns each metric's mean over the seeds.
 fn means<const N: usize>(name: &str, set: &[&str], seeds: u64, metrics: [&str; N]) -> [f64; N] {
     let set: Vec<String> = set.iter().map(|text| (*text).to_string()).collect();
     let loaded = scenarios::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
@@ -16,18 +16,20 @@ fn means<const N: usize>(name: &str, set: &[&str], seeds: u64, metrics: [&str; N
     sums.map(|sum| sum / seeds as f64)
 }
 
-/// Whether two numbers are within a share of each other.
+/// Asserts that `ours` is within the relative tolerance `share` of the published value.
 fn close(what: &str, ours: f64, theirs: f64, share: f64) {
     assert!((ours / theirs - 1.0).abs() <= share, "{what}: ours {ours:.4}, published {theirs}");
 }
 
-/// Enough cycles for every node to lose interest. Nodes that pull ask in every cycle, so longer runs only take longer.
+/// A duration long enough for every node to stop spreading. Pulling nodes poll in every cycle, so longer runs only cost
+/// time.
 const ROUNDS: &str = "run.duration=\"50s\"";
 
-/// A row of a table: k, the paper's residue, traffic, average and last round.
+/// A row of one of the paper's tables: k, residue, traffic, mean round and last round.
 type Row = (u32, f64, f64, f64, f64);
 
-/// Holds a row to the paper's: the tolerances are those of the references. Of the last round, one cycle more or less.
+/// Asserts that the results match a row of the paper, within the tolerances from the references. The last round may
+/// differ by one cycle.
 fn row_holds(name: &str, interest: &str, seeds: u64, (k, residue, traffic, _, last): Row) -> [f64; 4] {
     let interest = format!("model.Rumor.interest={interest}");
     let set = [interest.as_str(), ROUNDS];
@@ -51,7 +53,7 @@ fn blind_coins_push() {
     ];
     for row in table {
         let ours = row_holds("gossip/rumor-variants", &format!("Coin(k: {}.0)", row.0), 200, row);
-        // s = e^-m, the paper's law of push.
+        // The paper's relation for push: residue s = e^-m, where m is the traffic.
         close("residue against e^-traffic", libm::log(ours[0]), -ours[1], 0.03);
     }
 }
@@ -74,8 +76,8 @@ fn feedback_counters_push() {
     }
 }
 
-/// Table 3 of the paper: pull, feedback, counter that a useful cycle sets back. Of k = 3 it has four nodes in a million,
-/// of which sixty runs see none or one. Where hardly anybody is left out, the mean round is that of plain pull,
+/// Table 3 of the paper: pull, feedback, and a counter that resets after a useful cycle. For k = 3 the residue is four
+/// in a million, so sixty runs miss at most about one node. With a tiny residue, the mean round is that of plain pull,
 /// which is known exactly.
 #[test]
 fn feedback_counters_pull() {
@@ -84,7 +86,7 @@ fn feedback_counters_pull() {
         let seeds = if row.1 < 0.01 { 150 } else { 60 };
         let interest = format!("Counter(k: {}, resets: true)", row.0);
         let ours = row_holds("gossip/demers-table-3", &interest, seeds, row);
-        // Pull begins with a wait that varies by 1.33 rounds, whoever measures it.
+        // Pull starts with a random wait whose standard deviation is 1.33 rounds.
         let error = 3.0 * 1.33 / (seeds as f64).sqrt();
         assert!(
             row.0 == 1 || (ours[3] - exact).abs() < 0.05 + error,
@@ -103,8 +105,8 @@ fn feedback_counters_pull() {
     assert!((last - 14.0).abs() < 0.7, "t_last: ours {last}, published 14.0");
 }
 
-/// What a push with feedback and a counter comes to in a program that knows nothing of events: arrays and a loop over
-/// cycles. Answers residue, traffic, mean and last round.
+/// Simulates push with feedback and a counter in a plain loop, without the event engine. Returns residue, traffic, mean
+/// round and last round.
 fn plain_push(k: u32, seed: u64) -> [f64; 4] {
     const NODES: usize = 1000;
     let mut rng = sim_core::random::Rng::from_key(seed);
@@ -136,8 +138,8 @@ fn plain_push(k: u32, seed: u64) -> [f64; 4] {
     [1.0 - count / NODES as f64, f64::from(sent) / NODES as f64, those.iter().sum::<f64>() / count, last]
 }
 
-/// The engine's cycles are the plain loop's. The mean round is where the paper's tables of push (t_ave, 12.1 here)
-/// differ from both by one to three rounds while residue, traffic and last round agree.
+/// The engine must match the plain loop. Both differ from the paper's mean round for push (t_ave, 12.1 here) by one to
+/// three rounds, but agree with its residue, traffic and last round.
 #[test]
 fn a_plain_loop_comes_to_the_same() {
     let seeds = 300;
@@ -150,7 +152,7 @@ fn a_plain_loop_comes_to_the_same() {
         }
     }
     println!("ours {ours:?}, plain {plain:?}");
-    // Deviations of single runs as measured; four standard errors of the difference.
+    // These are measured per-run standard deviations. Allow four standard errors of the difference.
     for (place, deviation) in [0.0064, 0.034, 0.078, 1.04].into_iter().enumerate() {
         let error = 4.0 * deviation * (2.0 / seeds as f64).sqrt();
         let (ours, plain) = (ours[place], plain[place]);
@@ -158,12 +160,12 @@ fn a_plain_loop_comes_to_the_same() {
     }
 }
 
-/// Rounds until everyone has heard, by the number of nodes. A mean over seeds has an error of its own, so the
-/// tolerance of 0.3 is widened by three standard errors.
+/// Checks the rounds needed to reach all nodes, by cluster size. The tolerance is 0.3 plus three standard errors of the
+/// mean over seeds.
 ///
-/// Pull varies most: it waits until somebody happens to ask the only one who knows, 1.33 rounds of standard deviation
-/// at every size. Its exact mean is known, for a cycle of pull is one binomial draw; at 10,000 nodes it is 17.50, at the
-/// edge of the published 17.8 ± 0.3, so ours is held to both.
+/// Pull varies most, with a standard deviation of 1.33 rounds at every size, because it waits until some node polls the
+/// origin. Its exact mean is known, since each cycle is one binomial draw. At 10,000 nodes that mean is 17.50, at the
+/// edge of the published 17.8 ± 0.3, so the test checks both.
 #[test]
 fn rounds_until_all_have_heard() {
     let table =
@@ -196,9 +198,8 @@ fn rounds_until_all_have_heard() {
     }
 }
 
-/// The mean number of synchronous cycles of pull until all of n have heard, and until one of them has: each of those who
-/// have not heard asks one of n-1 others, so with i who know the news reaches Binomial(n-i, i/(n-1)) more. The chain itself,
-/// sampled.
+/// Returns the mean cycles of synchronous pull until all n nodes have heard, and until an average node has. Samples the
+/// Markov chain directly: with i informed nodes, a cycle informs Binomial(n-i, i/(n-1)) more.
 fn pull_rounds(nodes: u32) -> [f64; 2] {
     let (mut rng, samples) = (sim_core::random::Rng::from_key(1), 4_000_000 / u64::from(nodes));
     let (mut rounds, mut waits) = (0u64, 0u64);
@@ -214,7 +215,8 @@ fn pull_rounds(nodes: u32) -> [f64; 2] {
     [rounds as f64 / samples as f64, waits as f64 / samples as f64 / f64::from(nodes)]
 }
 
-/// Databases written apart are equal soon after the partition heals; a tree of hashes costs less than everything.
+/// Diverged databases converge soon after the partition heals, and a Merkle tree sends fewer bytes than a full
+/// comparison.
 #[test]
 fn databases_converge_after_a_partition() {
     let of = |compare: &str| {
@@ -229,8 +231,8 @@ fn databases_converge_after_a_partition() {
     assert!(merkle[1] < full[1] / 2.0 && checksum[1] < full[1], "bytes a node");
 }
 
-/// Links over which payloads are announced after fewer hops take the place of longer ones (Plumtree §3.8): the way to the
-/// farthest node is shorter, and nothing is sent oftener.
+/// Links with lower hop counts replace longer ones (Plumtree §3.8). This shortens the path to the farthest node without
+/// adding redundancy.
 #[test]
 fn a_broadcast_tree_shortens_its_paths() {
     let of = |threshold: &str| {
@@ -245,7 +247,7 @@ fn a_broadcast_tree_shortens_its_paths() {
     assert!((shortened[2] - kept[2]).abs() < 0.005, "{} and {}", shortened[2], kept[2]);
 }
 
-/// The tree sends each payload about once to each node, flooding several times; both reach everyone who is up.
+/// The tree sends each payload about once per node, and flooding sends it several times. Both reach every running node.
 #[test]
 fn a_broadcast_tree_repairs_itself() {
     let calm = ["faults=[]"];
@@ -262,7 +264,7 @@ fn a_broadcast_tree_repairs_itself() {
     assert!((0.9..0.96).contains(&coverage), "coverage {coverage}");
 }
 
-/// Neighbours of a broadcast tree may be judged by any detector that does not need to know when keep-alives are sent.
+/// Plumtree accepts any failure detector that does not need the send times of keep-alives.
 #[test]
 fn a_broadcast_tree_takes_any_detector() {
     let named = |detector: &str| format!("model.Plumtree.tree.detector={detector}");
@@ -282,8 +284,8 @@ fn a_broadcast_tree_takes_any_detector() {
     assert!(why.contains("must know when they are sent"), "{why}");
 }
 
-/// Push-sum takes O(log n + log 1/ε) rounds (Kempe, Dobra & Gehrke, theorem 3.1), so a thousandfold precision costs as many
-/// rounds more whatever the precision was.
+/// Push-sum takes O(log n + log 1/ε) rounds (Kempe, Dobra & Gehrke, theorem 3.1), so each thousandfold gain in
+/// precision adds the same number of rounds.
 #[test]
 fn averages_converge_exponentially() {
     let rounds = |tolerance: &str| {
@@ -300,7 +302,8 @@ fn averages_converge_exponentially() {
     assert!((step - next).abs() < 4.0, "as many for the next: {step} and {next}");
 }
 
-/// A million nodes in the file, a hundred thousand here, for time's sake: log2 n + ln n and a little.
+/// Runs the million-node scenario with 100,000 nodes to save time. It should take slightly more than log2 n + ln n
+/// rounds.
 #[test]
 fn the_million_scales_down() {
     let set = ["cluster.nodes=100000"];
@@ -310,7 +313,7 @@ fn the_million_scales_down() {
     assert!((rounds - 28.1).abs() < 3.0, "{rounds}");
 }
 
-/// Settings that contradict each other, or do nothing, are refused with the field and the reason.
+/// Contradictory or ineffective settings are rejected with the field name and a reason.
 #[test]
 fn contradictions_are_refused() {
     let table: [(&str, &[&str], &str, &str); 17] = [
@@ -328,8 +331,8 @@ fn contradictions_are_refused() {
             "network.link.latency",
         ),
         ("gossip/demers-table-3", &["network.link.latency=Fixed(\"400ms\")"], "Rumor.schedule", "3 messages"),
-        ("gossip/rumor-variants", &["model.Rumor.hunts=5"], "Rumor.hunt_limit", "without a limit"),
-        ("gossip/rumor-variants", &["model.Rumor.fanout=5000"], "Rumor.fanout", "999 others"),
+        ("gossip/rumor-variants", &["model.Rumor.hunts=5"], "Rumor.hunt_limit", "requires `connections`"),
+        ("gossip/rumor-variants", &["model.Rumor.fanout=5000"], "Rumor.fanout", "1 to 999"),
         (
             "gossip/demers-table-1",
             &["model.Rumor.feedback=Blind"],
@@ -342,11 +345,11 @@ fn contradictions_are_refused() {
             "Rumor.stop_rule.Coin.k",
             "1 or more",
         ),
-        ("gossip/plumtree-repair", &["model.Plumtree.origins=1000"], "Plumtree.origins", "there are nodes"),
+        ("gossip/plumtree-repair", &["model.Plumtree.origins=1000"], "Plumtree.origins", "number of nodes"),
         ("gossip/plumtree-repair", &["model.Plumtree.tree.threshold=0"], "tree.threshold", "at least 1"),
         ("gossip/plumtree-repair", &["model.Plumtree.tree.walk_passive=9"], "tree.walk_passive", "at most"),
         ("gossip/plumtree-repair", &["model.Plumtree.until=\"1s\""], "Plumtree.until", "from"),
-        ("swim/crash-detection", &["model.Swim.transmissions=0"], "Swim.transmissions", "nobody hears"),
+        ("swim/crash-detection", &["model.Swim.transmissions=0"], "Swim.transmissions", "updates never spread"),
         ("swim/crash-detection", &["model.Swim.join=100"], "Swim.join", "fewer"),
         ("gossip/ten-vs-thousand", &["run.stop=All(\"herd\")"], "run.stop", "heard"),
         ("gossip/rumor-variants", &["checks=[Sometimes(\"lost intrest\")]"], "checks[0]", "lost interest"),
@@ -359,7 +362,7 @@ fn contradictions_are_refused() {
     }
 }
 
-/// A stop at the last node follows the size of the cluster.
+/// The stop condition "all nodes have heard" adapts to the cluster size.
 #[test]
 fn a_run_that_ends_with_the_last_node_follows_the_size() {
     for nodes in [10, 300] {

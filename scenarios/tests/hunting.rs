@@ -1,4 +1,4 @@
-//! Hunts: every run near another one, and the ways to make the next run.
+//! Tests of bug hunts: exhaustive search around a run, and the strategies that generate runs.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,14 +24,14 @@ fn near(loaded: &Loaded, changes: u32) -> Search {
 fn every_run_with_one_change_is_tried_and_a_sound_system_withstands_them_all() {
     let found = near(&small(&[]), 1);
     assert!(found.is_complete && found.found.bugs.is_empty(), "{:?}", found.found.bugs);
-    // More than a hundred messages, each lost, doubled or late, and the restarts.
+    // Over a hundred messages can each be lost, duplicated or delayed, and nodes can restart.
     assert!(found.found.runs > 300, "{} runs", found.found.runs);
 }
 
 #[test]
 fn a_search_that_is_stopped_is_not_complete() {
     let stop = AtomicBool::new(false);
-    // It is stopped once its only part has begun.
+    // Stop the search once its only shard has started.
     let mut goes_on = |_: &Hunt| !stop.swap(true, Ordering::Relaxed);
     let found = search(&small(&[]), 1, 1, &stop, &mut goes_on).expect("a search");
     assert!(!found.is_complete && found.found.runs == 1, "{} runs", found.found.runs);
@@ -70,7 +70,7 @@ fn each_strategy_gives_the_same_hunt_again() {
     }
 }
 
-/// The settings that a hunt reports are all that it changed: with them, the scenario gives the capsule's run.
+/// Applying the setting changes that a hunt reports to the original scenario must reproduce the capsule's run.
 #[test]
 fn the_changed_settings_repeat_a_failure() {
     let loaded = load("quorum/r1w1-stale", &["run.duration=500ms".into()]).expect("a scenario");

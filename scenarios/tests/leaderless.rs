@@ -1,5 +1,5 @@
-//! Stores and memberships without a leader, under what is hard on them: restarts while clocks stand still, rings that grow,
-//! clients that try again, links that deliver twice.
+//! Stress tests of leaderless stores and membership protocols: restarts with frozen clocks, ring growth, client retries
+//! and duplicated messages.
 
 use scenarios::Loaded;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -26,7 +26,8 @@ fn passes(loaded: &Loaded, seeds: std::ops::RangeInclusive<u64>) {
     }
 }
 
-/// Node n1 restarts every 50 ms while its clock stands still: what names its operations and updates must not come again.
+/// Returns a scenario in which n1 restarts every 50 ms while its clock is frozen. It must not reuse operation or update
+/// IDs.
 fn frozen(model: &str, mix: &str, checks: &str) -> Loaded {
     parse(&format!(
         "(about: \"A clock stands still while its node restarts\", model: {model}, cluster: (nodes: 3),
@@ -105,7 +106,7 @@ fn a_register_takes_a_write_once_however_often_its_client_tries() {
 
 #[test]
 fn a_refused_attempt_leaves_no_doubt() {
-    // Each write of the single client turns to the next node, and every fourth time that is the one that is down.
+    // The client sends writes round-robin, so every fourth goes to the crashed node.
     let turned_away = parse(
         "(about: \"One node of four is down\", cluster: (nodes: 4), network: (link: (latency: \"1ms\")),
           model: Quorum(n: 3, r: Quorum, w: Quorum, versions: Numbered, reads: WriteBack),
@@ -142,7 +143,8 @@ fn a_replica_counts_once_what_its_client_adds_again() {
     );
 }
 
-/// Deletions while n2 is away for long; n1 hears of them late. Grace runs from the deletion on.
+/// Keys are deleted while n2 is down for a long time, and n1 learns of it late. The tombstone grace period must start
+/// at the deletion.
 #[test]
 fn grace_runs_from_the_deletion_on() {
     let away = parse(
@@ -183,7 +185,8 @@ fn hints_count_towards_a_level_in_dynamo_and_not_in_cassandra() {
     );
 }
 
-/// Each message may bring its answers once more, no more than that: copies of a dialogue's steps must not multiply.
+/// A duplicated message may cause one extra set of replies, but duplicates must not multiply over a multi-step
+/// exchange.
 #[test]
 fn links_that_deliver_twice_cost_a_constant_factor() {
     let groups =
@@ -195,7 +198,7 @@ fn links_that_deliver_twice_cost_a_constant_factor() {
     let mut complaints = Vec::new();
     for name in scenarios::library::names() {
         let plain = load(name, &[]);
-        // Larger clusters run the same protocols.
+        // Skip large clusters, which run the same protocols.
         if plain.scenario.cluster.nodes > 1_000 || !groups.iter().any(|group| name.starts_with(group)) {
             continue;
         }
@@ -210,7 +213,7 @@ fn links_that_deliver_twice_cost_a_constant_factor() {
     assert!(complaints.is_empty(), "{complaints:#?}");
 }
 
-/// Most members restart at once, and do not hear that others believe them dead.
+/// Most members restart at once and never learn that the others consider them dead.
 #[test]
 fn memberships_that_come_to_be_right_are_told_from_those_that_do_not() {
     let verdicts = |set: &[&str]| {

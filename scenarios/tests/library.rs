@@ -1,5 +1,5 @@
-//! Every scenario of the library goes as it says, on a few seeds here; `squall explore NAME --seeds 1000` is the full
-//! measure.
+//! Tests that every library scenario has its expected outcome on a few seeds. `squall explore NAME --seeds 1000` is the
+//! thorough check.
 
 use std::sync::atomic::AtomicBool;
 
@@ -12,7 +12,7 @@ use scenarios::schema::{CheckSpec, Expect};
 use scenarios::time::{Span, Time};
 use scenarios::{Loaded, library, load};
 
-/// With its own seed; golden fingerprints keep the verdicts of others.
+/// Uses each scenario's default seed. The golden fingerprints cover other seeds.
 #[test]
 fn every_scenario_goes_as_it_says() {
     let mut complaints = Vec::new();
@@ -27,8 +27,8 @@ fn every_scenario_goes_as_it_says() {
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
 }
 
-/// Complaints about the scenario's own seed, which `squall run` takes: an expected violation that it does not show, a check
-/// that does not pass, and a mark that is missing though a check asks for it or the opening comment quotes it.
+/// Returns the problems with the scenario's default seed, which `squall run` uses. These are a missing expected
+/// violation, a check that does not pass, or a missing mark that a check or the header comment names.
 fn unshown(loaded: &Loaded, found: &Exploration) -> Vec<String> {
     let (seed, scenario) = (loaded.seed(), &loaded.scenario);
     let known = found.runs.iter().find(|run| run.seed == seed).and_then(|run| run.result.clone().ok());
@@ -51,7 +51,7 @@ fn unshown(loaded: &Loaded, found: &Exploration) -> Vec<String> {
     complaints.iter().map(|what| format!("{}, default seed {seed}: {what}", loaded.name)).collect()
 }
 
-/// Whether a line for people holds the syntax of a Rust value: `Some(3)`, `Write { key: 1 }`, `None`.
+/// Returns whether user-facing text contains Rust syntax such as `Some(3)`, `Write { key: 1 }` or `None`.
 fn holds_rust(line: &str) -> bool {
     let word = |c: char| c.is_ascii_alphanumeric() || c == '_';
     let opens = |at: usize| {
@@ -91,7 +91,7 @@ fn people_are_told_in_words() {
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
 }
 
-/// The step at which a run is stopped leaves all it did in the record, so that pictures show the second leader too.
+/// The step that violates an invariant is fully recorded, so charts also show the second leader.
 #[test]
 fn a_violating_step_is_in_the_record() {
     let loaded = load("raft/forgotten-vote", &[]).unwrap_or_else(|error| panic!("{error}"));
@@ -121,7 +121,7 @@ fn a_wide_area_commit_costs_what_theory_says() {
     expect(&["model.Raft.quorums=(election: 4, commit: 2)"], [93.0, 56.0, 28.0, 165.0, 143.0]);
 }
 
-/// What is measured but not declared would have no text, no direction, and no place in `squall list metrics`.
+/// An undeclared metric would have no description or direction, and would be missing from `squall list metrics`.
 #[test]
 fn every_metric_of_a_run_is_declared() {
     for name in

@@ -1,9 +1,9 @@
-//! Partitioned logs: each setting keeps its promise on seeds that break without it.
+//! Tests of the partitioned log: each safety setting must fix the seeds that fail without it.
 
 use scenarios::load;
 use scenarios::run::{RunOptions, run};
 
-/// What a check says.
+/// Runs scenario `name` and returns the verdict and detail of `check`.
 fn told(check: &str, name: &str, set: &[&str], seed: u64) -> (&'static str, String) {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let loaded = load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -88,7 +88,7 @@ fn brokers_lose_only_what_they_may_remove() {
 fn a_state_store_needs_the_latest_event_of_each_key_and_each_deletion() {
     let name = "log/compaction";
     let setting = |field: &str| format!("model.PartitionedLog.{field}");
-    // The store is built anew after the last event.
+    // Rebuild the store after the last event.
     let rebuild = setting("projection.Some.rebuild.Some.at=79s");
     let retention = setting("cleanup.Some=(retention:Some(\"10s\"),segment_time:\"2s\",interval:\"1s\")");
     let forgotten = setting("cleanup.Some.compaction.Some.delete_retention=1s");

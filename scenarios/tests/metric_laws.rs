@@ -1,4 +1,4 @@
-//! Laws that the metrics of every model obey, and the cases that once broke them.
+//! Properties that the metrics of every model must satisfy, with regression cases.
 
 use scenarios::Loaded;
 use scenarios::catalogue;
@@ -27,7 +27,7 @@ const SYSTEMS: [(&str, u32, &str); 14] = [
     ),
 ];
 
-/// One client of a system, from 5 s on.
+/// Returns a scenario with one client that starts at 5 s.
 fn system((model, nodes, update): (&str, u32, &str), rate: f64, set: &[&str]) -> Loaded {
     let routing = if update == "Invoke(0)" { "Node(0)" } else { "Sticky" };
     let text = format!(
@@ -48,7 +48,7 @@ fn named(start: &str) -> (&'static str, u32, &'static str) {
     *SYSTEMS.iter().find(|(model, ..)| model.starts_with(start)).expect("a system")
 }
 
-/// The sum of the metrics that count lost work.
+/// Returns the number of lost writes and lost jobs.
 fn lost(outcome: &Outcome) -> f64 {
     ["lost_writes", "jobs_lost"].iter().filter_map(|name| outcome.metrics.get(*name)).sum()
 }
@@ -63,7 +63,7 @@ fn the_laws_cover_every_model_with_clients() {
     }
 }
 
-/// Gossip and membership: clients, if any, only start a rumor.
+/// Returns true for gossip and membership models, whose clients at most start a rumor.
 fn has_no_store(model: &str) -> bool {
     ["AntiEntropy", "Contention", "Detectors", "Memberlist", "Plumtree", "PushSum", "Rumor", "Swim"]
         .contains(&model)
@@ -73,7 +73,7 @@ fn has_no_store(model: &str) -> bool {
 fn outage_recovery_and_availability_agree_at_any_rate() {
     let pause = r#"faults=[(when: At("12s"), target: All, fault: Pause, lasts: "20s")]"#;
     for own in SYSTEMS {
-        // A lock serialises its operations, of 13 ms each, so that it is not unloaded at 200 a second.
+        // The lock serialises operations of 13 ms each, so 200 per second would overload it.
         let dense = if own.0 == "LockService()" { 5.0 } else { 200.0 };
         let rates = [0.2, 2.0, dense];
         let [sparse @ .., dense] = rates.map(|rate| outcome(&system(own, rate, &[pause]), 1).metrics);
@@ -93,7 +93,7 @@ fn outage_recovery_and_availability_agree_at_any_rate() {
                 );
                 assert!(found[resolution] <= 3_000.0 / rate, "{own:?} at {rate}/s: {resolution}: {found:?}");
             }
-            // Each edge of the outage can move one operation, and its retries another.
+            // Each end of the outage can change the outcome of one operation, and retries one more.
             let tolerance = 3.0 / found["operations"];
             assert!(
                 (found["availability"] - dense["availability"]).abs() <= tolerance,
@@ -103,7 +103,7 @@ fn outage_recovery_and_availability_agree_at_any_rate() {
     }
 }
 
-/// Metrics that are 0 in a healthy run.
+/// Metrics that must be 0 in a healthy run.
 const HARM: [&str; 15] = [
     "operations_failed",
     "operations_unknown",
@@ -225,7 +225,7 @@ fn a_limit_on_outages_holds_at_a_low_rate() {
     let long = judged("120s", 30_000);
     assert!(long.verdict() == "fail" && long.metrics["outage_ms_longest"] >= 120_000.0, "{:?}", long.checks);
     assert!(long.checks[0].detail.contains("resolution"), "{:?}", long.checks);
-    // No request falls into these three seconds.
+    // No request is sent during these three seconds.
     assert_eq!(judged("3s", 1_000).verdict(), "unknown");
     assert_eq!(judged("3s", 30_000).verdict(), "pass");
     // One request fails, which does not show whether the server was down for 1 s or for 9.
@@ -264,7 +264,7 @@ fn topics_have_a_backlog_and_no_job_metrics() {
         services: {"api": (workers: 50, steps: [Publish((to: "jobs"))]), "worker": (workers: 1, steps: [Work("100ms")])},
         topics: {"jobs": (subscriptions: [(deliver: (to: "worker"), at_once: 10, again_after: "1s")])})"#;
     let found = outcome(&system((model, 4, "Invoke(0)"), 40.0, &[]), 1).metrics;
-    // 40 jobs a second meet a worker that does 10, for 40 s.
+    // For 40 s, jobs arrive at 40 per second and the worker completes 10 per second.
     assert!((1_190.0..1_210.0).contains(&found["backlog"]), "{found:?}");
     assert!(found.keys().all(|name| !name.starts_with("job")), "{found:?}");
     assert!(catalogue::explain("backlog").is_ok());

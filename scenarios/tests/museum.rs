@@ -1,5 +1,5 @@
-//! Scenarios that show a mistake, and pass with its fix: bugs of real systems (the museum), public incidents, anti-patterns. That
-//! each shows the mistake with its own seed is tested with the rest of the library.
+//! Tests that scenarios which demonstrate a mistake pass once it is fixed: bugs from real systems (the "museum"),
+//! public incidents and anti-patterns. The library tests check that each one fails without its fix.
 
 #[path = "../examples/scoreboard/cure.rs"]
 mod cure;
@@ -13,24 +13,24 @@ use scenarios::{Loaded, library, load};
 
 use self::cure::{Rejection, Search, cures, fixed, search};
 
-/// Seeds besides the scenario's own.
+/// Number of seeds to test besides the scenario's default.
 const SEEDS: u64 = 2;
 
-/// The tags of such scenarios, each with how many there are at least.
+/// The tags of scenarios that demonstrate a mistake, each with its minimum number of scenarios.
 const TAGS: [(&str, usize); 3] = [("bug", 40), ("incident", 20), ("anti-pattern", 10)];
 
 fn tagged(tag: &str) -> Vec<&'static str> {
     library::names().into_iter().filter(|name| library::tags(name).iter().any(|own| own == tag)).collect()
 }
 
-/// What fails with the fix of a scenario.
+/// Returns the checks that still fail after applying the scenario's fix.
 fn complaints(name: &str) -> Vec<String> {
     let own = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
     let cured = fixed(name, &own).unwrap_or_else(|why| panic!("{name}: {why}"));
     let mut complaints = Vec::new();
     for seed in (1..=SEEDS).chain([own.seed()]) {
         let outcome = run(&cured, seed, &RunOptions::default());
-        // What leads to the mistake need not come any more.
+        // With the fix, the events that led to the bug need not occur, so ignore `reaches` checks.
         let counts = |check: &&CheckResult| check.verdict.is_fail() && !check.name.starts_with("reaches ");
         let failed = outcome.checks.iter().filter(counts);
         complaints
@@ -48,13 +48,14 @@ fn every_fix_passes_on_the_seeds_of_its_mistake() {
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
 }
 
-/// Runs of each hunt in the law below. `cargo run --release --example scoreboard` makes the full hunts.
+/// Number of runs per hunt in the test below. `cargo run --release --example scoreboard` runs the full hunts.
 const RUNS: u64 = 6;
 
-/// Bugs whose hunts also meet failures that the fix does not claim to prevent. The book's scoreboard explains each.
+/// Bugs whose hunts also find failures that the fix does not address. The book's scoreboard explains each.
 const OTHER_FAILURES: [&str; 2] = ["log/min-isr", "log/retries-out-of-order"];
 
-/// The law: every bug has a capsule that its fix cures, and a fixed model fails under random faults only for a known reason.
+/// Every bug must have a failing capsule that passes with its fix. A fixed model may fail under random faults only for
+/// a known reason.
 #[test]
 fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     let searches: Vec<(&str, Search)> =
@@ -68,7 +69,7 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
             complaints.push(format!("{name}: the fix cures no failing run"));
             continue;
         };
-        // As a user would: from the capsule's file.
+        // Replay from the capsule's text, as a user would.
         let capsule = Capsule::parse(&find.capsule.to_text(), name).unwrap_or_else(|why| panic!("{why}"));
         let cured = Capsule { loaded: fixed(name, &find.capsule.loaded).expect("a fix"), ..capsule.clone() };
         if capsule.failure().is_none() || cured.failure().is_some() {
@@ -108,7 +109,8 @@ fn a_run_that_stops_at_a_limit_is_no_cure() {
     assert!(matches!(&cut, Err(Rejection::NoVerdict(why)) if why.contains("limit of 50 events")), "{cut:?}");
 }
 
-/// Words of the step without which a story would mislead: what a node forgot, deleted or believed, or what was lost on the way.
+/// Text that each bug's explanation must contain: the key step, such as a node forgetting state or a message being
+/// lost.
 const CAUSES: [(&str, &str); 14] = [
     ("lock/paused-client", "worker0 pauses"),
     ("log/committed-before-work", "sends \"commit"),
@@ -126,7 +128,7 @@ const CAUSES: [(&str, &str); 14] = [
     ("tx/dual-write", "and it is lost: receiver down"),
 ];
 
-/// Every failure has a story that a person reads at once, with the step that made the difference.
+/// Every bug must have a short explanation that includes the step that caused it.
 #[test]
 fn every_bug_has_a_short_story_with_its_cause() {
     let complaints = tagged("bug").into_par_iter().filter_map(|name| {
@@ -148,7 +150,7 @@ fn the_collections_are_complete_and_name_their_sources() {
     for (tag, least) in TAGS {
         let pieces = tagged(tag);
         assert!(pieces.len() >= least, "{tag}: {pieces:?}");
-        // An anti-pattern may be nobody's in particular.
+        // Anti-patterns need not cite a source.
         for name in pieces.iter().filter(|_| tag != "anti-pattern") {
             assert!(Opening::of_library(name).source.contains("https://"), "{name}");
         }

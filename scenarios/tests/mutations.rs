@@ -1,5 +1,5 @@
-//! Whatever is done to a scenario's text, reading it ends in a scenario or in a message with a place; never in a panic.
-//! And what is written out reads back the same.
+//! Fuzzes scenario text. Parsing must return a scenario or an error with a position, and never panic. Printed scenarios
+//! must parse back unchanged.
 
 use proptest::prelude::{Strategy, any, prop_oneof};
 use proptest::proptest;
@@ -7,7 +7,7 @@ use scenarios::error::ScenarioError;
 use scenarios::load::Loaded;
 use scenarios::{library, load};
 
-/// A change to a text, by positions relative to its length.
+/// A text mutation. Positions are fractions of the text's length.
 #[derive(Clone, Debug)]
 enum Change {
     Remove(f64, usize),
@@ -15,7 +15,7 @@ enum Change {
     Copy(f64, f64, usize),
 }
 
-/// Pieces that mean something to the language.
+/// Generates tokens that are significant in RON.
 fn piece() -> impl Strategy<Value = String> {
     let pieces = [
         "(",
@@ -85,7 +85,7 @@ fn apply(text: &str, change: &Change) -> String {
     }
 }
 
-/// What reading comes to, and that a message is one.
+/// Parses `text`, and asserts that any error has a position and a message.
 fn read(text: &str, overrides: &[String]) -> Option<Loaded> {
     match Loaded::parse("mutant.ron", text, overrides) {
         Ok(loaded) => Some(loaded),
@@ -106,7 +106,7 @@ proptest! {
         let names = library::names();
         let text = library::text(names[which % names.len()]).expect("a text");
         let spoiled = changes.iter().fold(text.to_string(), |text, change| apply(&text, change));
-        // Huge clusters are legal; they are only not built here.
+        // Huge clusters are valid, so only parse the scenario and do not run it.
         let _ = read(&spoiled, &[]);
     }
 

@@ -1,4 +1,4 @@
-//! What spent an error budget, in worlds whose shares are known.
+//! Tests of error budget attribution, on scenarios where each cause's share is known.
 
 use scenarios::Loaded;
 use scenarios::objectives::objectives;
@@ -31,7 +31,8 @@ fn the_crash_and_the_deployment_have_their_shares() {
     let loaded = Loaded::parse("inline", SHOP, &[]).unwrap_or_else(|why| panic!("{why}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
     let [own] = &objectives(&loaded.scenario, &outcome.record)[..] else { panic!("one objective") };
-    // 200 of the 1,000 requests may fail in the run, which is half of the period: 100 fail in the deployment, 50 in the crash.
+    // The budget is 200 failures per 1,000 requests, and the run covers half the period. The deployment causes 100
+    // failures and the crash 50.
     let found: Vec<(&str, u64)> =
         own.account.causes.iter().map(|own| (own.name.as_deref().unwrap_or(""), own.missed)).collect();
     let [("deployment of web", replaced), ("Crash of db0", crashed)] = found[..] else { panic!("{found:?}") };

@@ -1,5 +1,5 @@
-//! What pairing saves, in three scenarios of the library: the paired interval beside the one that the same number of worlds
-//! gives when the two candidates run on different seeds.
+//! Tests the benefit of paired comparisons on three library scenarios. Compares the paired confidence interval with the
+//! one from the same number of runs on independent seeds.
 
 use std::sync::atomic::AtomicBool;
 
@@ -17,7 +17,7 @@ struct Case {
     overrides: &'static [&'static str],
     vary: &'static str,
     metric: &'static str,
-    /// How many times narrower the paired interval is at least.
+    /// Minimum factor by which pairing must narrow the interval.
     narrower: f64,
 }
 
@@ -70,7 +70,7 @@ fn common_random_numbers_narrow_the_interval() {
     for case in &CASES {
         let (same, fresh) = (case.run(1..WORLDS + 1), case.run(WORLDS + 1..2 * WORLDS + 1));
         let paired = same.differences[1].ci95;
-        // The second candidate on seeds of its own: the variances of both are all there, nothing cancels.
+        // With independent seeds, the two variances add and nothing cancels.
         let variance = mean_variance(&same.values[0]).1 + mean_variance(&fresh.values[1]).1;
         let unpaired = half_width(variance, WORLDS as usize);
         let told = same.differences[1].ci95_unpaired;

@@ -1,5 +1,5 @@
-//! Every policy that a scenario file can name is used by a scenario of the library, and the book's table of them
-//! (`book/src/policies.md`) says by which. Set SQUALL_UPDATE_GOLDEN=1 to write the table anew.
+//! Tests that every policy is used by a library scenario, and that the table in `book/src/policies.md` is accurate. Set
+//! SQUALL_UPDATE_GOLDEN=1 to regenerate the table.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -18,7 +18,7 @@ use sim_core::client::policy::breaker::BreakerConfig;
 use sim_core::client::retry::Backoff;
 use sim_core::describe::{Describe as _, Member};
 
-/// The enums of policies, with the sources that declare them.
+/// The policy enums, each with the source text that declares it.
 const ENUMS: &[(&str, &str)] = &[
     ("Layer", include_str!("../../sim-core/src/client/policy/layer.rs")),
     ("BudgetConfig", include_str!("../../sim-core/src/client/policy/budget.rs")),
@@ -41,7 +41,7 @@ const ENUMS: &[(&str, &str)] = &[
     ("ScaleRule", include_str!("../../models/src/service/scale/config.rs")),
 ];
 
-/// What is a policy and no variant of an enum.
+/// Policies that are struct fields, not enum variants.
 const FIELDS: &[&str] = &[
     "Hedge.tied",
     "Bulkhead.max_queued",
@@ -86,7 +86,7 @@ const FIELDS: &[&str] = &[
     "Subscription.attempts",
 ];
 
-/// The variants of a public enum in a source formatted by rustfmt.
+/// Extracts the variant names of the public enum `name` from rustfmt-formatted source.
 fn variants(name: &str, source: &str) -> Vec<String> {
     let head = format!("pub enum {name} {{");
     let body = source.lines().skip_while(|line| *line != head).skip(1).take_while(|line| *line != "}");
@@ -99,7 +99,7 @@ fn variants(name: &str, source: &str) -> Vec<String> {
     found
 }
 
-/// What one scenario uses.
+/// The set of policies that one scenario uses.
 #[derive(Default)]
 struct Uses(BTreeSet<String>);
 
@@ -266,13 +266,14 @@ impl Uses {
     }
 }
 
-/// Policies with the scenarios that use them, as written or with a change that they suggest; those that are what a file gets by saying nothing are used by nearly all.
+/// Maps each policy to the scenarios that use it, either as written or in a suggested change. Default policies are used
+/// by nearly all scenarios.
 fn used() -> BTreeMap<String, Vec<&'static str>> {
     let mut used: BTreeMap<String, Vec<&'static str>> = BTreeMap::new();
     for name in scenarios::library::names() {
         uses(name, &[]).into_iter().for_each(|policy| used.entry(policy).or_default().push(name));
     }
-    // Some are the cure that a scenario suggests.
+    // Some policies appear only in a fix that a scenario suggests.
     let written: BTreeSet<String> = used.keys().cloned().collect();
     for name in scenarios::library::names() {
         for change in Opening::of_library(name).changes {
@@ -288,7 +289,7 @@ fn used() -> BTreeMap<String, Vec<&'static str>> {
     used
 }
 
-/// The policies of a scenario with these changes.
+/// Returns the policies that scenario `name` uses with the overrides `set`.
 fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
     let loaded = scenarios::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
     let mut uses = Uses::default();
@@ -299,7 +300,7 @@ fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
     uses.0
 }
 
-/// At most so many scenarios are named for each.
+/// Maximum number of scenarios listed per policy.
 const NAMED: usize = 3;
 
 /// A policy under the name that files use: `Abandoned::Continue` for `Abandoned::GoesOn`.
@@ -341,7 +342,7 @@ fn every_policy_is_used_by_a_scenario_of_the_library() {
     if std::env::var("SQUALL_UPDATE_GOLDEN").is_ok() {
         std::fs::write(&path, &now).expect("the table");
     }
-    // Scenarios come and go; what the table says must be true, and it must say something of every policy.
+    // The table need not be regenerated for every new scenario. It only has to be accurate and cover every policy.
     let page = std::fs::read_to_string(&path).unwrap_or_default();
     for policy in &all {
         let head = format!("| `{}` | ", standard_name(policy));

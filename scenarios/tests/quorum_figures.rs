@@ -1,15 +1,15 @@
-//! Published figures of quorum systems (Bailis et al., "Probabilistically Bounded Staleness", VLDB'12), met by scenarios
-//! of the library: the table for SSD and DISK, k-staleness, availability.
+//! Reproduces the results of Bailis et al., "Probabilistically Bounded Staleness" (VLDB'12) with library scenarios: the
+//! SSD and DISK table, k-staleness and availability.
 //!
-//! The published visibility comes from a sweep that ends at the first step with few stale reads, and lies 4 to 15%
-//! below the quantile it names; ours is the quantile.
+//! The paper's visibility times come from a sweep that stops at the first step with few stale reads, so they are 4 to
+//! 15% below the stated quantile. These tests measure the quantile itself.
 
 use checks::statistics::summary::percentile;
 use scenarios::run::{RunOptions, run};
 use sim_core::value::Call;
 
-/// Read and write latency and visibility at the 99.9th percentile in ms, and the share consistent at once, over some
-/// seeds together.
+/// Returns the p99.9 read latency, write latency and visibility time in ms, and the share of immediately consistent
+/// reads, pooled over the seeds.
 fn figures(name: &str, r: u32, w: u32, seeds: u64) -> [f64; 4] {
     let set = [format!("model.Quorum.r=Replicas({r})"), format!("model.Quorum.w=Replicas({w})")];
     let loaded = scenarios::load(name, &set).expect("a scenario of the library");
@@ -35,7 +35,8 @@ fn near(what: &str, ours: f64, theirs: f64, tolerance: f64) {
     assert!((ours / theirs - 1.0).abs() <= tolerance, "{what}: {ours} against {theirs}");
 }
 
-/// Visibility: of the published value, to a fifth more; nothing where the quorums overlap.
+/// Asserts that the visibility time is between 5% below and 20% above the published value. It is 0 for overlapping
+/// quorums.
 fn visible(what: &str, ours: f64, published: f64) {
     println!("{what} visibility: ours {ours:.3}, published {published}");
     assert!(
@@ -99,8 +100,9 @@ fn k_staleness_of_partial_quorums() {
     }
 }
 
-/// Four combinations of R and W of a fit, some seeds together: (R, W, read, write, visibility, at once), from a Monte
-/// Carlo of the paper's model with 150,000 trials beside its table, each with its tolerance as a share.
+/// Expected results: R, W, read latency, write latency, visibility time and share immediately consistent. Each pair is
+/// a value and its relative tolerance. Values come from the paper's table and a 150,000-trial Monte Carlo simulation of
+/// its model.
 type Row = (u32, u32, (f64, f64), (f64, f64), (f64, f64), f64);
 
 fn fit(name: &str, seeds: u64, rows: &[Row]) {
@@ -122,8 +124,9 @@ fn fit(name: &str, seeds: u64, rows: &[Row]) {
 #[test]
 #[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn pbs_wan() {
-    // Each of the three replicas in a region of its own, reader and writer in regions drawn independently. Over 30 seeds
-    // one seed's 99.9th percentile of writes varies by 4 ms: twenty leave 0.9 ms, a third of the tolerance.
+    // Each replica is in its own region, and the reader's and writer's regions are drawn independently. The p99.9 write
+    // latency varies by 4 ms between seeds (measured over 30). Twenty seeds reduce that to 0.9 ms, a third of the
+    // tolerance.
     fit(
         "quorum/pbs-wan",
         20,
@@ -139,7 +142,8 @@ fn pbs_wan() {
 #[test]
 #[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn pbs_ymmr() {
-    // The tails are Pareto and exponential with means of hundreds of milliseconds: 80,000 samples still leave some per cent.
+    // The Pareto and exponential tails have means of hundreds of milliseconds, so even 80,000 samples leave an error of
+    // a few percent.
     fit(
         "quorum/pbs-ymmr",
         6,
@@ -152,7 +156,7 @@ fn pbs_ymmr() {
     );
 }
 
-/// How many reads failed, and of how many.
+/// Returns the number of failed reads and the total number of reads.
 fn unavailable(set: &[&str], seeds: u64) -> (f64, f64) {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let loaded = scenarios::load("quorum/availability", &set).expect("loads");
@@ -170,7 +174,8 @@ fn unavailable(set: &[&str], seeds: u64) -> (f64, f64) {
 fn availability_of_majorities() {
     const FIVE: [&str; 2] = ["model.Quorum.n=5", "model.Quorum.members=Some(5)"];
     const NINETY: &str = "network.topology.between_regions.loss=5.131670%";
-    // At 90% failures are common, so that the closed form is met closely; at 99% of five replicas they are counted.
+    // At 90% node availability, failures are common and match the closed form closely. With five replicas at 99%, only
+    // a few occur.
     let rows: [(&[&str], u64, f64); 4] = [
         (&[], 4, 0.999_702),
         (&[NINETY], 1, 0.972),

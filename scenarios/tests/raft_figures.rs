@@ -1,23 +1,24 @@
-//! Published numbers on Raft's elections, reproduced by library scenarios whose every parameter is in the file.
+//! Reproduces published results on Raft elections with library scenarios that state every parameter.
 
 use scenarios::load;
 use scenarios::run::{RunOptions, run};
 
-/// A metric of many runs of a scenario; runs without it are left out.
+/// Returns the value of `metric` for each seed, skipping runs that lack it.
 fn samples(name: &str, overrides: &[String], metric: &str, seeds: u64) -> Vec<f64> {
     let loaded = load(name, overrides).unwrap_or_else(|error| panic!("{error}"));
     let runs = 1..=seeds;
     runs.filter_map(|seed| run(&loaded, seed, &RunOptions::default()).metrics.get(metric).copied()).collect()
 }
 
-/// P(split vote) = P(Bin(s, l) ≥ s − ⌊n/2⌋), for s of n servers up and a latency of l time-out ranges.
+/// Returns P(split vote) = P(Bin(s, l) ≥ s − ⌊n/2⌋), where s of n servers are up and l is the latency divided by the
+/// timeout range.
 fn split(n: u64, s: u64, l: f64) -> f64 {
     let choose = |k: u64| (1..=k).fold(1.0, |product, i| product * (s - k + i) as f64 / i as f64);
     let power = |x: f64, k: u64| (0..k).fold(1.0, |product, _| product * x);
     (s - n / 2..=s).map(|k| choose(k) * power(l, k) * power(1.0 - l, s - k)).sum()
 }
 
-/// Chapter 9 of the dissertation: the share of first elections that find no leader.
+/// Chapter 9 of the dissertation: the share of first elections that elect no leader.
 #[test]
 fn split_votes_are_as_frequent_as_the_closed_form_says() {
     const SEEDS: u64 = 2_000;
@@ -56,21 +57,22 @@ fn split_votes_are_as_frequent_as_the_closed_form_says() {
     }
 }
 
-/// The mean time of the earliest time-out is 1/(s + 1) of the range behind its start; the leader is there a round trip
+/// On average, the earliest of s timeouts fires 1/(s + 1) of the way into the range. A leader is elected one round trip
 /// later, unless the vote splits.
 #[test]
 fn the_earliest_time_out_is_where_it_should_be() {
     let overrides = ["faults=[]".to_string(), "network.link.latency=Fixed(\"1ms\")".to_string()];
     let times = samples("raft/wan-elections", &overrides, "leader_first_ms", 2_000);
     let mean = times.iter().sum::<f64>() / times.len() as f64;
-    // The standard deviation of the least of five uniform draws is 0.141 of the range; 3 errors of 2,000 means.
+    // The minimum of five uniform draws has a standard deviation of 0.141 of the range. Allow three standard errors
+    // over 2,000 runs.
     let theory = 1_000.0 + 1_000.0 / 6.0 + 2.0;
     assert!((mean - theory).abs() <= 3.0 * 141.0 / 2_000_f64.sqrt(), "{mean}, not {theory}");
 }
 
-/// Figure 16 of the Raft paper, both plots: mean, median and 99th percentile of the downtime in ms. The published numbers are read off
-/// the curves of the same figure in the dissertation (`leaderelection/benchmarks-*.svg` in its sources), whose
-/// medians and maxima are those of the text. One network and one disk serve all ranges.
+/// Reproduces both plots of figure 16 in the Raft paper: mean, median and p99 downtime in ms. The expected values are
+/// read from the dissertation's version of the figure (`leaderelection/benchmarks-*.svg` in its sources), whose medians
+/// and maxima match the text. All timeout ranges use the same network and disk settings.
 #[test]
 #[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn downtime_after_a_leader_crash_is_that_of_figure_16() {
@@ -87,7 +89,7 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
         (100, 200, [125.5, 120.1, 272.8]),
     ] {
         let mut gaps = samples("raft/lan-elections", &range(min, max), "failover_ms_mean", SEEDS);
-        // At the shortest time-outs a leader may be given up before it is to crash, which ends the run.
+        // With the shortest timeouts, a leader may be deposed before its planned crash, which ends the run.
         assert!(gaps.len() as u64 >= SEEDS * 99 / 100, "{} runs replace a leader that crashed", gaps.len());
         gaps.sort_by(f64::total_cmp);
         let at = |share: f64| gaps[((gaps.len() - 1) as f64 * share) as usize];
@@ -98,8 +100,9 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
                 complaints.push(format!("{min}-{max} ms: {found:.0}, published {published:.0}"));
             }
         }
-        // The paper made 1,000 trials a row, so ten of them lie above its 99th percentile. Of ours as many do, within three
-        // standard errors: that percentile falls between one split vote and the next, where a few trials more are 100 ms.
+        // The paper ran 1,000 trials per row, so ten exceed its p99. Compare that share, within three standard errors,
+        // instead of the percentile itself. The p99 falls between successive split votes, where a few trials shift it
+        // by 100 ms.
         let above = gaps.iter().filter(|gap| **gap > published[2]).count() as f64 / gaps.len() as f64;
         if (1_000.0 * above - 10.0).abs() > 3.0 * (1_000.0 * above * (1.0 - above)).sqrt() {
             complaints.push(format!("{min}-{max} ms: {above:.3} take longer than {}", published[2]));
@@ -108,8 +111,8 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
 }
 
-/// The narrow ranges of figure 16: the narrower the range, the longer the downtime. Without any randomness a run may not end
-/// within its 2,000 s; it counts with these.
+/// Checks the narrow timeout ranges of figure 16, where less randomness means longer downtime. A run that elects no
+/// leader within 2,000 s counts as 2,000 s.
 #[test]
 #[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
 fn narrower_ranges_take_longer() {
@@ -126,7 +129,8 @@ fn narrower_ranges_take_longer() {
     assert!(means.is_sorted_by(|wider, narrower| wider > narrower), "{means:?}");
 }
 
-/// The settings of one row of figure 16: the leader dies within one heartbeat interval, which is half the least time-out.
+/// Returns the overrides for one row of figure 16. The leader crashes at a random point in a heartbeat interval, which
+/// is half the minimum timeout.
 fn range(min: u32, max: u32) -> Vec<String> {
     let heartbeat_us = min * 500;
     vec![

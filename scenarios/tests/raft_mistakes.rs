@@ -1,11 +1,11 @@
-//! Every mistake that Raft can be told to make is found by a scenario of the library, and the same scenario without it
-//! finds nothing: a search that misses a broken system says little about a sound one. Mistakes that break no property of the
-//! model, but a promise to clients, are found in `museum` and with the rest of the library.
+//! Tests that a library scenario detects each deliberate Raft bug and passes without it. This shows that the scenarios
+//! are able to find bugs. Bugs that break only client guarantees, not invariants, are covered by the `museum` and
+//! library tests.
 
 use scenarios::load;
 use scenarios::run::{RunOptions, run};
 
-/// On how many of the first seeds a property of the model is broken, or an assertion in it fails first.
+/// Returns how many of seeds 1 to `seeds` violate an invariant or panic.
 fn broken(name: &str, bug: &str, seeds: u64) -> u64 {
     let overrides = [format!("model.Raft.bug={bug}")];
     let loaded = load(name, &overrides).unwrap_or_else(|error| panic!("{error}"));

@@ -1,5 +1,5 @@
-//! A sound Raft cluster gets going again: after faults that held its disks and links up, while its membership shrinks, and over
-//! links that deliver twice.
+//! Tests that a correct Raft cluster recovers from stalled disks and links, shrinking membership and duplicated
+//! messages.
 
 use scenarios::load::Loaded;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -8,7 +8,8 @@ use sim_core::fault::{Fault, FaultLine, Target, Trigger};
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
-/// A small cluster: model settings, cluster, further fields of the clients and of the scenario.
+/// Runs a small cluster. The arguments are RON fragments for the model, the cluster, the clients and the rest of the
+/// scenario.
 fn cluster(raft: &str, cluster: &str, clients: &str, rest: &str, seed: u64) -> Outcome {
     let text = format!(
         r#"(
@@ -74,7 +75,7 @@ fn reads_go_on_when_those_who_answered_are_a_quorum_of_fewer() {
     }
 }
 
-/// With chunks of 20 bytes a snapshot is some hundred requests and replies, each of which may come twice.
+/// With 20-byte chunks, a snapshot takes a few hundred requests and replies, any of which may be duplicated.
 #[test]
 fn one_chunk_of_a_snapshot_at_a_time_is_on_its_way() {
     let chunks = |duplicate: &str| {
@@ -93,7 +94,7 @@ fn one_chunk_of_a_snapshot_at_a_time_is_on_its_way() {
     assert!(twice.record.network.sent < 2 * once.record.network.sent, "{:?}", twice.record.network);
 }
 
-/// Replies that come twice ask for nothing twice, whatever the scenario does.
+/// Duplicated replies must not trigger duplicate requests in any Raft scenario.
 #[test]
 fn over_links_that_deliver_twice_every_scenario_sends_about_as_much() {
     let mut names = 0;
@@ -103,7 +104,7 @@ fn over_links_that_deliver_twice_every_scenario_sends_about_as_much() {
         let duplicate = Fault::Duplicate(Ratio::new(0.8).expect("a ratio"));
         scenario.faults.push(FaultLine::new(Trigger::At(Span::ZERO), Target::All, duplicate).into());
         let twice = Loaded::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|error| panic!("{error}"));
-        // Some runs end with a violation, and not both at the same time.
+        // Compare rates, because a violation can end the two runs at different times.
         let rate = |loaded: &Loaded| {
             let record = run(loaded, loaded.seed(), &RunOptions::default()).record;
             record.network.sent as f64 / record.ended.as_secs_f64()

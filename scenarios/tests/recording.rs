@@ -1,4 +1,4 @@
-//! Runs recorded for the player: every model shows something of its nodes, and a long run says which part is there.
+//! Tests of recordings for the player: every model exposes node state, and a long run reports which part was recorded.
 
 use scenarios::load;
 use scenarios::recording::{Recording, record};

@@ -1,5 +1,5 @@
-//! Models, checks and metrics of another crate stand in scenario files beside the built-in ones, with the same errors and
-//! explanations.
+//! Tests that models, checks and metrics from another crate work in scenario files like built-in ones, with the same
+//! errors and explanations.
 
 #[path = "registry/workloads.rs"]
 mod workloads;
@@ -32,7 +32,7 @@ pub struct Oracle {
     pub answer: i64,
 }
 
-/// A node that replies with it.
+/// A node that replies to every request with the configured number.
 pub struct OracleNode(i64);
 
 impl Node for OracleNode {
@@ -53,7 +53,7 @@ impl Node for OracleNode {
     }
 }
 
-/// No node replies with 12.
+/// The invariant that no node replies with 12.
 #[derive(Default)]
 pub struct NoDozen;
 
@@ -117,7 +117,7 @@ impl Check for Silent {
     }
 }
 
-/// Metrics about questions.
+/// A metric set that counts the requests that nodes received.
 pub struct Questions;
 
 impl MetricSet for Questions {

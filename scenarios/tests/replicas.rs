@@ -1,5 +1,4 @@
-//! Replicas themselves, compared: what each setting of quorums and each kind of CRDT makes of them, and what their clients
-//! are told.
+//! Tests of replica convergence and client-visible results for each quorum setting and CRDT type.
 
 use scenarios::Loaded;
 use scenarios::run::{Outcome, RunOptions, run};
@@ -14,7 +13,7 @@ fn word(outcome: &Outcome, check: &str) -> &'static str {
     found.unwrap_or_else(|| panic!("there is no check {check}")).verdict.word()
 }
 
-/// On how many of some seeds a check fails.
+/// Returns how many of seeds 1 to `seeds` fail `check`.
 fn failures(name: &str, set: &[&str], check: &str, seeds: u64) -> usize {
     let loaded = loaded(name, set);
     (1..=seeds).filter(|seed| word(&run(&loaded, *seed, &RunOptions::default()), check) == "fail").count()
@@ -27,7 +26,7 @@ fn a_system_without_repair_stays_apart_though_its_reads_agree() {
         let outcome = run(&loaded, seed, &RunOptions::default());
         assert_eq!((word(&outcome, "converges"), word(&outcome, "agrees")), ("pass", "fail"), "seed {seed}");
     }
-    // The same, repaired.
+    // With anti-entropy, the replicas converge.
     let repaired = "model.Quorum.anti_entropy=Some((every:\"50ms\"))";
     assert_eq!(failures("quorum/never-repaired", &[repaired], "agrees", 6), 0);
     assert_eq!(failures("quorum/strict", &[], "agrees", 6), 0);
@@ -79,10 +78,10 @@ fn objects_spread_by_whatever_gossip_there_is() {
             assert!(outcome.as_expected, "{name} {via}: {:?}", outcome.checks);
         }
     }
-    // Rumors alone die out before everyone has heard, as Demers et al. say: some object stays behind somewhere.
+    // Without anti-entropy, rumors die out before reaching every node (Demers et al.), so some replica stays stale.
     let alone = "model.Crdt.via=Rumor(interest:Counter(k:1,resets:false),compare_every:0)";
     assert!(failures("crdt/cart", &[alone], "agrees", 4) > 0);
-    // So does a tree, for those who were down or cut off when it was used.
+    // A broadcast tree alone also misses nodes that were down or partitioned during the broadcast.
     let tree = "model.Crdt.via.Plumtree.compare_every=0";
     assert!(failures("crdt/along-a-tree", &[tree], "agrees", 2) > 0);
 }
@@ -117,7 +116,7 @@ fn every_kind_of_crdt_agrees_along_a_tree() {
 
 #[test]
 fn a_session_that_brings_its_context_makes_no_siblings() {
-    // One client, one key, another coordinator each time: what it writes replaces what it knew, and it knew all.
+    // One client writes one key through varying coordinators. It has seen every version, so no siblings arise.
     let one = [
         "model.Quorum.versions=Dotted",
         "clients[0].count=1",
@@ -153,7 +152,7 @@ fn abd_without_its_write_back_is_not_linearizable() {
 
 #[test]
 fn a_join_survives_the_loss_of_what_it_moves() {
-    // Three of ten messages that carry keys are lost; they are sent again until they have arrived.
+    // Key transfer messages are lost too, and must be retransmitted until they arrive.
     let lossy = [
         "network.link.loss=10%",
         "clients[0].retry.attempts=8",
@@ -209,13 +208,13 @@ fn any_detector_says_whom_a_coordinator_turns_to() {
         let told = run(&loaded("quorum/suspicion", &[&detector]), 1, &RunOptions::default());
         assert!(told.as_expected, "{detector}: {:?}", told.checks);
         assert!(told.record.marks.contains_key("hint kept"), "{detector}");
-        // Where nobody stands in, what cannot be answered is refused at once.
+        // Without sloppy quorums, a request with too few live replicas is rejected immediately.
         let set = [detector.as_str(), "model.Quorum.sloppy=None", "checks=[Fresh]", "expect=Holds"];
         let refused = run(&loaded("quorum/suspicion", &set), 1, &RunOptions::default());
         assert_eq!(refused.verdict(), "pass", "{detector}: {:?}", refused.checks);
         assert!(refused.record.marks["too few thought up"] > 50, "{detector}");
     }
-    // Who knows of nobody waits for each that is down until it gives up.
+    // Without a failure detector, the coordinator waits for each crashed replica until it times out.
     let waits = ["model.Quorum.liveness=None", "checks=[]", "expect=Holds"];
     let waited = run(&loaded("quorum/suspicion", &waits), 1, &RunOptions::default());
     let known = run(&loaded("quorum/suspicion", &[]), 1, &RunOptions::default());
@@ -240,11 +239,11 @@ fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
         let found = (1..=3).filter(|seed| told(name, &[], check, *seed).starts_with(anomaly)).count();
         assert!(found >= 2, "{name}: {anomaly} on {found} of 3 seeds");
     }
-    // Versions with dots lose no update; with a counter for each coordinator, or one version a key, they do.
+    // Dotted version vectors lose no updates. Per-coordinator version vectors and single version numbers do.
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Dotted"], "updates", 6), 0);
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Vectors"], "updates", 6), 6);
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Numbered"], "updates", 6), 6);
-    // Siblings are durable, and no register.
+    // A store with siblings is durable but not linearizable.
     let asked = ["checks=[Durable(\"1s\"),Linearizable]", "expect=Holds"];
     assert_eq!(told("quorum/siblings", &asked, "durable", 1), "no lost or resurrected writes");
     let siblings = told("quorum/siblings", &asked, "linearizable", 1);
@@ -284,13 +283,13 @@ fn a_replica_whose_disk_rots_stays_down() {
         refused += outcome.record.marks.get("log refused").copied().unwrap_or(0);
         assert_eq!(word(&outcome, "linearizable"), "pass", "seed {seed}");
     }
-    // The bits of some may all hit what nobody was promised.
+    // On some seeds, the flipped bits may hit only unacknowledged data.
     assert!(refused >= 4, "{refused} of 6");
 }
 
 #[test]
 fn a_node_that_has_left_is_no_replica() {
-    // Only n1 gets the write, and it leaves while it is cut off.
+    // Only n1 receives the write, and it leaves the ring while partitioned.
     let text = r#"(
         about: "A node leaves with a write that nobody else has",
         model: Quorum(n: 3, r: Quorum, w: Quorum, anti_entropy: Some((every: "100ms")), admin: [(at: "2s", do: Leave(1))]),

@@ -1,4 +1,4 @@
-//! Running: what a run tells in JSON, what a replay tells in lines, what a scenario expects and what that comes to.
+//! Tests of running a scenario: JSON output, replay output and the handling of expected violations.
 
 use std::sync::atomic::AtomicBool;
 
@@ -17,7 +17,7 @@ fn solo(overrides: &[&str]) -> Loaded {
     load("solo/restart", &overrides).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// A server that forgets, and a scenario that says so.
+/// Overrides that make the server non-durable and expect the resulting violation.
 const FORGETFUL: [&str; 2] =
     ["model.durable=false", "expect=Violates(check: \"linearizable\", share: (50%, 100%))"];
 
@@ -117,7 +117,7 @@ fn a_node_is_seen_in_its_protocols_own_terms_at_any_instant() {
     let log = &view["log"];
     assert_eq!(log["entries"].as_array().map(Vec::len), log["last_index"].as_u64().map(|n| n as usize));
     assert!(after.to_string().contains("configuration {n0 n1 n2 n3 n4}"), "{after}");
-    // Looking changes nothing, and an instant after the end is the end.
+    // Inspecting state has no side effects, and a time past the end gives the final state.
     assert_eq!(after.json(), at(4_500).json());
     assert_eq!(at(1_000_000).events, run(&loaded, 1, &RunOptions::default()).record.events);
 }
@@ -141,7 +141,7 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     let loaded = load("raft/lease-clock-drift", &[]).expect("it is in the library");
     let look = |at: Time| inspect(&loaded, 1, at);
     let lease = |at: Time, node: usize| look(at).nodes[node].json.clone().expect("it is up")["lease"].clone();
-    // All is well: a clock that runs true, and a lease of the least election time-out less what clocks may drift.
+    // Before any fault, the clock is accurate. The lease is the minimum election timeout, reduced by the drift bound.
     let early = Time::ZERO + Span::ms(2_900);
     let seen = look(early);
     let leader = seen.nodes.iter().position(|node| node.view.contains(" leader in term")).expect("one leads");
@@ -161,7 +161,7 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     );
     assert_eq!((good["runs"].as_bool(), good["within_bound"].as_bool()), (Some(true), Some(true)));
     assert!((0..5).filter(|node| *node != leader).all(|node| lease(early, node).is_null()));
-    // Its clock has run at a fifth of the rate since second 3, and nobody renews the lease since second 4.
+    // The leader's clock has run at a fifth of the true rate since 3 s, and its lease has not been renewed since 4 s.
     let late = Time::ZERO + Span::ms(4_200);
     let slow = lease(late, leader);
     assert_eq!(number(&slow, "clock_ns"), 3_240_000_000);
@@ -177,8 +177,8 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     }
     let told = look(late).nodes[leader].view.clone();
     assert!(told.contains("on its own clock, which reads 3.24s and runs 800000 ppm slow"), "{told}");
-    assert!(told.contains("good while no clock drifts by more than 200 ppm, and its own does"), "{told}");
-    // While it is cut off, it answers reads under it until then, and no longer.
+    assert!(told.contains("safe while no clock drifts by more than 200 ppm, which the leader's clock exceeds"), "{told}");
+    // The partitioned leader serves lease reads until the lease expires, and no longer.
     let mut text = Vec::new();
     tell(&loaded, 1, &TellOptions::whole(Form::Text), &mut text).expect("memory takes all");
     let name = format!("n{leader}");
@@ -193,8 +193,8 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     assert!(last < ends && last > ends - 0.05, "the last of {} at {last}, the end at {ends}", reads.len());
 }
 
-/// A scenario that is made to fail may be cured by an override; nothing else may fail, and an expectation that is overridden
-/// itself counts as written.
+/// An override may make an expected violation disappear, but must not cause other failures. An overridden `expect` is
+/// applied strictly.
 #[test]
 fn a_cure_is_no_surprise() {
     let judge = |set: &[&str]| {
@@ -209,7 +209,7 @@ fn a_cure_is_no_surprise() {
         "as expected with the changes; without them, \"linearizable\" fails on 99% to 100% of seeds";
     assert_eq!(judge(&[]), (3, true, true, "as expected".into()));
     assert_eq!(judge(&["model.Raft.reads=ReadIndex"]), (0, true, true, written.into()));
-    // The same scenario by other words.
+    // An override that leaves the scenario unchanged.
     assert_eq!(judge(&["model.Raft.reads=LeaderLocal"]), (3, true, true, "as expected".into()));
     let slow = ["checks[2]=Latency(share: \"50%\", below: \"1us\")"];
     assert_eq!(judge(&slow), (3, false, false, "as written, only \"linearizable\" fails".into()));
@@ -217,7 +217,7 @@ fn a_cure_is_no_surprise() {
     assert_eq!(judge(&stated), (3, false, false, "not what the scenario expects".into()));
 }
 
-/// Each payment times out once and is tried again at the other instance.
+/// Each payment times out once and is retried on the other instance.
 #[test]
 fn an_effect_that_another_instance_repeats_is_counted() {
     let text = "(about: \"Payments at two instances\", cluster: (nodes: 3), network: (link: (latency: \"1ms\")),

@@ -1,4 +1,4 @@
-//! A failing run made small, and why it fails.
+//! Tests of shrinking and diagnosing failing runs.
 
 use std::sync::atomic::AtomicBool;
 
@@ -19,15 +19,15 @@ fn shrunk(name: &str) -> Shrunk {
 
 #[test]
 fn a_bug_becomes_a_story_of_a_few_lines() {
-    // Name, and the most operations and faults that its story may have.
+    // Each case is a scenario and the maximum numbers of operations and faults after shrinking.
     for (name, operations, faults) in [
         ("raft/local-reads", 3, 1),
         ("quorum/tombstone-resurrection", 4, 1),
         ("quorum/lost-updates", 4, 0),
         ("raft/early-change", 0, 2),
-        // The lost reply is an earlier one as soon as less is asked.
+        // Removing operations changes which reply is lost.
         ("raft/applied-twice", 3, 1),
-        // The fault strikes long after the start.
+        // The fault is injected long after the start.
         ("raft/unchecked-commit", 2, 1),
         ("raft/figure-8-bug", 6, 7),
     ] {
@@ -35,7 +35,7 @@ fn a_bug_becomes_a_story_of_a_few_lines() {
         let after = small.after;
         assert!(after.operations <= operations && after.faults <= faults, "{name}: {after:?}");
         assert!(after.events * 4 < small.before.events * 3, "{name}: {after:?}");
-        // What is written is what was run, and what it says will come.
+        // The saved capsule must reproduce the shrunk run and its failure.
         let read = Capsule::parse(&small.capsule.to_text(), name).unwrap_or_else(|why| panic!("{why}"));
         let again = run(&read.loaded, read.seed, &RunOptions::default());
         assert_eq!(Some(again.record.fingerprint), read.fingerprint, "{name}");
@@ -47,7 +47,7 @@ fn a_bug_becomes_a_story_of_a_few_lines() {
 #[test]
 fn a_run_that_ends_with_its_story_goes_on_no_longer() {
     let small = shrunk("raft/wan-elections");
-    // Plainer settings may take a few events more; without `stop` it would be a hundred times as many.
+    // Simplified settings may add a few events. Without `stop`, there would be a hundred times as many.
     assert!(small.after.events <= 4 * small.before.events, "{:?}", small.after);
 }
 
@@ -62,7 +62,7 @@ fn the_result_hangs_on_the_arguments_alone() {
 
 #[test]
 fn lost_messages_are_named_one_by_one() {
-    // Writes of one replica without repair: a read of another misses them, if the copy to it was lost.
+    // With W = 1 and no repair, a read from another replica misses the write if its replication message was lost.
     let set = ["network.link.loss=20%".to_string(), "model.Quorum.w=One".into(), "model.Quorum.r=One".into()];
     let loaded = load("quorum/never-repaired", &set).unwrap_or_else(|why| panic!("{why}"));
     let small = shrink(&loaded, 1, None, &|_| {}, &GO_ON).expect("it fails");
@@ -82,7 +82,7 @@ fn what_does_not_fail_is_not_shrunk() {
     assert!(why.contains("these checks do: linearizable"), "{why}");
 }
 
-/// A read that misses a write only if a link is slow: the luck of one message decides.
+/// A scenario in which one message's random latency decides whether a read misses a write.
 const RACE: &str = r#"(
     about: "A write reaches one replica, and a read asks the other",
     model: Quorum(n: 2, r: One, w: One, versions: Numbered),
@@ -110,7 +110,7 @@ fn the_instant_and_the_link_that_decided_are_found() {
     let found = diagnose(&loaded, seed, None, &|_, _| {}, &GO_ON).expect("it fails");
     assert!(found.chance > 0.0 && found.chance < 0.9, "{}", found.chance);
     let decided = found.decided.expect("luck decides");
-    // The write is sent at 1 s; nothing after that could help.
+    // The write is sent at 1 s, which decides the outcome.
     let second = 1_000_000_000;
     assert!(decided.open.0 <= second && decided.closed.0 >= second, "{decided:?}");
     assert!(decided.closed.since(decided.open).0 < second / 2, "{decided:?}");

@@ -1,4 +1,4 @@
-//! A sample of random sound worlds; `examples/sound` runs as many as one likes.
+//! Runs a sample of random scenarios that must pass. `examples/sound` runs any number of them.
 
 #[path = "../examples/sound/judge.rs"]
 mod judge;
@@ -24,7 +24,7 @@ fn sound_worlds_are_safe_live_and_within_their_limits() {
     }
 }
 
-/// Worlds in which a model or its limits were once at fault.
+/// Regression seeds that exposed a bug in a model or in the generator's limits.
 #[test]
 fn worlds_that_were_violated_once_are_sound() {
     for (family, seed, fault) in [

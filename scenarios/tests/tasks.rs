@@ -1,9 +1,9 @@
-//! Queues of tasks and transactions over services: each cure holds on seeds on which the mistake is found.
+//! Tests of task queues and cross-service transactions: each fix must pass on seeds that fail without it.
 
 use scenarios::load;
 use scenarios::run::{RunOptions, run};
 
-/// What a check says.
+/// Runs scenario `name` and returns the verdict and detail of `check`.
 fn judged(name: &str, check: &str, set: &[&str], seed: u64) -> (&'static str, String) {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let loaded = load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -40,7 +40,7 @@ fn each_cure_holds_where_the_mistake_is_found() {
 #[test]
 fn a_replicated_coordinator_lets_the_others_go_on() {
     let (name, check) = ("tx/two-phase-blocks", "share 21s to 39s");
-    // On one seed in five, no order has a key of the dead coordinator's.
+    // On about one seed in five, no order needs a key locked by the crashed coordinator, so those seeds are skipped.
     for seed in [1, 2, 3, 6, 7] {
         assert_eq!(judged(name, check, &[], seed).0, "fail", "seed {seed}");
         let cured = judged(name, check, &["model.Transactions.replicated=true"], seed);

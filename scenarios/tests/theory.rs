@@ -1,5 +1,5 @@
-//! Services against laws of performance that hold for any of them: Little's, that of utilisation, and Gunther's of scalability.
-//! Single queues are in the tests of the models, processor sharing is in `cores`.
+//! Tests of services against Little's law, the utilisation law and Gunther's Universal Scalability Law. Single queues
+//! are tested in the models crate, and processor sharing in `cores`.
 
 use scenarios::Loaded;
 use scenarios::checks::services::told;
@@ -11,7 +11,7 @@ fn outcome(set: &[&str]) -> Outcome {
     run(&loaded, 1, &RunOptions { unchecked: true })
 }
 
-/// Users who think between their requests, and a service with two workers.
+/// A closed system: users with think time, and a service with two workers.
 const CLOSED: &str = r#"(
     about: "A closed system",
     model: Service(
@@ -31,7 +31,7 @@ fn close(what: &str, found: f64, expected: f64, tolerance: f64) {
     assert!((found / expected - 1.0).abs() < tolerance, "{what}: {found} instead of {expected}");
 }
 
-/// Those who wait and those who think are all users: N = X·(R + Z), below saturation, near it and beyond.
+/// Checks Little's law for a closed system, N = X·(R + Z), below, near and beyond saturation.
 #[test]
 fn users_wait_or_think() {
     for users in [5, 30, 60] {
@@ -41,7 +41,7 @@ fn users_wait_or_think() {
     }
 }
 
-/// Of the workers' time, the share is busy that the requests need: U = X·S / c.
+/// Checks the utilisation law: U = X·S / c.
 #[test]
 fn workers_are_busy_for_as_long_as_their_work_takes() {
     let found = outcome(&["clients[0].count=15"]);
@@ -50,7 +50,7 @@ fn workers_are_busy_for_as_long_as_their_work_takes() {
     close("utilisation", mean / 100.0, found.metrics["throughput_per_s"] * 0.01 / 2.0, 0.03);
 }
 
-/// n instances do n / (1 + σ(n − 1) + κn(n − 1)) times the work of one, which is most at √((1 − σ)/κ) = 22.
+/// The speedup of n instances is n / (1 + σ(n − 1) + κn(n − 1)), which peaks at n = √((1 − σ)/κ) = 22.
 #[test]
 fn instances_that_coordinate_scale_by_gunthers_law() {
     let rate = |n: u32| {

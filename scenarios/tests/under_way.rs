@@ -1,9 +1,9 @@
-//! A fault that strikes touches what is under way: a sync, a task, a step of a service.
+//! Tests that a fault affects work already in progress: a disk sync, a CPU task or a service step.
 
 use scenarios::Loaded;
 use scenarios::run::{RunOptions, run};
 
-/// How long an operation takes, in milliseconds, whose 2 s of work begin half a second before a fault that lasts 2 s.
+/// Returns the latency in ms of an operation whose 2 s of work start 0.5 s before a 2 s fault.
 fn takes(model: &str, cluster: &str, ask: &str, fault: &str) -> f64 {
     let text = format!(
         "(about: \"A fault strikes while work is under way\", model: {model}, cluster: ({cluster}),
@@ -24,7 +24,7 @@ fn takes(model: &str, cluster: &str, ask: &str, fault: &str) -> f64 {
 fn what_is_left_of_the_work_takes_longer() {
     let service =
         "Service(users: (calls: [(to: \"s\")]), services: { \"s\": (workers: 1, steps: [Work(\"2s\")]) })";
-    // Half a second is done before the fault. At half the speed the fault's 2 s bring one more, and none where it stops.
+    // 0.5 s of work is done before the fault. During the fault, 1 s more is done at half speed, or none if paused.
     for (model, cluster, ask, fault, expected) in [
         ("Solo(durable: true)", "nodes: 1, disk: (sync: \"2s\")", "Write", "SlowDisk(factor: 2)", 3_000.0),
         (

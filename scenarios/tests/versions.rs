@@ -1,4 +1,4 @@
-//! Nodes with settings of their own, from the start or from a restart on.
+//! Tests of mixed versions: nodes with their own model settings, from the start or after a restart.
 
 use scenarios::run::{Record, RunOptions, run};
 use scenarios::{Loaded, load};
@@ -52,7 +52,7 @@ fn what_is_no_version_is_refused() {
     assert!(own.contains("services[\"db\"] has a kubelet"), "{own}");
 }
 
-/// Users call `app`, and `app` calls `db`, which knows the route `good` and fails without it.
+/// Returns a graph in which users call `app` and `app` calls `db`. Only the route `good` of `db` succeeds.
 fn service(calls: &str) -> String {
     format!(
         r#"Service(users: (calls: [(to: "app")]), services: {{ "app": (workers: 9, steps: [{calls}]),
@@ -60,7 +60,7 @@ fn service(calls: &str) -> String {
     )
 }
 
-/// The share of operations that succeed if `app` is of another version than `db`.
+/// Returns the success rate when `app` runs a different version, whose steps are `calls`.
 fn answered(calls: &str) -> f64 {
     let text = format!(
         r#"(about: "versions", model: {}, cluster: (nodes: 3, versions: [(nodes: ["app0"], model: {})]),
@@ -76,7 +76,7 @@ fn answered(calls: &str) -> f64 {
 
 #[test]
 fn a_call_reaches_its_route_in_another_version() {
-    // The version has one more call before it.
+    // This version makes an extra call first.
     let again = answered(r#"Call((to: "db", chance: "0%")), Call((to: "db", route: "good"))"#);
     assert_eq!(again, 1.0);
     assert_eq!(answered(r#"Call((to: "db"))"#), 0.0);

@@ -1,7 +1,7 @@
-//! Nodes of any type in one world: what is compiled for a protocol is the protocol alone.
+//! Type-erased nodes, messages and timers, so the engine is compiled once instead of once per protocol.
 //!
-//! A message and a timer are boxes here, so a run allocates; its events, draws and fingerprint are those of the same nodes in a
-//! world of their own.
+//! Messages and timers are boxed, so these runs allocate. Their events, random draws and fingerprint are identical to
+//! those of a statically typed `World`.
 
 use std::any::Any;
 use std::fmt;
@@ -20,17 +20,17 @@ use crate::record::Violation;
 use crate::time::Time;
 use crate::world::{NodeGroup, World};
 
-/// A node of any type.
+/// A type-erased node.
 pub struct AnyNode(Box<dyn Living>);
 
-/// The configuration of a node of any type.
+/// A type-erased node configuration.
 #[derive(Clone)]
 pub struct AnyConfig(Rc<dyn Program>);
 
-/// A message of any type.
+/// A type-erased message.
 pub struct AnyMessage(Box<dyn Letter>);
 
-/// A timer of any type.
+/// A type-erased timer.
 #[derive(Clone)]
 pub struct AnyTimer(Rc<dyn Reminder>);
 
@@ -38,7 +38,7 @@ type AnyContext<'a> = Context<'a, AnyMessage, AnyTimer>;
 type EffectOf<N> = Effect<<N as Machine>::Message, <N as Machine>::Timer>;
 
 impl AnyNode {
-    /// The node, if it is of this type.
+    /// Downcasts to `N`. Returns `None` if the node has another type.
     #[must_use]
     pub fn get<N: Node + 'static>(&self) -> Option<&N> {
         self.0.node().downcast_ref()
@@ -53,7 +53,7 @@ impl AnyMessage {
 }
 
 impl AnyConfig {
-    /// The same nodes for a world of any type.
+    /// Erases the configuration type of each node group.
     #[must_use]
     pub fn groups<N: Node + 'static>(groups: Vec<NodeGroup<N::Config>>) -> Vec<NodeGroup<AnyConfig>> {
         let group = |NodeGroup { name, count, config, processor, disk, clock, places }| {
@@ -63,7 +63,8 @@ impl AnyConfig {
         groups.into_iter().map(group).collect()
     }
 
-    /// This configuration at boots before an instant, and another one of the same type of nodes from then on.
+    /// Returns a configuration that boots nodes with `self` before `at`, and with `next` from then on. Both must have
+    /// the same node type.
     #[must_use]
     pub fn until(self, at: Time, next: AnyConfig) -> AnyConfig {
         AnyConfig(Rc::new(Upgraded { before: self, at, next }))
@@ -104,13 +105,13 @@ impl Machine for AnyNode {
     }
 }
 
-/// What a world asks of a configuration.
+/// Object-safe interface to a node configuration.
 trait Program {
     fn manner(&self) -> Manner;
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode;
 }
 
-/// What a world asks of a node that is up.
+/// Object-safe interface to a running node.
 trait Living {
     fn work(&mut self, work: Work<AnyNode>, ctx: &mut AnyContext<'_>);
     fn reset(&self, send: &mut dyn FnMut(Peer, AnyMessage));
@@ -118,7 +119,7 @@ trait Living {
     fn node(&self) -> &dyn Any;
 }
 
-/// What a world asks of a message.
+/// Object-safe interface to a message.
 trait Letter {
     fn kind(&self) -> &'static str;
     fn bytes(&self) -> u32;
@@ -131,14 +132,14 @@ trait Letter {
     fn open(self: Box<Self>) -> Box<dyn Any>;
 }
 
-/// What a world asks of a timer.
+/// Object-safe interface to a timer.
 trait Reminder: fmt::Debug {
     fn is(&self, other: &dyn Any) -> bool;
     fn feed(&self, state: &mut dyn Hasher);
     fn read(&self) -> &dyn Any;
 }
 
-/// The configuration of a node of this type.
+/// Adapts the configuration of node type `N` to `Program`.
 struct Of<N: Node>(N::Config);
 
 impl<N: Node + 'static> Program for Of<N> {
@@ -152,7 +153,7 @@ impl<N: Node + 'static> Program for Of<N> {
     }
 }
 
-/// A configuration, and that which follows it.
+/// A configuration that switches from `before` to `next` for boots at or after `at`.
 struct Upgraded {
     before: AnyConfig,
     at: Time,
@@ -169,7 +170,7 @@ impl Program for Upgraded {
     }
 }
 
-/// A node that is up, with room for the effects of its handlers.
+/// A running node and a reusable buffer for the effects of its handlers.
 struct Life<N: Node> {
     node: N,
     effects: Vec<EffectOf<N>>,
@@ -194,7 +195,7 @@ impl<N: Node + 'static> Living for Life<N> {
     }
 }
 
-/// Calls a handler in a context of its own types, and hands over what it asks for.
+/// Runs a handler with a context of `N`'s types, then erases its effects and forwards them to `ctx`.
 fn within<N: Node + 'static, R>(
     ctx: &mut AnyContext<'_>,
     effects: &mut Vec<EffectOf<N>>,
@@ -206,7 +207,7 @@ fn within<N: Node + 'static, R>(
     result
 }
 
-/// A message of this type of nodes.
+/// Adapts a message of node type `N` to `Letter`.
 struct Sealed<N: Node>(N::Message);
 
 fn sealed<N: Node + 'static>(message: N::Message) -> AnyMessage {
@@ -225,7 +226,7 @@ fn timer_of<N: Node + 'static>(timer: &AnyTimer) -> N::Timer {
     *timer.0.read().downcast_ref().expect(ONE_TYPE)
 }
 
-/// The same work for a node of its own type.
+/// Downcasts a type-erased input to node type `N`, cloning its contents.
 fn told<N: Node + 'static>(work: &Work<AnyNode>) -> Work<N> {
     match work {
         Work::Boot => Work::Boot,
@@ -238,7 +239,7 @@ fn told<N: Node + 'static>(work: &Work<AnyNode>) -> Work<N> {
     }
 }
 
-/// Why a message or a timer is what its receiver takes it for.
+/// Panic message for a failed downcast of a message or timer.
 const ONE_TYPE: &str = "all nodes of a world have one type";
 
 impl<N: Node + 'static> Letter for Sealed<N> {
@@ -334,10 +335,10 @@ impl fmt::Debug for AnyConfig {
 }
 
 impl World<AnyNode> {
-    /// [`World::run`], compiled here once for all programs.
+    /// Non-generic [`World::run`], compiled once in this crate instead of in every caller.
     ///
     /// # Errors
-    /// Breaks with the violation that the observer saw.
+    /// Breaks with the violation that the observer reported.
     pub fn go_on(
         &mut self,
         until: Time,
@@ -350,12 +351,12 @@ impl World<AnyNode> {
     }
 }
 
-/// An observer of nodes of one type, in a world of nodes of any type.
+/// Adapts an observer of node type `N` to a `World` of type-erased nodes.
 #[derive(Debug)]
 pub struct Typed<N, O>(O, PhantomData<fn() -> N>);
 
 impl<N: Node + 'static, O: Observer<N>> Typed<N, O> {
-    /// Lets an observer watch such a world.
+    /// Wraps `observer`.
     pub fn new(observer: O) -> Typed<N, O> {
         Typed(observer, PhantomData)
     }

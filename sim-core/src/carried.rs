@@ -1,26 +1,27 @@
-//! What a message carries, as data. Stories follow a client's value by it, from node to node.
+//! Structured descriptions of message payloads. Failure explanations use them to trace a client's value from node to
+//! node.
 
 use crate::value::Value;
 
-/// Something in a message.
+/// An item in a message's payload.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Carried<'a> {
-    /// A value that a client wrote, or is told.
+    /// A value that a client wrote or receives in a reply.
     Value(&'a Value),
-    /// A record has this position in a log.
+    /// A report that a record is stored at a position in a log.
     Stored {
-        /// Number of the log.
+        /// Index of the log.
         log: u32,
-        /// The position.
+        /// Position of the record in the log.
         position: u64,
     },
-    /// Records of a log are handed on, or somebody is done with them.
+    /// A range of log records that is being forwarded or acknowledged.
     Passed {
-        /// Number of the log.
+        /// Index of the log.
         log: u32,
-        /// Position of the first.
+        /// Start of the range, inclusive.
         from: u64,
-        /// Position behind the last.
+        /// End of the range, exclusive.
         until: u64,
     },
 }

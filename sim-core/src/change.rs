@@ -1,7 +1,7 @@
-//! Changes to a run: single messages and timers, and entities that draw from another seed.
+//! Interventions: targeted edits to a run, such as dropping one message, firing a timer early or reseeding one node.
 //!
-//! A change names its subject by the subject's own count, such as the n-th `append` from n0 to n2. It therefore means
-//! the same after unrelated changes to the scenario. [`World::change`](crate::world::World::change) applies them.
+//! An intervention identifies its target by a local count, such as the n-th `append` from n0 to n2, so it survives
+//! unrelated edits to the scenario. [`World::change`](crate::world::World::change) applies interventions.
 
 use std::fmt;
 
@@ -11,11 +11,11 @@ use crate::describe::Describe;
 use crate::fault::target::{Names, unknown};
 use crate::time::Span;
 
-/// One change to a run. Faults at a fixed time are fault lines, not changes.
+/// A targeted edit to a run, such as dropping one message. To inject a fault at a fixed time, use `faults` instead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Change {
-    /// Lose one message.
+    /// Drop one message.
     Drop {
         /// Sender: a node or a client.
         from: String,
@@ -23,7 +23,7 @@ pub enum Change {
         to: String,
         /// Kind of message. Clients send `request` and receive `reply`.
         kind: String,
-        /// Number of the message among those of this kind on this link, from 1. Default: 1.
+        /// Which message of this kind on this link, counting from 1. Default: 1.
         #[serde(default = "first")]
         number: u64,
     },
@@ -35,13 +35,13 @@ pub enum Change {
         to: String,
         /// Kind of message. Clients send `request` and receive `reply`.
         kind: String,
-        /// Number of the message among those of this kind on this link, from 1. Default: 1.
+        /// Which message of this kind on this link, counting from 1. Default: 1.
         #[serde(default = "first")]
         number: u64,
         /// Extra latency.
         by: Span,
     },
-    /// Deliver one message after this latency, instead of the one that its link draws.
+    /// Deliver one message with a fixed latency instead of a random one.
     Deliver {
         /// Sender: a node or a client.
         from: String,
@@ -49,54 +49,54 @@ pub enum Change {
         to: String,
         /// Kind of message. Clients send `request` and receive `reply`.
         kind: String,
-        /// Number of the message among those of this kind on this link, from 1. Default: 1.
+        /// Which message of this kind on this link, counting from 1. Default: 1.
         #[serde(default = "first")]
         number: u64,
-        /// Latency.
+        /// Time from sending to delivery.
         after: Span,
     },
     /// Deliver one message between nodes twice.
     Duplicate {
-        /// Sender.
+        /// Name of the sending node.
         from: String,
-        /// Receiver.
+        /// Name of the receiving node.
         to: String,
         /// Kind of message.
         kind: String,
-        /// Number of the message among those of this kind on this link, from 1. Default: 1.
+        /// Which message of this kind on this link, counting from 1. Default: 1.
         #[serde(default = "first")]
         number: u64,
         /// Time between the two deliveries. Default: 0.
         #[serde(default)]
         after: Span,
     },
-    /// Take the random draws of one entity from another seed.
+    /// Use a different random seed for one node, link, client or fault.
     Reseed {
-        /// Entity that draws anew. All others keep their draws.
+        /// Entity to reseed. The random draws of all other entities are unchanged.
         entity: Entity,
-        /// Time from which the other seed applies. Default: 0.
+        /// Time from which the new seed applies. Default: 0.
         #[serde(default)]
         from: Span,
-        /// The other seed.
+        /// The new seed.
         seed: u64,
     },
-    /// End the faults of one fault line before their time: a crashed node boots, a partition heals.
+    /// End a fault early: a crashed node restarts, a partition heals.
     End {
-        /// Fault line, by its `id` or, without one, its place from 0.
+        /// The fault's `id` or, if it has none, its index in `faults`, from 0.
         fault: u32,
-        /// Time at which its faults end.
+        /// Time at which the fault ends.
         at: Span,
     },
-    /// Fire the timer of a node that is due next, before its time. A Raft follower then stands for election.
+    /// Fire a node's next timer early, for example to make a Raft follower start an election.
     Timeout {
-        /// The node.
+        /// Name of the node.
         node: String,
         /// Time at which the timer fires.
         at: Span,
     },
 }
 
-/// An entity with random draws of its own.
+/// A part of the simulation that has its own random stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Entity {
@@ -106,14 +106,14 @@ pub enum Entity {
     Link(String, String),
     /// A client: operations, arrival times and retries.
     Client(String),
-    /// A fault line, by its `id` or, without one, its place from 0: times, targets and durations.
+    /// A fault, by its `id` or, if it has none, its index from 0: times, targets and durations.
     Fault(u32),
-    /// All of them.
+    /// All nodes, links, clients and faults.
     All,
 }
 
 impl Entity {
-    /// The entity as records name it.
+    /// Returns the entity's name as shown in run records.
     pub(crate) fn words(&self) -> String {
         match self {
             Entity::Node(name) | Entity::Client(name) => name.clone(),
@@ -129,7 +129,7 @@ fn first() -> u64 {
 }
 
 impl fmt::Display for Change {
-    /// `Drop append 3 from n0 to n2`: the third message of this kind on the link.
+    /// Formats as, for example, `Drop append 3 from n0 to n2`, meaning the third `append` on that link.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Change::Drop { from, to, kind, number } | Change::Duplicate { from, to, kind, number, .. } => {
@@ -150,11 +150,11 @@ impl fmt::Display for Change {
     }
 }
 
-/// A message as a change names it: sender, receiver, kind and number.
+/// Identifies one message by sender, receiver, kind and sequence number.
 pub(crate) type Addressed<'a> = (&'a str, &'a str, &'a str, u64);
 
 impl Change {
-    /// The message that the change is about, if it is about one.
+    /// Returns the message that this intervention targets, if any.
     pub(crate) fn message(&self) -> Option<Addressed<'_>> {
         match self {
             Change::Drop { from, to, kind, number }
@@ -165,7 +165,7 @@ impl Change {
         }
     }
 
-    /// Name of the change in records.
+    /// Returns the variant's name as shown in run records.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -179,10 +179,10 @@ impl Change {
         }
     }
 
-    /// Checks every field against the names of a cluster, the kinds of message that its nodes send, and the fault lines.
+    /// Validates the fields against the cluster's node names, its message kinds and the fault ids.
     ///
     /// # Errors
-    /// The first invalid field, why it is invalid, and the names that are valid there.
+    /// Returns the first invalid field, the reason, and the valid names for that field.
     pub fn validate(
         &self,
         names: &Names,

@@ -1,40 +1,40 @@
-//! A node's own clock. It has two readings: monotonic (for timers and time-outs; never steps) and wall (what the
-//! node believes the date is; steps, leaps, is set). Both run at the clock's rate, which drifts from true time and may
-//! be frozen. True time is the engine's alone.
+//! A node's local clock, with a monotonic reading and a wall-clock reading.
 //!
-//! Rates are whole parts per billion, and all arithmetic is on integers.
+//! The monotonic reading drives timers and never jumps. The wall clock is the node's idea of the date, and can be
+//! stepped. Both advance at the clock's rate, which may drift from true time or be frozen. Only the engine knows true
+//! time. Rates are in parts per billion, and all arithmetic uses integers.
 
 use crate::time::{Span, Time};
 
 const BILLION: i128 = 1_000_000_000;
 
-/// A drift no slower than this freezes the clock.
+/// The drift at or below which the clock stands still.
 pub const FROZEN_PPB: i64 = -1_000_000_000;
 
-/// No fault makes a clock gain more than this, nor do several together.
+/// Upper limit on the drift that faults can cause, alone or combined.
 pub(crate) const FASTEST_PPB: i64 = 1_000_000_000_000;
 
-/// A clock: linear pieces, of which only the present one is kept.
+/// A node's clock, as a piecewise linear function of true time. Only the current segment is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clock {
-    /// True time at which the present piece began.
+    /// True time at which the current segment began.
     since: Time,
-    /// The monotonic reading there.
+    /// Monotonic reading at `since`.
     monotonic: u64,
-    /// Wall minus monotonic.
+    /// Wall-clock reading minus monotonic reading, in nanoseconds.
     wall_offset: i128,
-    /// Parts per billion faster (or slower) than true time.
+    /// Current drift from true time, in parts per billion. Positive means that the clock runs fast.
     drift_ppb: i64,
-    /// The drift that is the clock's own, without faults.
+    /// The clock's configured drift, without faults.
     own_ppb: i64,
-    /// How far the reading has gone astray by drifts other than its own.
+    /// Clock error accumulated through drift faults, in nanoseconds.
     astray: i128,
-    /// Half the width of the interval in which the node knows true time to lie, for models that ask.
+    /// The error bound that the node assumes: true time is within this distance of its wall clock.
     uncertainty: Span,
 }
 
 impl Default for Clock {
-    /// True time itself.
+    /// Returns a perfect clock, which always reads true time.
     fn default() -> Clock {
         Clock {
             since: Time::ZERO,
@@ -49,7 +49,7 @@ impl Default for Clock {
 }
 
 impl Clock {
-    /// A clock that reads `offset_ns` at the start of the run and gains `drift_ppb` parts per billion.
+    /// Creates a clock that starts with a wall-clock offset of `offset_ns` and gains `drift_ppb` parts per billion.
     #[must_use]
     pub fn new(offset_ns: i64, drift_ppb: i64, uncertainty: Span) -> Clock {
         Clock {
@@ -61,7 +61,7 @@ impl Clock {
         }
     }
 
-    /// The monotonic reading at a true instant.
+    /// Returns the monotonic reading at true time `now`.
     #[must_use]
     pub fn monotonic(&self, now: Time) -> Time {
         let elapsed = i128::from(now.since(self.since).0);
@@ -71,27 +71,27 @@ impl Clock {
         Time(self.monotonic + (elapsed * (BILLION + i128::from(self.drift_ppb)) / BILLION) as u64)
     }
 
-    /// The wall reading at a true instant; never before the epoch.
+    /// Returns the wall-clock reading at true time `now`, clamped at 0.
     #[must_use]
     pub fn wall(&self, now: Time) -> Time {
         let reading = i128::from(self.monotonic(now).0) + self.wall_offset;
         Time(u64::try_from(reading.max(0)).unwrap_or(u64::MAX))
     }
 
-    /// How far the wall reading may be from true time, as the node is told.
+    /// Returns the bound on wall-clock error that the node assumes.
     #[must_use]
     pub fn uncertainty(&self) -> Span {
         self.uncertainty
     }
 
-    /// The drift in parts per billion.
+    /// Returns the current drift in parts per billion.
     #[must_use]
     pub fn drift_ppb(&self) -> i64 {
         self.drift_ppb
     }
 
-    /// The first true instant, not before `now`, at which the monotonic reading is `reading`;
-    /// [`Time::NEVER`] on a frozen clock.
+    /// Returns the earliest true time, not before `now`, at which the monotonic clock reaches `reading`. Returns
+    /// [`Time::NEVER`] if a frozen clock never does.
     #[must_use]
     pub fn when(&self, now: Time, reading: Time) -> Time {
         let left = i128::from(reading.0) - i128::from(self.monotonic);
@@ -102,18 +102,18 @@ impl Clock {
         if rate == 0 {
             return Time::NEVER;
         }
-        // Rounded up: a timer is never early on its own clock.
+        // Round up, so a timer never fires early by its node's clock.
         let elapsed = (left * BILLION + rate - 1) / rate;
         let at = i128::from(self.since.0) + elapsed;
         Time(u64::try_from(at).unwrap_or(u64::MAX)).max(now)
     }
 
-    /// Moves the wall reading by `by_ns`; the monotonic one goes on.
+    /// Steps the wall clock by `by_ns` nanoseconds. The monotonic reading is unaffected.
     pub fn step(&mut self, by_ns: i64) {
         self.wall_offset += i128::from(by_ns);
     }
 
-    /// Changes the rate from `now` on. Armed timers must be placed anew.
+    /// Changes the drift from `now` on. The caller must reschedule pending timers.
     pub fn set_drift(&mut self, now: Time, drift_ppb: i64) {
         let (before, elapsed) = (self.monotonic, i128::from(now.since(self.since).0));
         self.monotonic = self.monotonic(now).0;
@@ -123,8 +123,8 @@ impl Clock {
         self.drift_ppb = drift_ppb.max(FROZEN_PPB);
     }
 
-    /// A fault makes the clock gain `by_ppb` parts per billion beside its own drift, from `now` on. Once that is nothing, the wall
-    /// reading is set right, as time synchronisation would; the monotonic one goes on from where it is.
+    /// Applies a drift fault of `by_ppb` on top of the clock's configured drift. A value of 0 ends the fault and
+    /// corrects the wall clock, as NTP would. The monotonic reading is never corrected.
     pub(crate) fn disturb(&mut self, now: Time, by_ppb: i64) {
         let drift = if by_ppb > FROZEN_PPB { self.own_ppb.saturating_add(by_ppb) } else { FROZEN_PPB };
         self.set_drift(now, drift.min(FASTEST_PPB));

@@ -1,4 +1,4 @@
-//! What a handler sees of its node's surroundings, and the effects that it asks for.
+//! `Context`, through which a node's handlers use the clock, disk and network, and the effects that they emit.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -13,60 +13,60 @@ use crate::time::{Span, Time};
 use crate::under_way::{LAST, UnderWay};
 use crate::usage::{self, Usage, Use};
 
-/// What a node is at present, in its protocol's words; the record keeps every change.
+/// A node's current role and epoch in its protocol. The run record logs every change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Status {
-    /// `leader`, `follower`, `primary` … Faults and triggers name it.
+    /// Role name, such as `leader`, `follower` or `primary`. Fault targets and triggers can refer to it.
     pub role: &'static str,
-    /// The term, view, ballot or epoch; 0 where there is none.
+    /// The term, view, ballot or epoch. 0 if the protocol has none.
     pub epoch: u64,
 }
 
-/// Something a handler asked for.
+/// A side effect that a handler emits and the engine then executes.
 #[derive(Clone, Debug)]
 pub enum Effect<M, T> {
-    /// A message to a node (or to itself).
+    /// Send a message to a node, possibly the sender itself.
     Send {
-        /// To whom.
+        /// Destination node.
         to: Peer,
-        /// What.
+        /// The message to send.
         message: M,
     },
-    /// An answer to a client.
+    /// Send a reply to a client.
     Reply {
-        /// The attempt that is answered.
+        /// The request attempt being replied to.
         id: RequestId,
-        /// The answer.
+        /// The reply to send.
         reply: Reply,
     },
-    /// A reminder after this long on the node's own clock.
+    /// Set a timer on the node's local clock.
     Arm {
-        /// Which.
+        /// The timer to set.
         timer: T,
-        /// When.
+        /// Delay until the timer fires.
         after: Span,
     },
-    /// No reminder after all.
+    /// Cancel a timer.
     Disarm {
-        /// Which.
+        /// The timer to cancel.
         timer: T,
     },
-    /// Everything written so far is to be made durable.
+    /// Make all earlier writes durable (fsync).
     Sync(SyncId),
-    /// Something worth counting happened.
+    /// Record a named event for counters and fault triggers.
     Mark(&'static str),
-    /// The node is now this.
+    /// Set the node's role and epoch.
     Status(Status),
-    /// A number worth keeping.
+    /// Record a sample of a named metric.
     Measure(&'static str, i64),
-    /// Part of a request's trace.
+    /// Record a span of a request's trace.
     Span(Box<TraceSpan>),
-    /// The node stops itself, as an assertion or a full disk would stop it.
+    /// Stop the node with a reason, as a failed assertion or a full disk would.
     Halt(&'static str),
 }
 
 impl<M, T> Effect<M, T> {
-    /// The same effect in other types of messages and timers.
+    /// Converts the effect to other message and timer types.
     pub fn turn<M2, T2>(self, message: impl FnOnce(M) -> M2, timer: impl FnOnce(T) -> T2) -> Effect<M2, T2> {
         match self {
             Effect::Send { to, message: own } => Effect::Send { to, message: message(own) },
@@ -83,7 +83,7 @@ impl<M, T> Effect<M, T> {
     }
 }
 
-/// A handler's view of its node's surroundings, and the place for its effects.
+/// A handler's interface to the simulation: its node's clock, disk and random stream, and a buffer for its effects.
 pub struct Context<'a, M, T> {
     pub(crate) me: Peer,
     pub(crate) life: u32,
@@ -92,7 +92,7 @@ pub struct Context<'a, M, T> {
     pub(crate) uncertainty: Span,
     pub(crate) may_repeat: bool,
     pub(crate) slow: &'a [Slow],
-    /// The chances of the unusual: fault and share.
+    /// Active `Unusual` (buggify) faults: (fault id, probability).
     pub(crate) odd: &'a [(u32, f64)],
     pub(crate) usage: Option<&'a Usage>,
     pub(crate) rng: &'a mut Rng,
@@ -101,7 +101,8 @@ pub struct Context<'a, M, T> {
 }
 
 impl<M, T> Context<'_, M, T> {
-    /// Adds an effect. It is made once there is room for it, so that it is written where it stays, and not copied whole.
+    /// Appends an effect. The closure runs after the capacity check, so the effect is built in place rather than
+    /// copied.
     #[inline]
     fn put(&mut self, effect: impl FnOnce() -> Effect<M, T>) {
         if self.effects.len() == self.effects.capacity() {
@@ -109,8 +110,8 @@ impl<M, T> Context<'_, M, T> {
         }
         self.effects.push(effect());
     }
-    /// Calls a handler of a node that lives inside this one, under the name that it has there. What it asks for is added to
-    /// `effects`; [`Context::pass`] has the engine carry it out.
+    /// Runs a handler of a node embedded in this one, with `me` as its identity. The handler's effects are collected in
+    /// `effects`; forward them to the engine with [`Context::pass`].
     pub fn host<M2, T2, R>(
         &mut self,
         me: Peer,
@@ -132,53 +133,55 @@ impl<M, T> Context<'_, M, T> {
             effects,
         })
     }
-    /// Asks for what a node inside this one asked for, in this node's types.
+    /// Emits an embedded node's effect, already converted to this node's types.
     #[inline]
     pub fn pass(&mut self, effect: Effect<M, T>) {
         self.put(|| effect);
     }
-    /// Who this node is.
+    /// Returns this node's identity.
     #[must_use]
     pub fn me(&self) -> Peer {
         self.me
     }
-    /// Which life of the node this is, from 1: what an operator knows who gives a machine that lost its disk a new name.
+    /// Returns the node's incarnation number: 1 at first boot, plus 1 for each later boot. It survives disk loss, like
+    /// a new node id assigned by an operator.
     #[must_use]
     pub fn life(&self) -> u32 {
         self.life
     }
-    /// The node's monotonic clock: for time-outs. Counts from the start of the run, not from the boot.
+    /// Returns the node's monotonic clock reading, for use with timeouts. It counts from the start of the run, not from
+    /// boot.
     #[must_use]
     #[inline]
     pub fn now(&self) -> Time {
         usage::count(self.usage, Use::MonotonicClock);
         self.now
     }
-    /// The node's wall clock: what it believes the time is. May step, forwards and backwards. A clock fault counts
-    /// as effective once a handler calls this, so call it only where the value matters.
+    /// Returns the node's wall-clock time, which can jump forward or backward. A clock fault counts as having had an
+    /// effect once a handler calls this, so call it only where the value matters.
     #[must_use]
     pub fn wall(&self) -> Time {
         usage::count(self.usage, Use::WallClock);
         self.wall
     }
-    /// The bound within which the wall clock is said to be of true time; zero if nothing is said.
+    /// Returns the assumed maximum error of the wall clock, or zero if none is configured.
     #[must_use]
     pub fn uncertainty(&self) -> Span {
         self.uncertainty
     }
-    /// Whether the request in hand may repeat an effect: an earlier attempt at it went out and was not refused, as far as
-    /// the client knew when it sent this one. False outside [`Node::on_request`](crate::node::Node::on_request).
+    /// Returns true if the current request may be a duplicate: the client sent an earlier attempt and had not seen it
+    /// rejected. Always false outside [`Node::on_request`](crate::node::Node::on_request).
     #[must_use]
     pub fn may_repeat(&self) -> bool {
         self.may_repeat
     }
-    /// The node's own random stream.
+    /// Returns the node's random stream.
     #[inline]
     pub fn rng(&mut self) -> &mut Rng {
         self.rng
     }
-    /// Whether to do the unusual here, where the protocol allows it: a small batch, an early time-out, an extra retry. Only the
-    /// fault `Unusual` makes it true. The name is counted as a mark.
+    /// Returns true if the node should take a legal but rare path here, such as a small batch, an early timeout or an
+    /// extra retry (FoundationDB's BUGGIFY). This happens only under the `Unusual` fault, and records the mark `name`.
     #[inline]
     pub fn unusual(&mut self, name: &'static str) -> bool {
         !self.odd.is_empty() && self.is_odd(name)
@@ -193,33 +196,33 @@ impl<M, T> Context<'_, M, T> {
         }
         odd
     }
-    /// Sends a message. Whether and when it arrives is the network's business.
+    /// Sends a message. The network may delay, drop or duplicate it.
     #[inline]
     pub fn send(&mut self, to: Peer, message: M) {
         self.put(|| Effect::Send { to, message });
     }
-    /// Answers a request. Answering an attempt twice is allowed; the client keeps the first.
+    /// Replies to a request. Replying twice is allowed; the client uses the first reply.
     #[inline]
     pub fn reply(&mut self, id: RequestId, reply: Reply) {
         self.put(|| Effect::Reply { id, reply });
     }
-    /// Asks to be reminded after `after` on the node's own monotonic clock; replaces an equal timer.
+    /// Sets a timer to fire after `after` on the node's monotonic clock. Replaces an equal timer that is pending.
     #[inline]
     pub fn arm(&mut self, timer: T, after: Span) {
         self.put(|| Effect::Arm { timer, after });
     }
-    /// Takes a reminder back. One that is not armed is no error.
+    /// Cancels a timer. Does nothing if the timer is not set.
     pub fn disarm(&mut self, timer: T) {
         self.put(|| Effect::Disarm { timer });
     }
-    /// A file's bytes: at boot what was synced, afterwards with this life's own writes on top. Empty if there is no
-    /// such file.
+    /// Returns a file's contents: the data that survived to this boot, plus all writes since. Empty if the file does
+    /// not exist.
     #[must_use]
     #[inline]
     pub fn read(&self, file: FileId) -> &[u8] {
         self.disk.as_deref().map_or(&[], |disk| disk.read(file))
     }
-    /// How many bytes a file has.
+    /// Returns a file's length in bytes.
     #[must_use]
     #[inline]
     pub fn len(&self, file: FileId) -> usize {
@@ -229,63 +232,63 @@ impl<M, T> Context<'_, M, T> {
     fn disk(&mut self) -> &mut Disk {
         self.disk.get_or_insert_default()
     }
-    /// Adds bytes at the end of a file. Not durable before a sync that follows completes.
+    /// Appends bytes to a file. They are not durable until a later sync completes.
     pub fn append(&mut self, file: FileId, bytes: &[u8]) {
         self.disk().append(file, bytes);
     }
-    /// Adds `len` bytes at the end of a file, which `owed` makes when somebody looks at them: a log that is never read back is never
-    /// written out. What else is written to the file behind them has them made. One `owed` is for one file, until that is cut, and for
-    /// one life.
+    /// Appends `len` bytes that `owed` generates lazily, so a log that is never read is never serialized. A read, or
+    /// any other write to the file, materializes them. Use one `owed` per file, and a new one after a truncation or
+    /// restart.
     ///
     /// # Panics
-    /// Whoever looks next, if `owed` makes other than `len` bytes.
+    /// The next access to the file panics if `owed` does not generate exactly `len` bytes.
     #[inline]
     pub fn append_later<O: Owed + Send + Sync + 'static>(&mut self, file: FileId, owed: &Arc<O>, len: usize) {
         self.disk().append_later(file, owed, len);
     }
-    /// The same, made at once.
+    /// Like `append_later`, but generates the bytes immediately.
     ///
     /// # Panics
-    /// If `owed` makes other than `len` bytes.
+    /// Panics if `owed` does not generate exactly `len` bytes.
     #[deprecated(note = "use `append_later`, which makes the bytes only when somebody looks at them")]
     pub fn append_owed<O: Owed + 'static>(&mut self, file: FileId, owed: &Rc<O>, len: usize) {
         self.disk().append_paid(file, &**owed, len);
     }
-    /// Replaces bytes from `offset` on, growing the file with zeros if need be.
+    /// Overwrites bytes starting at `offset`, extending the file with zeros if needed.
     #[inline]
     pub fn write(&mut self, file: FileId, offset: u64, bytes: &[u8]) {
         self.disk().write(file, offset, bytes);
     }
-    /// Cuts a file to `len` bytes; a shorter file stays as it is.
+    /// Truncates a file to `len` bytes. A shorter file is unchanged.
     pub fn truncate(&mut self, file: FileId, len: u64) {
         self.disk().truncate(file, len);
     }
-    /// Asks that everything written so far be made durable. [`Node::on_synced`](crate::node::Node::on_synced) tells when it is.
-    /// Syncs complete in the order they were asked for.
+    /// Starts a sync that makes all earlier writes durable. [`Node::on_synced`](crate::node::Node::on_synced) is called
+    /// on completion. Syncs complete in the order in which they started.
     #[inline]
     pub fn sync(&mut self) -> SyncId {
         let sync = self.disk().begin_sync();
         self.put(|| Effect::Sync(sync));
         sync
     }
-    /// Counts something: `leader elected`, `read repaired`. Triggers of faults can wait for it.
+    /// Records a named event, such as `leader elected` or `read repaired`. Marks are counted, and can trigger faults.
     pub fn mark(&mut self, name: &'static str) {
         self.put(|| Effect::Mark(name));
     }
-    /// Says what the node is from now on.
+    /// Sets the node's role and epoch.
     pub fn status(&mut self, role: &'static str, epoch: u64) {
         self.put(|| Effect::Status(Status { role, epoch }));
     }
-    /// Keeps a number, with the time and the node: a queue's length, a replication lag.
+    /// Records a metric sample, such as a queue length or replication lag, with the current time and node.
     pub fn measure(&mut self, name: &'static str, value: i64) {
         self.put(|| Effect::Measure(name, value));
     }
-    /// Keeps part of a request's trace.
+    /// Records a span of a request's trace.
     pub fn span(&mut self, span: TraceSpan) {
         self.put(|| Effect::Span(Box::new(span)));
     }
-    /// How long work of this length takes on the processor as it is now: a node that schedules its own work asks this,
-    /// so that slow-downs reach it.
+    /// Returns how long `work` takes under the current CPU slowdown faults. Nodes that schedule their own work call
+    /// this so that slowdowns affect them.
     #[must_use]
     pub fn slowed(&self, work: Span) -> Span {
         if work > Span::ZERO {
@@ -293,21 +296,21 @@ impl<M, T> Context<'_, M, T> {
         }
         stretched(self.slow, work)
     }
-    /// Begins work that the node schedules itself; without faults it takes `cost`. It is done at [`OwnWork::done`], on the
-    /// node's clock. What is slowed ([`OwnWork::is_slowed`]) is to be kept and told to [`Context::go_on`] in
-    /// [`Node::on_faster`](crate::node::Node::on_faster).
+    /// Starts work that the node schedules itself and that takes `cost` without faults. It finishes at
+    /// [`OwnWork::done`], on the node's clock. If [`OwnWork::is_slowed`], keep the result and pass it to
+    /// [`Context::go_on`] in [`Node::on_faster`](crate::node::Node::on_faster).
     #[must_use]
     pub fn begin(&self, cost: Span) -> OwnWork {
         let newest = self.slow.last().map_or(0, |(id, ..)| *id);
         OwnWork { work: UnderWay::new(self.now(), (self.now + self.slowed(cost)).min(LAST), newest), cost }
     }
-    /// Work that the node began itself, and that will be done at this time on its clock.
+    /// Wraps work that the node has already started and that finishes at `done` on its clock.
     #[must_use]
     pub fn under_way(&self, done: Time) -> OwnWork {
         OwnWork { work: UnderWay::new(self.now(), done, 0), cost: done.since(self.now) }
     }
-    /// What is left of work under way is put off by the time for which the process stood still, or, if that is zero, takes as long as
-    /// the faults demand that have struck by now.
+    /// Postpones work in progress by `stood`, the length of a pause. If `stood` is zero, stretches the remaining work
+    /// by the current slowdown faults instead.
     pub fn fall_behind(&self, own: &mut OwnWork, stood: Span) {
         if stood > Span::ZERO {
             own.work.begun += stood;
@@ -318,7 +321,8 @@ impl<M, T> Context<'_, M, T> {
         let begun = own.work.begun;
         own.work.proceed(self.now, begun, self.slowed(own.cost));
     }
-    /// The rest of work under way proceeds as fast as the faults that are left allow; whether it is done sooner than it was.
+    /// Reschedules work in progress after a slowdown fault has ended. Returns true if the work finishes earlier than
+    /// before.
     #[must_use]
     pub fn go_on(&self, own: &mut OwnWork) -> bool {
         let was = own.work.done;
@@ -327,8 +331,8 @@ impl<M, T> Context<'_, M, T> {
         own.work.proceed(self.now, begun, stretched(in_force, own.cost));
         own.work.done < was
     }
-    /// Stops the node after this handler, for the reason given, as a failed assertion would. It stays down until
-    /// something restarts it.
+    /// Stops the node after this handler returns, as a failed assertion would. The node stays down until it is
+    /// restarted.
     pub fn halt(&mut self, reason: &'static str) {
         self.put(|| Effect::Halt(reason));
     }
@@ -340,28 +344,28 @@ fn grow<M, T>(effects: &mut Vec<Effect<M, T>>, effect: Effect<M, T>) {
     effects.push(effect);
 }
 
-/// Work that takes so many times as long as the worst of these slow-downs says.
+/// Multiplies `work` by the largest factor among the slowdowns.
 fn stretched<'a>(slow: impl IntoIterator<Item = &'a Slow>, work: Span) -> Span {
     let factor = slow.into_iter().fold(1.0, |most: f64, (_, factor, _)| most.max(*factor));
     if factor > 1.0 { work.times(factor) } else { work }
 }
 
-/// Work under way that a node schedules itself.
+/// Work in progress that a node schedules itself, instead of through the engine's CPU model.
 #[derive(Clone, Debug)]
 pub struct OwnWork {
     work: UnderWay,
-    /// What it takes without faults.
+    /// Duration of the work without faults.
     cost: Span,
 }
 
 impl OwnWork {
-    /// When it is done, on the node's clock.
+    /// Returns the completion time, on the node's clock.
     #[must_use]
     pub fn done(&self) -> Time {
         self.work.done
     }
 
-    /// Whether a fault made it longer.
+    /// Returns true if a fault has lengthened the work.
     #[must_use]
     pub fn is_slowed(&self) -> bool {
         self.work.done.since(self.work.begun) > self.cost

@@ -24,60 +24,60 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 pub use squall_derive::Describe;
 
-/// A type that scenario files can hold.
+/// A type that can appear in scenario files and that documents its own syntax.
 #[diagnostic::on_unimplemented(note = "add `Describe` to the type's `#[derive(…)]`, beside `Deserialize`")]
 pub trait Describe {
-    /// How a file writes a value of the type.
+    /// The syntax of this type's values in a scenario file.
     const SHAPE: Shape;
 }
 
-/// How a file writes a value.
+/// The syntax of a value in a scenario file.
 #[derive(Clone, Copy, Debug)]
 pub enum Shape {
-    /// A value without parts: the type's name, and what to write, with its units.
+    /// A scalar: the type's name, and a description of what to write, including units.
     Plain(&'static str, &'static str),
-    /// A value that may be absent.
+    /// An optional value.
     Optional(&'static Shape),
-    /// Any number of values.
+    /// A list of values.
     List(&'static Shape),
-    /// Keys and their values.
+    /// A map: the shapes of the key and of the value.
     Map(&'static [Shape; 2]),
-    /// Values without names; none for a variant without content.
+    /// A tuple. Empty for a unit variant.
     Tuple(&'static [Shape]),
-    /// The fields of a variant.
+    /// The named fields of an enum variant.
     Fields(&'static [Member]),
     /// A struct or an enum.
     Named(fn() -> Description),
 }
 
-/// A struct or an enum.
+/// The name, doc comment and members of a struct or enum.
 #[derive(Clone, Debug)]
 pub struct Description {
     /// The type's name.
     pub name: &'static str,
-    /// Its comment.
+    /// The type's doc comment.
     pub text: &'static str,
-    /// Whether its members are variants rather than fields.
+    /// True if the members are enum variants rather than fields.
     pub is_enum: bool,
-    /// Its fields or variants.
+    /// The type's fields or variants.
     pub members: Cow<'static, [Member]>,
 }
 
-/// A field or a variant.
+/// A struct field or an enum variant.
 #[derive(Clone, Copy, Debug)]
 pub struct Member {
     /// Its standard name in files. See also [`Member::aliases`].
     pub name: &'static str,
-    /// Its comment.
+    /// The member's doc comment.
     pub text: &'static str,
-    /// The value of a field, or the content of a variant.
+    /// The shape of the field's value or of the variant's content.
     pub shape: Shape,
-    /// Whether a field has a default.
+    /// True if the field has a default value.
     pub has_default: bool,
 }
 
 impl Description {
-    /// A type whose members are known beforehand.
+    /// Creates a description with a static list of members.
     #[must_use]
     pub const fn new(
         name: &'static str,
@@ -94,7 +94,7 @@ impl Description {
         aliases_in(self.text).next()
     }
 
-    /// Whether both describe one type. The name alone does not tell: several models have a type `Reads`.
+    /// Returns true if both describe the same type. Names alone are ambiguous: several models have a type `Reads`.
     #[must_use]
     pub fn is_same(&self, other: &Description) -> bool {
         let name = |member: &Member| member.name;
@@ -122,13 +122,13 @@ impl Member {
         self.name == name || self.aliases().any(|alias| alias == name)
     }
 
-    /// Whether a file may leave the field out.
+    /// Returns true if a scenario file may omit the field.
     #[must_use]
     pub fn is_optional(&self) -> bool {
         self.has_default || matches!(self.shape, Shape::Optional(_))
     }
 
-    /// Whether `#[describe(size)]` marks it as an amount of a resource, such as nodes or cores.
+    /// Returns true if `#[describe(size)]` marks the member as an amount of a resource, such as nodes or cores.
     #[must_use]
     pub fn is_size(&self) -> bool {
         self.text.ends_with("Counts as a size in comparisons.")
@@ -143,10 +143,10 @@ fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
 }
 
 impl Shape {
-    /// No value.
+    /// The shape of a unit variant.
     pub const NOTHING: Shape = Shape::Tuple(&[]);
 
-    /// The shape inside all options and lists.
+    /// Returns the element shape, after unwrapping all options and lists.
     #[must_use]
     pub fn item(self) -> Shape {
         match self {
@@ -155,7 +155,7 @@ impl Shape {
         }
     }
 
-    /// Whether it is a list, optional or not.
+    /// Returns true for a list or an optional list.
     #[must_use]
     pub fn is_list(self) -> bool {
         match self {
@@ -164,13 +164,13 @@ impl Shape {
         }
     }
 
-    /// The struct or enum inside all options and lists.
+    /// Returns the description of the struct or enum, after unwrapping all options and lists.
     #[must_use]
     pub fn description(self) -> Option<Description> {
         if let Shape::Named(describe) = self.item() { Some(describe()) } else { None }
     }
 
-    /// The fields or variants inside all options and lists.
+    /// Returns the fields or variants, after unwrapping all options and lists.
     #[must_use]
     pub fn members(self) -> Cow<'static, [Member]> {
         match self.item() {
@@ -186,7 +186,7 @@ impl Shape {
     }
 }
 
-/// As Rust writes the type; the values of a variant have no brackets.
+/// Formats the shape as a Rust type. A top-level tuple has no parentheses.
 impl fmt::Display for Shape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let inner = |shape: &Shape| match shape {
@@ -205,7 +205,7 @@ impl fmt::Display for Shape {
     }
 }
 
-/// Implements [`Describe`] for types without parts.
+/// Implements [`Describe`] for scalar types.
 macro_rules! plain {
     ($($name:ident)+: $words:expr) => {
         $(impl $crate::describe::Describe for $name {
@@ -229,7 +229,7 @@ impl<T: Describe + ?Sized> Describe for Arc<T> {
     const SHAPE: Shape = T::SHAPE;
 }
 
-/// Implements [`Describe`] for types that hold others.
+/// Implements [`Describe`] for containers and tuples.
 macro_rules! holders {
     ($(<$($inner:ident),*> $holder:ty => $shape:expr;)+) => {
         $(impl<$($inner: Describe),*> Describe for $holder {

@@ -1,15 +1,16 @@
-//! A queue in one piece of memory: values are added at the end and dropped from the front.
+//! A FIFO queue in contiguous memory, which can be read as a slice.
 //!
-//! `Vec::drain(..n)` moves all that stays, so a long backlog that is served one by one costs its length each time. Here the
-//! front only moves on, and the rest is moved once at least half of the list is dropped: less than one move a value.
+//! `Vec::drain(..n)` shifts all remaining elements, so draining a long backlog one by one takes quadratic time. This
+//! queue only advances a start index, and compacts once at least half of the elements are dropped. That costs at most
+//! one move per element, amortized.
 
 use std::ops::{Deref, DerefMut};
 
-/// A list that is read as a slice.
+/// A FIFO queue that dereferences to a slice.
 #[derive(Clone, Debug)]
 pub(crate) struct Fifo<T> {
     list: Vec<T>,
-    /// How many at the front are dropped.
+    /// Number of dropped elements that are still at the front of `list`.
     dropped: usize,
 }
 
@@ -72,7 +73,7 @@ mod tests {
     use super::Fifo;
 
     proptest::proptest! {
-        /// The twin is a list whose front is drained.
+        /// Compares with a `Vec` that is drained from the front.
         #[test]
         fn it_does_what_draining_does(steps in proptest::collection::vec((0usize..9, 0usize..9), 0..60)) {
             let (mut fifo, mut twin, mut next) = (Fifo::default(), Vec::new(), 0u32);
@@ -92,7 +93,7 @@ mod tests {
         }
     }
 
-    /// A backlog of n values that are dropped one by one moves fewer than n.
+    /// Dropping n values one at a time moves fewer than n values in total.
     #[test]
     fn a_long_backlog_is_moved_once_at_most() {
         let mut fifo = Fifo::from((0..100_000u32).collect::<Vec<_>>());

@@ -1,8 +1,8 @@
-//! The fingerprint of a run: a rolling 128-bit hash over every event, its content included. Two runs with equal
-//! fingerprints did the same things in the same order.
+//! The fingerprint of a run: a rolling 128-bit hash of every event and its content. Two runs with equal fingerprints
+//! did the same things in the same order.
 //!
-//! Content enters through `std::hash::Hash`, so a message type says `#[derive(Hash)]` and no more. The hasher is ours:
-//! it has no random state, and widens `usize` so that 32- and 64-bit targets agree. Not meant against an adversary.
+//! Content is hashed through `std::hash::Hash`, so a message type only needs to derive `Hash`. The custom hasher has no
+//! random state, and widens `usize` so that 32-bit and 64-bit targets agree. It is not cryptographic.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -20,7 +20,7 @@ const K: [u64; 6] = [
     0xe703_7ed1_a0b4_28db,
 ];
 
-/// The hash of everything that happened so far.
+/// A rolling hash of all events of a run so far.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Fingerprint {
     low: u64,
@@ -34,7 +34,7 @@ impl Default for Fingerprint {
 }
 
 impl Fingerprint {
-    /// Adds one event: four words that say when, whose, what and with which content.
+    /// Mixes in one event, given as four words: its time, peer, kind and content hash.
     #[inline]
     pub fn absorb(&mut self, words: [u64; 4]) {
         let first = fold(words[0] ^ K[0], words[1] ^ K[1]);
@@ -43,13 +43,13 @@ impl Fingerprint {
         self.high = self.high.rotate_left(23).wrapping_mul(K[5]) ^ first.wrapping_add(second.rotate_left(32));
     }
 
-    /// The two words, most significant first.
+    /// Returns the hash as two words, most significant first.
     #[must_use]
     pub fn words(self) -> [u64; 2] {
         [self.high, self.low]
     }
 
-    /// The fingerprint of these two words.
+    /// Builds a fingerprint from the result of `words`.
     #[must_use]
     pub fn from_words([high, low]: [u64; 2]) -> Fingerprint {
         Fingerprint { low, high }
@@ -57,7 +57,7 @@ impl Fingerprint {
 }
 
 impl fmt::Display for Fingerprint {
-    /// Thirty-two hexadecimal digits.
+    /// Formats as 32 hexadecimal digits.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}{:016x}", self.high, self.low)
     }
@@ -94,7 +94,7 @@ impl<'de> Deserialize<'de> for Fingerprint {
     }
 }
 
-/// The hash of one event's content: 64 bits, equal on every platform.
+/// Returns a 64-bit hash of `value` that is the same on every platform.
 #[inline]
 pub fn content<T: Hash + ?Sized>(value: &T) -> u64 {
     let mut hasher = ContentHasher::default();
@@ -102,7 +102,7 @@ pub fn content<T: Hash + ?Sized>(value: &T) -> u64 {
     hasher.state
 }
 
-/// The hasher of contents; its tables are the same on every machine.
+/// A deterministic hasher that gives the same result on every platform.
 #[derive(Clone, Copy)]
 pub(crate) struct ContentHasher {
     state: u64,
@@ -161,7 +161,7 @@ impl Hasher for ContentHasher {
     }
     #[inline]
     fn write_isize(&mut self, n: isize) {
-        // Enum discriminants arrive here.
+        // Derived `Hash` impls hash enum discriminants as `isize`.
         self.word(n as i64 as u64);
     }
 }

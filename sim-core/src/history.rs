@@ -1,6 +1,7 @@
-//! A history: every operation that clients invoked, when, and how it ended, by Jepsen's three ends.
+//! The client history: every operation with its times and its outcome (Jepsen's ok, fail or info).
 //!
-//! It holds no verdict; the checkers in `checks` read it. Foreign histories are read into the same form.
+//! The checkers in `checks` read the history and produce the verdicts. Histories imported from other tools use the same
+//! types.
 
 use std::mem;
 
@@ -10,79 +11,82 @@ use crate::peer::Peer;
 use crate::time::Time;
 use crate::value::{Call, Micro, Operation, Value};
 
-/// How an operation ended.
+/// The outcome of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It happened, and this was the answer. Jepsen's `:ok`.
+    /// The operation took effect and returned this result. Jepsen's `:ok`.
     Ok(Answer),
-    /// It certainly did not happen. Jepsen's `:fail`.
+    /// The operation definitely did not take effect. Jepsen's `:fail`.
     Failed(Reason),
-    /// It may have happened, may yet happen, or never will. Jepsen's `:info`. Stays concurrent to the end.
+    /// The operation may have taken effect, or may still do so. It stays concurrent until the end of the run. Jepsen's
+    /// `:info`.
     Unknown(Reason),
 }
 
-/// What a completed operation was told.
+/// The result of a successful operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Answer {
-    /// The answer of a plain call: the value read, `Bool` for a compare-and-set, `Nil` where there is nothing to tell.
+    /// The result of a non-transactional call: the value read, `Bool` for a compare-and-set, or `Nil` if there is no
+    /// result.
     Value(Value),
-    /// A transaction's steps, with what its reads saw.
+    /// A transaction's steps, including the values that its reads returned.
     Txn(Vec<Micro>),
 }
 
-/// The answer of an operation that got something lesser than it asked for: a default, a stale value.
+/// The text value that marks a degraded reply, such as a default or stale value.
 pub const LESSER: &str = "degraded";
 
-/// Why an operation failed or its end is not known.
+/// The reason why an operation failed or has an unknown outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Reason {
-    /// No answer came in time.
+    /// No reply arrived in time.
     Timeout,
-    /// The run ended first.
+    /// The run ended before the operation completed.
     EndOfRun,
-    /// The node answered that it will not (not the leader, overloaded, shutting down).
+    /// The node rejected the request, for example because it is not the leader, is overloaded or is shutting down.
     Rejected,
-    /// The network told the client at once that nobody is there.
+    /// The node was unreachable, and the client learned that at once (connection refused).
     Unreachable,
-    /// The system aborted it: a transaction's conflict.
+    /// The system aborted the operation, for example on a transaction conflict.
     Aborted,
-    /// A history from elsewhere gave no reason.
+    /// An imported history gave no reason.
     Unstated,
 }
 
-/// One operation's life.
+/// One operation in the history, from invocation to completion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The logical process: it issues one operation after another, and none after one whose end is unknown.
+    /// The logical process that invoked the operation. A process runs one operation at a time, and stops after an
+    /// unknown outcome.
     pub process: u32,
-    /// What was asked.
+    /// The call and its key.
     pub operation: Operation,
-    /// When it was invoked.
+    /// Time of the invocation.
     pub invoked: Time,
-    /// The position of the invocation among all invocations and completions of the history. Two events at one
-    /// instant are ordered by it.
+    /// Position of the invocation among all invocations and completions in the history. Orders events that have the
+    /// same time.
     pub invoked_index: u64,
-    /// When its end was known; [`Time::NEVER`] while it is not, and for ever if it ends unknown.
+    /// Time of the completion. [`Time::NEVER`] if the operation is pending or its outcome is unknown.
     pub completed: Time,
-    /// The position of the completion likewise; `u64::MAX` where there is none.
+    /// Position of the completion, counted like `invoked_index`. `u64::MAX` if there is none.
     pub completed_index: u64,
-    /// How it ended.
+    /// Whether the operation succeeded, failed or has an unknown outcome.
     pub outcome: Outcome,
-    /// How often it was sent; 0 in a history from elsewhere.
+    /// Number of attempts sent. 0 in an imported history.
     pub attempts: u32,
-    /// The node that answered, where one did and is known.
+    /// The node that replied, if known.
     pub answered_by: Option<Peer>,
 }
 
 /// All operations of a run, in the order of their invocation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct History {
-    /// In the order of `invoked_index`.
+    /// The operations, sorted by `invoked_index`.
     pub entries: Vec<Entry>,
 }
 
 impl Outcome {
-    /// Jepsen's word for it: `ok`, `fail`, `info`.
+    /// Returns Jepsen's name for the outcome: `ok`, `fail` or `info`.
     #[must_use]
     pub fn word(&self) -> &'static str {
         match self {
@@ -94,7 +98,8 @@ impl Outcome {
 }
 
 impl Entry {
-    /// What has just been invoked, a read for now: what it asks is to be said by [`Entry::ask`], so that it is written where it stays.
+    /// Creates a pending entry with a placeholder read. [`Entry::ask`] fills in the real operation afterwards, which
+    /// avoids moving it.
     #[inline(always)]
     pub(crate) fn begun(process: u32, invoked: Time, invoked_index: u64) -> Entry {
         Entry {
@@ -110,16 +115,16 @@ impl Entry {
         }
     }
 
-    /// Says what it asks, once.
+    /// Replaces the placeholder with the real operation. Call at most once.
     #[inline(always)]
     pub(crate) fn ask(&mut self, operation: &Operation) {
         debug_assert_eq!(self.operation.call, Call::Read, "it is said once");
         self.operation.key = operation.key;
-        // There is nothing to drop.
+        // The placeholder owns nothing, so skip its drop code.
         mem::forget(mem::replace(&mut self.operation.call, operation.call.clone()));
     }
 
-    /// The value answered, if it ended ok with one.
+    /// Returns the result value if the operation succeeded and was not a transaction.
     #[must_use]
     pub fn value(&self) -> Option<&Value> {
         match &self.outcome {
@@ -127,17 +132,17 @@ impl Entry {
             _ => None,
         }
     }
-    /// Whether it ended ok with something lesser than it asked for.
+    /// Returns true if the operation succeeded with a degraded reply.
     #[must_use]
     pub fn is_lesser(&self) -> bool {
         matches!(&self.outcome, Outcome::Ok(Answer::Value(Value::Text(text))) if **text == *LESSER)
     }
-    /// Whether it ended ok.
+    /// Returns true if the operation succeeded.
     #[must_use]
     pub fn is_ok(&self) -> bool {
         matches!(self.outcome, Outcome::Ok(_))
     }
-    /// Whether it certainly did not happen.
+    /// Returns true if the operation definitely did not take effect.
     #[must_use]
     pub fn is_failed(&self) -> bool {
         matches!(self.outcome, Outcome::Failed(_))
@@ -145,7 +150,7 @@ impl Entry {
 }
 
 impl History {
-    /// How many ended (ok, failed, unknown).
+    /// Counts the operations by outcome: (ok, failed, unknown).
     #[must_use]
     pub fn counts(&self) -> (u64, u64, u64) {
         self.entries.iter().fold((0, 0, 0), |(ok, failed, unknown), entry| match entry.outcome {

@@ -1,12 +1,12 @@
-//! Clusters of different kinds of node: an enum of nodes that share a message and a timer type.
+//! The `node_kinds!` macro, which combines several node types into one enum for heterogeneous clusters.
 //!
-//! The functions are for the macro alone.
+//! The functions in this module are helpers for the macro.
 
 use crate::node::Words;
 
-/// Makes an enum of node types into one node type, so that a load balancer, services and a database live in one
-/// world. The kinds share their `Message` and `Timer`; each has its own `Config`, and the enum's configuration is an
-/// enum of theirs, named by the second line. Names and sizes of messages, and refusals, come from the first kind that defines
+/// Combines several node types into one enum that implements `Node`, so a load balancer, services and a database can
+/// share one run. The node types must have the same `Message` and `Timer`. Each keeps its own `Config`, and the macro's
+/// second enum combines those. Message kinds, message sizes and refusals come from the first node type that defines
 /// them.
 ///
 /// ```
@@ -139,7 +139,7 @@ macro_rules! node_kinds {
                 $(if !$crate::kinds::is_default(<$node as $crate::node::Node>::MESSAGE_KINDS) {
                     return <$node as $crate::node::Node>::message_kind(message);
                 })+
-                // A kind may name messages without listing the names.
+                // A node type may override `message_kind` without setting `MESSAGE_KINDS`.
                 let names = [$(<$node as $crate::node::Node>::message_kind(message)),+];
                 names.into_iter().find(|name| *name != "message").unwrap_or("message")
             }
@@ -164,13 +164,13 @@ macro_rules! node_kinds {
     };
 }
 
-/// Whether a kind of node leaves the names of its messages at their default.
+/// Returns true if `names` is the default `MESSAGE_KINDS`, which is `["message"]`.
 #[must_use]
 pub const fn is_default(names: &[&str]) -> bool {
     matches!(names, [only] if matches!(only.as_bytes(), b"message"))
 }
 
-/// The first list that is not the default.
+/// Returns the first list of message kinds that is not the default, or else the last list.
 #[must_use]
 pub const fn defined(lists: &[&'static [&'static str]]) -> &'static [&'static str] {
     let mut i = 0;
@@ -180,7 +180,7 @@ pub const fn defined(lists: &[&'static [&'static str]]) -> &'static [&'static st
     lists[i]
 }
 
-/// Whether all kinds of nodes list their words.
+/// Returns true if every node type declares its roles, marks and message kinds.
 #[must_use]
 pub const fn are_known(kinds: &[Option<Words>]) -> bool {
     let mut i = 0;
@@ -193,7 +193,7 @@ pub const fn are_known(kinds: &[Option<Words>]) -> bool {
     true
 }
 
-/// Roles, marks or messages of a kind of node.
+/// Returns a node type's roles (`which` = 0), marks (1) or message kinds (2).
 const fn list(kind: &Option<Words>, which: u8) -> &'static [&'static str] {
     match (kind, which) {
         (Some(words), 0) => words.roles,
@@ -203,7 +203,7 @@ const fn list(kind: &Option<Words>, which: u8) -> &'static [&'static str] {
     }
 }
 
-/// The number of words in the lists of all kinds.
+/// Returns the total length of the lists that `which` selects, over all node types.
 #[must_use]
 pub const fn count(kinds: &[Option<Words>], which: u8) -> usize {
     let (mut i, mut sum) = (0, 0);
@@ -214,7 +214,7 @@ pub const fn count(kinds: &[Option<Words>], which: u8) -> usize {
     sum
 }
 
-/// The lists of all kinds in one; `N` is their [`count`].
+/// Concatenates the lists that `which` selects, over all node types. `N` must be their [`count`].
 #[must_use]
 pub const fn join<const N: usize>(kinds: &[Option<Words>], which: u8) -> [&'static str; N] {
     let mut all = [""; N];

@@ -1,5 +1,5 @@
-//! One node outside a world, for tests of its protocol: it is told things one by one and what it asks for is handed
-//! over, so a test decides what arrives, in which order, and what the disk keeps.
+//! A test harness for one node without the engine. The test feeds the node inputs one at a time and gets its effects
+//! back, so it controls message delivery, ordering and disk syncs.
 
 use crate::disk::{Disk, FileId, SyncId, SyncResult};
 use crate::node::{Context, Effect, Node, Request};
@@ -7,7 +7,7 @@ use crate::peer::Peer;
 use crate::random::Rng;
 use crate::time::{Span, Time};
 
-/// A node on its own, with its disk and a clock that its test sets.
+/// A single node under test, with a disk and a manually advanced clock.
 pub struct Lone<N: Node> {
     me: Peer,
     now: Time,
@@ -17,11 +17,11 @@ pub struct Lone<N: Node> {
     lives: u32,
 }
 
-/// What a handler asked for.
+/// The effects that one handler call emitted.
 pub type Effects<N> = Vec<Effect<<N as Node>::Message, <N as Node>::Timer>>;
 
 impl<N: Node> Lone<N> {
-    /// A node that is down, with an empty disk. `seed` is that of its random stream.
+    /// Creates a node that is down and has an empty disk. `seed` seeds the node's random stream.
     #[must_use]
     pub fn new(me: Peer, seed: u64) -> Lone<N> {
         Lone { me, now: Time::ZERO, rng: Rng::from_key(seed), disk: None, node: None, lives: 0 }
@@ -58,23 +58,23 @@ impl<N: Node> Lone<N> {
         })
     }
 
-    /// Starts it, from what its disk holds.
+    /// Boots the node from the current contents of its disk.
     pub fn boot(&mut self, config: &N::Config) -> Effects<N> {
         self.lives += 1;
         self.with(|node, context| *node = Some(N::boot(config, context)))
     }
 
-    /// A message arrives; nothing happens at a node that is down.
+    /// Delivers a message. Does nothing if the node is down.
     pub fn message(&mut self, from: Peer, message: N::Message) -> Effects<N> {
         self.handle(|node, context| node.on_message(from, message, context))
     }
 
-    /// A timer fires, whether it was armed or not.
+    /// Fires a timer, even one that the node has not set.
     pub fn timer(&mut self, timer: N::Timer) -> Effects<N> {
         self.handle(|node, context| node.on_timer(timer, context))
     }
 
-    /// A client asks. If it asks again, nobody knows whether the earlier attempts did anything.
+    /// Delivers a client request. Any attempt after the first counts as a possible duplicate.
     pub fn request(&mut self, request: Request) -> Effects<N> {
         self.handle(|node, context| {
             context.may_repeat = request.id.attempt > 1;
@@ -82,7 +82,7 @@ impl<N: Node> Lone<N> {
         })
     }
 
-    /// A sync that the node asked for completes, or fails.
+    /// Completes a sync that the node started, with the given result.
     pub fn synced(&mut self, sync: SyncId, result: SyncResult) -> Effects<N> {
         if let (Some(disk), SyncResult::Durable) = (&mut self.disk, result) {
             disk.complete_sync(sync);
@@ -90,7 +90,7 @@ impl<N: Node> Lone<N> {
         self.handle(|node, context| node.on_synced(sync, result, context))
     }
 
-    /// It stops; what was not synced is lost.
+    /// Crashes the node, discarding unsynced data.
     pub fn crash(&mut self) {
         self.node = None;
         if let Some(disk) = &mut self.disk {
@@ -98,12 +98,12 @@ impl<N: Node> Lone<N> {
         }
     }
 
-    /// Its clock goes on.
+    /// Advances the node's clock.
     pub fn advance(&mut self, by: Span) {
         self.now += by;
     }
 
-    /// Its power fails while the disk writes: sectors of what was not synced are there at random, chosen by a key.
+    /// Crashes the node with torn writes: a random subset of the unsynced sectors survives. `key` seeds the choice.
     pub fn crash_torn(&mut self, key: u64) {
         self.node = None;
         if let Some(disk) = &mut self.disk {
@@ -111,25 +111,25 @@ impl<N: Node> Lone<N> {
         }
     }
 
-    /// What its clock says.
+    /// Returns the node's clock reading.
     #[must_use]
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Its state, while it is up.
+    /// Returns the node's state, or `None` if the node is down.
     #[must_use]
     pub fn node(&self) -> Option<&N> {
         self.node.as_ref()
     }
 
-    /// Its disk, if it has written to it.
+    /// Returns the node's disk, or `None` if the node has never used it.
     #[must_use]
     pub fn disk(&self) -> Option<&Disk> {
         self.disk.as_deref()
     }
 
-    /// Changes the bytes of a file behind its back, as a fault of the disk would. For a node that is down.
+    /// Edits a file's durable bytes to simulate disk corruption. The node must be down.
     pub fn damage(&mut self, file: FileId, change: impl FnOnce(&mut Vec<u8>)) {
         assert!(self.node.is_none(), "a disk is damaged while its node is down");
         let disk = self.disk.get_or_insert_default();

@@ -1,7 +1,7 @@
-//! What the engine runs: the nodes of a world, whatever their protocol.
+//! The engine's interface to nodes, independent of their protocol.
 //!
-//! Every [`Node`] is a machine, and a world of them is compiled for their type. So is [`AnyNode`](crate::any::AnyNode), a node of
-//! any type: all protocols share the one world that is compiled for it. Programs implement [`Node`], never this trait.
+//! Every [`Node`] implements it, which compiles a `World` for that node type. [`AnyNode`](crate::any::AnyNode) also
+//! implements it, so all protocols can share one compiled `World`. Protocols implement [`Node`], never this trait.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -11,20 +11,20 @@ use crate::node::{Context, Node, Words, Work};
 use crate::peer::Peer;
 use crate::world::limits::Room;
 
-/// What a world asks of its nodes.
+/// The interface through which the engine runs nodes.
 pub trait Machine: Sized {
-    /// What a node is given at every boot.
+    /// The configuration that a node receives at every boot.
     type Config;
-    /// What nodes send each other.
+    /// The type of messages between nodes.
     type Message: Clone + Debug + Hash;
-    /// What a node can be reminded of.
+    /// The type that identifies a node's timers.
     type Timer: Clone + Eq + Debug + Hash;
 
-    /// What all nodes of a world have in common, by the configuration of one.
+    /// Returns the protocol's constants, given the configuration of any of its nodes.
     fn manner(config: &Self::Config) -> Manner;
     /// Boots a node.
     fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;
-    /// Calls the handler for this work, which is no boot.
+    /// Dispatches an input to the matching handler. Boots go through `start` instead.
     fn work(&mut self, work: Work<Self>, ctx: &mut Context<'_, Self::Message, Self::Timer>);
     /// See [`Node::resets`].
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message));
@@ -36,14 +36,14 @@ pub trait Machine: Sized {
     fn bytes(message: &Self::Message) -> u32;
     /// See [`Node::refusal`].
     fn refuse(message: &Self::Message) -> Option<Self::Message>;
-    /// The hash of a message's content.
+    /// Hashes a message for the run's fingerprint.
     #[inline(always)]
     fn content(message: &Self::Message) -> u64 {
         content(message)
     }
 }
 
-/// The constants of a protocol.
+/// The constants of a node type, available at run time.
 #[derive(Clone, Copy, Debug)]
 pub struct Manner {
     /// See [`Node::MESSAGE_KINDS`].
@@ -54,7 +54,7 @@ pub struct Manner {
     pub own_work: bool,
     /// See [`Node::CONNECTED`].
     pub connected: bool,
-    /// What its nodes and messages take in memory, by which a run is limited.
+    /// The sizes of the protocol's node and message types, used to limit a run's memory.
     pub(crate) room: Room,
 }
 

@@ -1,8 +1,8 @@
-//! What a node is to the engine: a state machine that is booted, told things, and answers with effects.
+//! The `Node` trait, which protocols implement: a state machine whose handlers receive inputs and emit effects.
 //!
-//! A handler does no I/O, returns no `Result` and sees no true time: it reads its own clock, draws from its own
-//! stream, and writes effects into the [`Context`]. Booting and restarting are one function of the configuration and
-//! of what the disk had synced. Not covered: threads, wakers, futures; a node that waits arms a timer.
+//! Handlers do no I/O, return no `Result` and cannot see true time. They use the [`Context`] for the node's clock, its
+//! random stream and its effects. First boots and restarts use the same function, given the configuration and the
+//! synced disk contents. There are no threads or futures; to wait, a node sets a timer.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -15,41 +15,44 @@ use crate::peer::Peer;
 pub use crate::request::{Reply, Request, RequestId, Token};
 use crate::time::Span;
 
-/// A node's protocol. A cluster of several kinds is an enum of nodes: see [`crate::node_kinds`].
+/// The protocol logic of one node. To combine several node types in a cluster, see [`crate::node_kinds`].
 ///
 /// # Determinism
 ///
-/// Two runs of one seed are equal only if a node is a function of what it receives. These break the rule:
+/// Two runs with the same seed are identical only if a node's behavior depends on nothing but its inputs. Avoid the
+/// following:
 ///
-/// | source of difference | replacement |
+/// | source of nondeterminism | replacement |
 /// |---|---|
 /// | iterating over a `HashMap` or `HashSet` | `BTreeMap`, `BTreeSet`, or an `IndexMap` that only grows |
 /// | `Instant::now`, `SystemTime::now` | [`Context::now`], [`Context::wall`] |
-/// | `rand::rng()` and other random numbers of one's own | [`Context::rng`] |
+/// | `rand::rng()` and other external random generators | [`Context::rng`] |
 /// | addresses of values: `{:p}`, hashes or orders of pointers | an index or a counter in the node |
 /// | `static` and `thread_local!` values that change | a field of the node |
 /// | threads, channels, files, the environment | messages, timers, [`Context::append`], `Node::Config` |
 ///
 /// `squall run SCENARIO --check-determinism` runs a seed twice and prints the first event that differs.
 pub trait Node: Sized {
-    /// What a node is given at every boot; equal ones are shared between nodes.
+    /// The configuration passed to every boot. Nodes of one group share it.
     type Config;
-    /// What nodes send each other. Its content enters the fingerprint.
+    /// The type of messages between nodes. Message contents are hashed into the run's fingerprint.
     type Message: Clone + Debug + Hash;
-    /// What a node can be reminded of. Arming a timer equal to an armed one replaces that one.
+    /// The type that identifies a timer. Setting a timer replaces a pending timer with an equal value.
     type Timer: Copy + Eq + Debug + Hash;
 
-    /// All names that [`Node::message_kind`] gives.
+    /// All names that [`Node::message_kind`] can return.
     const MESSAGE_KINDS: &'static [&'static str] = &["message"];
 
-    /// The roles, marks and kinds of messages of this protocol, so that a fault that names another one is refused before
-    /// the run. `None`: not all are known beforehand, and a name that no node uses never strikes.
+    /// The protocol's roles, marks and message kinds, used to reject unknown names in a fault plan before the run. With
+    /// `None`, names are not validated, and a fault with an unknown name is never injected.
     const WORDS: Option<Words> = None;
 
-    /// The first start and every restart: memory is gone, [`Context::read`] tells what was synced.
+    /// Creates the node's state at first start and at every restart. Memory is lost; use [`Context::read`] to recover
+    /// synced data.
     fn boot(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;
 
-    /// A message from another node. It may be late, repeated, or from a sender long dead.
+    /// Handles a message from another node. The message may be late or duplicated, and its sender may have crashed
+    /// since.
     fn on_message(
         &mut self,
         from: Peer,
@@ -57,16 +60,16 @@ pub trait Node: Sized {
         ctx: &mut Context<'_, Self::Message, Self::Timer>,
     );
 
-    /// A timer that this life of the node armed, and has not disarmed or armed anew since, is due.
+    /// Handles a timer that expired. Timers that were cancelled, replaced or set before the last boot never fire.
     fn on_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self::Message, Self::Timer>);
 
-    /// A client's request. Unless it is overridden, every request is rejected.
+    /// Handles a client request. The default implementation rejects it.
     fn on_request(&mut self, request: Request, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
         ctx.reply(request.id, Reply::Rejected);
     }
 
-    /// Everything written before the call of [`Context::sync`] that answered this number is durable, or the disk
-    /// reported that it could not be made so.
+    /// Handles the completion of the [`Context::sync`] call that returned `sync`. `result` says whether the writes
+    /// before that call are durable.
     fn on_synced(
         &mut self,
         sync: SyncId,
@@ -76,97 +79,97 @@ pub trait Node: Sized {
         let _ = (sync, result, ctx);
     }
 
-    /// A fault that slowed this node's processor has ended: work that the node schedules itself can go on faster, see
+    /// Called when a CPU slowdown fault ends, so the node can speed up work that it schedules itself. See
     /// [`Context::begin`].
     fn on_faster(&mut self, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
         let _ = ctx;
     }
 
-    /// A fault has slowed this node's processor while work that the node schedules itself was under way, or the process stood still
-    /// for so long and goes on: see [`Context::begin`] and [`Context::fall_behind`].
+    /// Called when a CPU slowdown begins during self-scheduled work, or when the node resumes from a pause of length
+    /// `stood`. See [`Context::begin`] and [`Context::fall_behind`].
     fn on_slower(&mut self, stood: Span, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
         let _ = (stood, ctx);
     }
 
-    /// Whether nodes schedule work themselves, by [`Context::begin`], so that a slow processor concerns them although
-    /// handling costs nothing.
+    /// True if nodes schedule their own work with [`Context::begin`]. CPU slowdowns then affect them even if handlers
+    /// have no service time.
     const OWN_WORK: bool = false;
 
-    /// Whether messages travel over connections, as calls between services do: a copy that the network makes is dropped
-    /// before a handler sees it. Requests of clients and replies to them always do.
+    /// True if messages travel over connections, like calls between services. Duplicates made by the network are then
+    /// dropped before delivery. Client requests and replies always use connections.
     const CONNECTED: bool = false;
 
-    /// The size of a message on the wire, for bandwidth, MTU and the byte counts.
+    /// Returns a message's size on the wire, used for bandwidth, MTU and byte counts.
     fn message_bytes(message: &Self::Message) -> u32 {
         let _ = message;
         size_of::<Self::Message>() as u32
     }
 
-    /// What a sender gets back when its message reaches a machine whose process is down, as an operating system refuses
-    /// a connection; `None` for silence.
+    /// Returns the message that the sender gets back if `message` reaches a crashed process ("connection refused").
+    /// With `None`, the message is dropped silently.
     fn refusal(message: &Self::Message) -> Option<Self::Message> {
         let _ = message;
         None
     }
 
-    /// What others get when this process dies while its machine stays up: the operating system resets its connections, so
-    /// those who wait for an answer learn it at once. Nothing by default.
+    /// Sends the connection resets that peers receive when this process crashes but its machine stays up. Waiting
+    /// callers then fail at once. The default sends nothing.
     fn resets(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
         let _ = send;
     }
 
-    /// How far this node's copy of the data is: the greatest number is the latest copy, for faults that strike whoever has it.
-    /// Zero where that means nothing.
+    /// Returns how up to date this node's data is; higher is newer. The fault target `Latest` uses it. Returns 0 if not
+    /// applicable.
     fn progress(&self) -> u64 {
         0
     }
 
-    /// The name of a message's kind, for partitions by message type, traces and counts.
+    /// Returns the name of a message's kind, used in traces, counts and partitions by message kind.
     fn message_kind(message: &Self::Message) -> &'static str {
         let _ = message;
         "message"
     }
 
-    /// What a message carries of clients' values, so that `diagnose` can follow them.
+    /// Reports the client values and log positions in a message, so `diagnose` can trace them between nodes.
     fn carries(message: &Self::Message, tell: &mut dyn FnMut(Carried<'_>)) {
         let _ = (message, tell);
     }
 }
 
-/// The words that nodes use of themselves.
+/// The names that a protocol uses for its roles, marks and message kinds.
 #[derive(Clone, Copy, Debug)]
 pub struct Words {
-    /// The roles they say they have.
+    /// The roles that nodes can report.
     pub roles: &'static [&'static str],
-    /// The marks they make, the reasons for which they stop themselves included.
+    /// The marks that nodes can record, including the reasons for halting.
     pub marks: &'static [&'static str],
-    /// The kinds of their messages.
+    /// The kinds of messages that nodes can send.
     pub messages: &'static [&'static str],
 }
 
-/// What a node is about to do or has just done.
+/// An input to a node, which the engine dispatches to the matching handler.
 #[derive(Debug)]
 pub enum Work<N: Machine> {
-    /// It starts.
+    /// The node boots.
     Boot,
-    /// A message.
+    /// A message from a node arrives.
     Message {
-        /// Who sent it.
+        /// The sender.
         from: Peer,
-        /// What it says.
+        /// The message's content.
         message: N::Message,
     },
-    /// A timer.
+    /// A timer fires.
     Timer(N::Timer),
-    /// A client's request.
+    /// A client request arrives.
     Request(Request),
-    /// A sync ended.
+    /// A disk sync completes.
     Synced(SyncId, SyncResult),
-    /// Its processor is slowed no more, or less.
+    /// A CPU slowdown has ended.
     Faster,
-    /// Its processor is slowed, or it goes on after it stood still.
+    /// A CPU slowdown has begun, or the node resumes after a pause.
     Slower {
-        /// For how long it stood still; zero if it did not.
+        /// Length of the pause. Zero for a slowdown.
         stood: Span,
     },
 }

@@ -2,7 +2,7 @@
 //!
 //! The output is the same on every machine and ignores locales.
 
-/// A whole number with its thousands separated: `12,034`.
+/// Formats an integer with thousands separators: `12,034`.
 #[must_use]
 pub fn whole(n: u64) -> String {
     let digits = n.to_string();
@@ -16,7 +16,8 @@ pub fn whole(n: u64) -> String {
     grouped
 }
 
-/// A number with this many decimals, thousands separated, and no negative zero; `–` for what is not a number.
+/// Formats a number with `decimals` decimal places and thousands separators. Never prints negative zero. Prints `–` for
+/// NaN and infinity.
 #[must_use]
 pub fn fixed(value: f64, decimals: usize) -> String {
     if !value.is_finite() {
@@ -30,7 +31,7 @@ pub fn fixed(value: f64, decimals: usize) -> String {
     if fraction.is_empty() { format!("{sign}{integer}") } else { format!("{sign}{integer}.{fraction}") }
 }
 
-/// A number with about three significant digits: `0.0123`, `1.23`, `12.3`, `1,234`.
+/// Formats a number with about three significant digits: `0.0123`, `1.23`, `12.3`, `1,234`.
 #[must_use]
 pub fn short(value: f64) -> String {
     let size = value.abs();
@@ -51,7 +52,7 @@ pub fn short(value: f64) -> String {
     without_trailing_zeros(fixed(value, decimals))
 }
 
-/// A length of time in its own unit with three significant digits: `1.23 ms`.
+/// Formats a duration with three significant digits in a suitable unit: `1.23 ms`.
 #[must_use]
 pub fn duration(ns: f64) -> String {
     if !ns.is_finite() {
@@ -66,7 +67,7 @@ pub fn duration(ns: f64) -> String {
     format!("{} {unit}", short(ns / size))
 }
 
-/// An instant with milliseconds: `12.345 s`; finer where the run is short.
+/// Formats a point in time, such as `12.345 s`. Uses ms or µs if the run (`run_ns`) is short.
 #[must_use]
 pub fn instant(ns: u64, run_ns: u64) -> String {
     if run_ns < 2_000_000 {
@@ -78,7 +79,7 @@ pub fn instant(ns: u64, run_ns: u64) -> String {
     }
 }
 
-/// An instant in seconds with milliseconds, or with days in a run of more than one: `12.345 s`, `95 d 02:13:20`.
+/// Formats a point in time as `12.345 s`, or as `95 d 02:13:20` if the run is longer than a day.
 #[must_use]
 pub fn moment(ns: u64, run_ns: u64) -> String {
     let seconds = ns / 1_000_000_000;
@@ -89,7 +90,7 @@ pub fn moment(ns: u64, run_ns: u64) -> String {
     format!("{days} d {hours:02}:{minutes:02}:{:02}", seconds % 60)
 }
 
-/// A share in percent: `99.97%`.
+/// Formats a fraction as a percentage: `99.97%`.
 #[must_use]
 pub fn percent(share: f64) -> String {
     if !share.is_finite() {

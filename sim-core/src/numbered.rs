@@ -1,12 +1,13 @@
-//! A map from numbers, most of them small, in the order in which they came: what a state machine looks up for every command.
+//! An insertion-ordered map with `u64` keys, optimized for small keys. State machines use it for the lookup that every
+//! command needs.
 
 use crate::places::Places;
 
-/// A map from numbers.
+/// An insertion-ordered map with `u64` keys.
 #[derive(Clone, Debug)]
 pub struct Numbered<V> {
     entries: Vec<(u64, V)>,
-    /// Where they are in `entries`.
+    /// Index into `entries` for each key.
     places: Places,
 }
 
@@ -23,37 +24,37 @@ impl<V: PartialEq> PartialEq for Numbered<V> {
 }
 
 impl<V> Numbered<V> {
-    /// How many there are.
+    /// Returns the number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether there are none.
+    /// Returns true if the map has no entries.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// All, in the order in which they came; one that took another's place when that was removed, at that place.
+    /// Iterates in insertion order, except that `swap_remove` moves the last entry into the gap.
     pub fn iter(&self) -> impl Iterator<Item = &(u64, V)> {
         self.entries.iter()
     }
 
-    /// Where a number's value is; past the end if nowhere.
+    /// Returns the key's index in `entries`, or an out-of-bounds index if the key is absent.
     #[inline(always)]
     fn place(&self, number: u64) -> usize {
         self.places.find(number) as usize
     }
 
-    /// A number's value, if it has one.
+    /// Returns the value for a key.
     #[must_use]
     #[inline]
     pub fn get(&self, number: u64) -> Option<&V> {
         self.entries.get(self.place(number)).map(|(_, value)| value)
     }
 
-    /// The same, to be changed.
+    /// Returns a mutable reference to the value for a key.
     #[must_use]
     #[inline]
     pub fn get_mut(&mut self, number: u64) -> Option<&mut V> {
@@ -61,7 +62,7 @@ impl<V> Numbered<V> {
         self.entries.get_mut(place).map(|(_, value)| value)
     }
 
-    /// Gives a number this value, in place of the one it may have.
+    /// Inserts a value, replacing any existing value for the key.
     pub fn insert(&mut self, number: u64, value: V) {
         let place = self.place(number);
         match self.entries.get_mut(place) {
@@ -70,7 +71,7 @@ impl<V> Numbered<V> {
         }
     }
 
-    /// Adds a number that is not there.
+    /// Appends an entry. The key must be absent.
     #[cold]
     #[inline(never)]
     fn push(&mut self, number: u64, value: V) -> &mut V {
@@ -80,7 +81,7 @@ impl<V> Numbered<V> {
         &mut self.entries[place].1
     }
 
-    /// Removes a number; the last one takes its place.
+    /// Removes a key, moving the last entry into its position.
     pub fn swap_remove(&mut self, number: u64) {
         let place = self.place(number);
         if place >= self.entries.len() {
@@ -95,7 +96,7 @@ impl<V> Numbered<V> {
 }
 
 impl<V: Default> Numbered<V> {
-    /// A number's value, made if it has none.
+    /// Returns the value for a key, inserting the default if the key is absent.
     #[inline]
     pub fn get_or_default(&mut self, number: u64) -> &mut V {
         let place = self.place(number);
@@ -110,7 +111,7 @@ mod tests {
     use proptest::prelude::{any, prop_oneof};
 
     proptest::proptest! {
-        /// The twin is a hash map that keeps the order of insertion.
+        /// Compares with an insertion-ordered hash map.
         #[test]
         fn it_does_what_a_hash_map_does(
             steps in proptest::collection::vec(

@@ -1,6 +1,7 @@
-//! Observers see every event, may stop the run, and cannot change it. They are dispatched statically: a run without
-//! one pays nothing. Several are combined as a tuple; `Option` makes one optional, and [`Erased`] shares one compiled loop
-//! among those that are not worth a loop of their own.
+//! Observers, which see every event and can stop a run but cannot change it.
+//!
+//! They are dispatched statically, so a run without an observer pays nothing. Combine several as a tuple, or make one
+//! optional with `Option`. [`Erased`] uses dynamic dispatch, so that observers can share one compiled event loop.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -16,88 +17,89 @@ use crate::terminology::conventions;
 use crate::time::Time;
 use crate::world::States;
 
-/// Something that happened, before it has had any effect.
+/// A simulation event, reported to observers before it takes effect.
 #[derive(Debug)]
 pub enum Happening<'a, N: Machine> {
-    /// A node is about to handle this.
+    /// A node is about to handle an input.
     Work {
-        /// Who.
+        /// The node whose handler will run.
         node: Peer,
-        /// What.
+        /// The input to the handler.
         work: &'a Work<N>,
     },
-    /// A message did not arrive.
+    /// A message was dropped.
     Dropped {
-        /// Who sent it.
+        /// The sender.
         from: Peer,
-        /// To whom.
+        /// The intended receiver.
         to: Peer,
-        /// Its kind.
+        /// The message's kind.
         kind: &'static str,
-        /// Why; `None` if the receiver was down.
+        /// The reason for the drop. `None` if the receiver was down.
         why: Option<Drop>,
     },
     /// A client invoked an operation.
     Invoked(&'a Entry),
     /// A client sent an attempt to a node.
     Attempt {
-        /// Which.
+        /// Id of the attempt.
         id: RequestId,
-        /// To whom.
+        /// The destination node.
         to: Peer,
     },
-    /// An operation ended; the entry says how.
+    /// An operation completed. The entry has its outcome.
     Completed(&'a Entry),
-    /// A fault struck.
+    /// A fault was injected.
     Injected(&'a Injection),
     /// A fault ended.
     Ended(&'a Injection),
     /// A node's process started, stopped, was paused or resumed.
     Life {
-        /// Who.
+        /// The affected node.
         node: Peer,
-        /// What.
+        /// The change in the process's state.
         life: Life,
     },
 }
 
-/// A handler has run.
+/// The result of one handler call, as reported to observers.
 #[derive(Debug)]
 pub struct Step<'a, N: Machine> {
-    /// True time.
+    /// True simulation time, unaffected by clock faults.
     pub at: Time,
-    /// Which node.
+    /// The node whose handler ran.
     pub node: Peer,
-    /// What it asked for.
+    /// The effects that the handler emitted.
     pub effects: &'a [Effect<N::Message, N::Timer>],
-    /// All nodes as they are now.
+    /// The current state of all nodes.
     pub states: States<'a, N>,
 }
 
-/// What joins one thing that observers are told to another: told by worlds that were asked to ([`World::tell_links`]).
+/// A causal link between observed events. Reported only after [`World::tell_links`] has been called.
 ///
 /// [`World::tell_links`]: crate::world::World::tell_links
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Link {
-    /// The next effect of the latest step is carried out.
+    /// The engine is executing the next effect of the latest step.
     Effect,
-    /// What was told last, or the effect that is carried out, has put something on its way under this name.
+    /// The last reported event, or the effect being executed, has scheduled a future event with this id.
     SetsOut(u64),
-    /// What has this name arrives; what is told next comes of it.
+    /// The scheduled event with this id is being processed. It is the cause of the next reported event.
     Arrives(u64),
-    /// The instant at which that left the event queue. It may wait for a processor from then on, and arrive once more.
+    /// The time at which the arriving event left the event queue. It may then wait for a CPU, and be reported as
+    /// arriving again.
     Reached(Time),
 }
 
-/// Something that watches.
+/// A hook that sees the events of a run and can stop the run with a violation.
 pub trait Observer<N: Machine> {
-    /// Whether it wants to be told anything at all.
+    /// False if the observer ignores all events, which lets the engine skip reporting them.
     const ACTIVE: bool = true;
-    /// Whether it only looks at nodes after they have done something. Worlds of nodes of any type then spare it the rest:
-    /// [`Observer::before`] is not called, and [`Step::effects`] is empty.
+    /// True if the observer only inspects node state after each handler. With type-erased nodes, [`Observer::before`]
+    /// is then not called, and [`Step::effects`] is empty.
     const NODES_ONLY: bool = false;
 
-    /// Something is about to happen; the fingerprint covers it already.
+    /// Called before an event takes effect. `fingerprint` already includes the event.
     fn before(
         &mut self,
         at: Time,
@@ -108,13 +110,13 @@ pub trait Observer<N: Machine> {
         ControlFlow::Continue(())
     }
 
-    /// A handler has run. A violation stops the run.
+    /// Called after a handler has run. Returning a violation stops the run.
     fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         let _ = step;
         ControlFlow::Continue(())
     }
 
-    /// How what is told hangs together.
+    /// Called with each causal link between events, if links are enabled.
     #[inline]
     fn link(&mut self, link: Link) {
         let _ = link;
@@ -163,7 +165,7 @@ impl Involved {
     }
 }
 
-/// An observer whose type is erased: every [`Observer`] is one.
+/// Object-safe version of [`Observer`], implemented for every observer.
 pub trait Watcher<N: Machine> {
     /// See [`Observer::before`].
     fn see_before(
@@ -209,8 +211,8 @@ impl<N: Machine, O: Observer<N>> Watcher<N> for O {
     }
 }
 
-/// Any observer behind a pointer. The world's loop is compiled once for all of them, at the price of a call through a
-/// table for each event.
+/// A dynamically dispatched observer. The event loop is compiled once for all such observers, at the cost of a virtual
+/// call per event.
 #[expect(missing_debug_implementations, reason = "an observer need not be printable")]
 pub struct Erased<'a, N: Machine>(pub &'a mut dyn Watcher<N>);
 

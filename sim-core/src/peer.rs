@@ -1,11 +1,11 @@
-//! Who can send and receive: nodes and clients.
+//! `Peer`, the address of a node or a client.
 
 use std::cell::Cell;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A node or a client. Clients carry the high bit, so adding a node renumbers no client.
+/// The id of a node or a client. Client ids have the high bit set, so adding a node does not renumber clients.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Peer(u32);
@@ -16,40 +16,40 @@ impl Peer {
     /// The engine itself, as the source of faults and of measures that concern the whole run.
     pub const ENGINE: Peer = Peer(u32::MAX);
 
-    /// The node with this index, counted from 0.
+    /// Returns the id of the node with this 0-based index.
     ///
     /// # Panics
-    /// If there are 2³¹ nodes or more.
+    /// Panics if `index` is 2³¹ or more.
     #[must_use]
     pub const fn node(index: u32) -> Peer {
         assert!(index < CLIENT, "a cluster has fewer than 2^31 nodes");
         Peer(index)
     }
-    /// The client with this index, counted from 0.
+    /// Returns the id of the client with this 0-based index.
     ///
     /// # Panics
-    /// If there are 2³¹ − 1 clients or more.
+    /// Panics if `index` is 2³¹ − 1 or more.
     #[must_use]
     pub const fn client(index: u32) -> Peer {
         assert!(index < CLIENT - 1, "a run has fewer than 2^31 - 1 clients");
         Peer(index | CLIENT)
     }
-    /// The peer of this number.
+    /// Rebuilds a peer from the result of `raw`.
     #[inline]
     pub(crate) const fn from_raw(raw: u32) -> Peer {
         Peer(raw)
     }
-    /// Whether this is a client.
+    /// Returns true if this peer is a client.
     #[must_use]
     pub const fn is_client(self) -> bool {
         self.0 & CLIENT != 0
     }
-    /// The index among the nodes or among the clients.
+    /// Returns the peer's index among the nodes or among the clients.
     #[must_use]
     pub const fn index(self) -> usize {
         (self.0 & !CLIENT) as usize
     }
-    /// The number that names this peer in keys and files.
+    /// Returns the integer that represents this peer in keys and files.
     #[must_use]
     pub const fn raw(self) -> u32 {
         self.0
@@ -57,11 +57,11 @@ impl Peer {
 }
 
 thread_local! {
-    /// The group whose nodes texts are about, if it has a name.
+    /// The prefix that `Display` uses for node names on this thread, instead of `n`.
     static GROUP: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
-/// Makes texts in which nodes are called after their group: `orders2` instead of `n2`.
+/// Runs a closure in which nodes are displayed with their group's name: `orders2` instead of `n2`.
 pub fn named<R>(group: &'static str, tell: impl FnOnce() -> R) -> R {
     struct Before(Option<&'static str>);
     impl Drop for Before {
@@ -74,7 +74,7 @@ pub fn named<R>(group: &'static str, tell: impl FnOnce() -> R) -> R {
 }
 
 impl fmt::Display for Peer {
-    /// `n0` for a node, `c0` for a client.
+    /// Formats a node as `n0` and a client as `c0`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self == Peer::ENGINE {
             return f.pad("engine");

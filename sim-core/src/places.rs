@@ -1,31 +1,31 @@
-//! Where numbers are, most of them small: a map from numbers to places in some list.
+//! A map from `u64` keys to list indexes, optimized for small keys.
 //!
-//! A small number's place is read from a list, which is no longer than fits what the map holds, and a larger one's from a tree: neither
-//! damaged bytes nor a client that asks little cost memory.
+//! Small keys are stored in a dense array, and larger keys in a sorted map. The array's length is bounded by the number
+//! of entries, so a corrupted key or a few sparse keys cannot waste memory.
 
 use crate::sorted::SortedMap;
 
-/// No number from this on is small.
+/// Keys at or above this value never go into the dense array.
 const SMALL: u64 = 1 << 16;
-/// Below this all are small; and below so much more for each number that the map holds.
+/// The dense array may cover keys below `FIRST`, plus `FOR_EACH` more for each entry in the map.
 const FIRST: u64 = 1024;
 const FOR_EACH: u64 = 32;
-/// No place: that of a number which is not in the map.
+/// Sentinel index for an absent key.
 const NOWHERE: u32 = u32::MAX;
 
-/// A map from numbers to places below `u32::MAX`.
+/// A map from `u64` keys to indexes below `u32::MAX`.
 #[derive(Clone, Debug, Default)]
 pub struct Places {
-    /// By small numbers.
+    /// Dense array, indexed by key.
     small: Vec<u32>,
-    /// By others, none of which the list reaches.
+    /// Entries whose keys are beyond the end of `small`.
     large: SortedMap<u64, u32>,
-    /// How many numbers have a place.
+    /// Number of entries.
     held: u64,
 }
 
 impl Places {
-    /// Where a number is; at `u32::MAX`, past the end of any list, if nowhere.
+    /// Returns the index for a key, or `u32::MAX` if the key is absent.
     #[inline(always)]
     pub(crate) fn find(&self, number: u64) -> u32 {
         match self.small.get(index(number)) {
@@ -35,14 +35,14 @@ impl Places {
         }
     }
 
-    /// Where a number is, if anywhere.
+    /// Returns the index for a key, if present.
     #[must_use]
     #[inline]
     pub fn get(&self, number: u64) -> Option<u32> {
         Some(self.find(number)).filter(|place| *place != NOWHERE)
     }
 
-    /// Where a number is; there, if it was nowhere.
+    /// Returns the index for a key, first inserting `place` if the key is absent.
     #[inline]
     pub fn get_or_set(&mut self, number: u64, place: u32) -> u32 {
         let found = self.find(number);
@@ -53,11 +53,11 @@ impl Places {
         place
     }
 
-    /// Says where a number is, whether it was anywhere or not.
+    /// Sets the index for a key, replacing any existing one.
     #[inline]
     pub fn set(&mut self, number: u64, place: u32) {
         match self.small.get_mut(index(number)) {
-            // Without a branch, which would have to wait for what was there.
+            // Branch-free, so the CPU need not wait for the old value to load.
             Some(old) => {
                 self.held += u64::from(*old == NOWHERE);
                 *old = place;
@@ -66,7 +66,7 @@ impl Places {
         }
     }
 
-    /// Says where a number is that the list does not reach.
+    /// Inserts a key beyond the end of the dense array, growing the array if the key is small enough.
     #[cold]
     #[inline(never)]
     fn put(&mut self, number: u64, place: u32) {
@@ -85,7 +85,7 @@ impl Places {
         self.held += u64::from(old == NOWHERE);
     }
 
-    /// Forgets where a number is.
+    /// Removes a key.
     pub fn remove(&mut self, number: u64) {
         let was_there = match self.small.get_mut(index(number)) {
             Some(place) => std::mem::replace(place, NOWHERE) != NOWHERE,
@@ -95,7 +95,7 @@ impl Places {
     }
 }
 
-/// A number as a place of a list; past the end of any if it does not fit.
+/// Converts a key to `usize`, saturating so that an oversized key is out of bounds.
 #[inline(always)]
 fn index(number: u64) -> usize {
     usize::try_from(number).unwrap_or(usize::MAX)
@@ -108,7 +108,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     proptest::proptest! {
-        /// The twin is a tree.
+        /// Compares with a `BTreeMap`.
         #[test]
         fn it_does_what_a_tree_does(
             steps in proptest::collection::vec(

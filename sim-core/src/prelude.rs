@@ -1,4 +1,4 @@
-//! Names that a node needs: `use sim_core::prelude::*;`. None of them hides a name of Rust's own prelude.
+//! The items needed to write a node: `use sim_core::prelude::*;`. None of them shadows Rust's prelude.
 
 pub use crate::carried::Carried;
 pub use crate::disk::{SyncId, SyncResult};

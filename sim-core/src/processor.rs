@@ -1,8 +1,8 @@
-//! A node's processor: service times, parallelism and queue length.
+//! A node's CPU model: service times, parallelism and a bounded inbox.
 //!
-//! The processor serves work first come, first served, and runs the handler at the end of the service time. Timers and
-//! disk completions wait in the same inbox as messages, so a busy node is late with its heartbeats. A full inbox
-//! rejects only messages and requests.
+//! Work is served first come, first served, and the handler runs at the end of the service time. Timers and disk
+//! completions wait in the same inbox as messages, so a busy node sends its heartbeats late. A full inbox rejects only
+//! messages and requests.
 
 use std::collections::VecDeque;
 
@@ -18,7 +18,7 @@ use crate::time::{Span, Time};
 use crate::under_way::UnderWay;
 use crate::usage::{self, Usage, Use};
 
-/// Processing cost on a node. By default all work is free.
+/// CPU model of a node. By default, all work takes no time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct ProcessorConfig {
@@ -27,10 +27,10 @@ pub struct ProcessorConfig {
     pub workers: u32,
     /// Maximum number of waiting messages and requests. Default: unlimited.
     pub inbox: Option<u32>,
-    /// Treatment of a request that finds the inbox full. A message is always dropped. Default: `Drop`.
+    /// Action on a client request when the inbox is full. Messages from nodes are always dropped. Default: `Drop`.
     pub overflow: Overflow,
-    /// Whether timers bypass the queue and run at once and free of cost, as on a thread of their own. A node that is
-    /// slow with its messages then keeps its timeouts, and acts on old information. Default: false.
+    /// Run timers at once and at no cost, as on a dedicated thread. An overloaded node then times out on schedule,
+    /// while its messages still wait in the inbox. Default: false.
     #[serde(alias = "dedicated_timer_thread")]
     #[describe(prefer_alias)]
     pub timers_apart: bool,
@@ -46,7 +46,7 @@ pub struct ProcessorConfig {
     pub synced: Distribution,
 }
 
-/// Treatment of a request that finds the inbox full.
+/// Action on a client request when the inbox is full.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Overflow {
     /// The request is dropped; the client waits for its timeout.
@@ -57,7 +57,7 @@ pub enum Overflow {
 }
 
 impl Default for ProcessorConfig {
-    /// A processor that takes no time.
+    /// Returns a CPU on which all work takes no time.
     fn default() -> ProcessorConfig {
         ProcessorConfig {
             workers: 1,
@@ -73,7 +73,7 @@ impl Default for ProcessorConfig {
 }
 
 impl ProcessorConfig {
-    /// Whether all work is free, so that nothing ever waits.
+    /// Returns true if all service times are zero, so nothing ever queues.
     #[must_use]
     pub fn is_free(&self) -> bool {
         [&self.message, &self.timer, &self.request, &self.synced]
@@ -81,16 +81,16 @@ impl ProcessorConfig {
             .all(|cost| **cost == Distribution::ZERO)
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.workers == 0 {
             return Err("workers: a processor has at least 1".into());
         }
         if self.inbox == Some(0) {
-            return Err("inbox: room for at least 1; leave it out for any number".into());
+            return Err("inbox: must be at least 1; omit it for no limit".into());
         }
         for (name, cost) in [
             ("message", &self.message),
@@ -104,24 +104,23 @@ impl ProcessorConfig {
     }
 }
 
-/// A waiting task.
+/// A unit of work in a node's inbox.
 #[derive(Debug)]
 pub(crate) enum Task<N: Machine> {
-    /// Work to be served.
+    /// An input to handle.
     Do(Work<N>),
-    /// A timer, by the number under which it was armed. The processor looks up its content, and whether it is still
-    /// armed, when it serves the timer.
+    /// A timer, by the id it was set with. Its value, and whether it is still pending, are looked up when the task is
+    /// served.
     Timer(u32),
 }
 
-/// A task, with the name of the event that brought it.
+/// A task, with the id of the event that delivered it.
 pub(crate) type Brought<N> = (u64, Task<N>);
 
-/// A slowdown in force: (fault, factor, extra time).
+/// An active CPU slowdown: (fault id, factor, extra time).
 pub(crate) type Slow = (u32, f64, Span);
 
-/// Duration of work under these slowdowns. The largest factor applies and the largest extra time; slowdowns do not add
-/// up.
+/// Returns the duration of `work` under the given slowdowns. Only the largest factor and the largest extra time apply.
 pub(crate) fn slowed<'a>(slow: impl IntoIterator<Item = &'a Slow>, work: Span) -> Span {
     let worst =
         |(most, longest): (f64, Span), &(_, factor, extra): &Slow| (most.max(factor), longest.max(extra));
@@ -129,27 +128,27 @@ pub(crate) fn slowed<'a>(slow: impl IntoIterator<Item = &'a Slow>, work: Span) -
     if factor > 1.0 { work.times(factor).saturating_add(extra) } else { work.saturating_add(extra) }
 }
 
-/// A running processor.
+/// The runtime state of a node's CPU.
 #[derive(Debug)]
 pub(crate) struct Processor<N: Machine> {
     pub(crate) busy: u32,
-    /// Number of pauses in force.
+    /// Number of active pause faults.
     pub(crate) paused: u32,
     /// Beginning of the latest pause.
     pub(crate) paused_at: Time,
-    /// Slowdowns in force.
+    /// Active slowdown faults.
     pub(crate) slow: Vec<Slow>,
-    /// Tasks in service that a fault has slowed or stopped, with their duration without the fault.
+    /// Running tasks that a fault has slowed or paused, each with its duration without the fault.
     pub(crate) slowed: Vec<(UnderWay, u64, Span)>,
     pub(crate) inbox: VecDeque<Brought<N>>,
-    /// Tasks served while the node was paused; it handles them when it resumes.
+    /// Tasks that finished their service time during a pause. Their handlers run when the node resumes.
     pub(crate) served: VecDeque<Brought<N>>,
     /// Number of waiting messages and requests.
     pub(crate) waiting: u32,
     pub(crate) rng: Rng,
-    /// Counters, from the first fault on that needs them.
+    /// Counters of activities that faults can affect. Allocated when the first fault needs them.
     pub(crate) usage: Option<Box<Usage>>,
-    /// Whether the node has this processor only because of a fault.
+    /// True if this CPU model was created only to apply a fault.
     pub(crate) is_for_faults: bool,
 }
 
@@ -176,7 +175,8 @@ impl<N: Machine> Processor<N> {
         usage::count(self.usage.as_deref(), kind);
     }
 
-    /// Whether the node handles work as it did before any fault: at once, without a look at deadlines.
+    /// Returns true if the CPU model exists only for a fault and is idle. Work then runs at once, without deadline
+    /// checks, as it did before the fault.
     #[inline]
     pub(crate) fn is_bypassed(&self) -> bool {
         self.is_for_faults
@@ -186,12 +186,12 @@ impl<N: Machine> Processor<N> {
             && self.inbox.is_empty()
     }
 
-    /// The slowdowns in force that prolong work of this cost.
+    /// Returns the ids of the active slowdowns that lengthen work of duration `cost`.
     pub(crate) fn slowing(&self, cost: Span) -> impl Iterator<Item = u32> {
         self.slow.iter().filter(move |slow| slowed([*slow], cost) > cost).map(|(id, ..)| *id)
     }
 
-    /// Service time of a task without faults. Uses the same number of draws for every result.
+    /// Draws a task's service time without faults. The number of random draws does not depend on the result.
     pub(crate) fn cost(&mut self, config: &ProcessorConfig, task: &Task<N>) -> Span {
         let distribution = match task {
             Task::Do(Work::Message { .. }) => &config.message,
@@ -203,7 +203,7 @@ impl<N: Machine> Processor<N> {
         distribution.sample(&mut self.rng)
     }
 
-    /// Refusals to the senders of waiting messages, when the process dies but its machine stays up.
+    /// Returns the refusals for the senders of queued messages, for when the process crashes but its machine stays up.
     pub(crate) fn refusals(&self) -> impl Iterator<Item = (Peer, N::Message)> {
         self.served.iter().chain(&self.inbox).filter_map(|(_, task)| match task {
             Task::Do(Work::Message { from, message }) => N::refuse(message).map(|refusal| (*from, refusal)),
@@ -211,7 +211,7 @@ impl<N: Machine> Processor<N> {
         })
     }
 
-    /// Removes all tasks, because the process is gone.
+    /// Discards all tasks after a crash.
     pub(crate) fn clear(&mut self) {
         self.busy = 0;
         self.slowed.clear();
@@ -222,7 +222,7 @@ impl<N: Machine> Processor<N> {
 }
 
 impl<N: Machine> Task<N> {
-    /// Whether a full inbox can reject the task.
+    /// Returns true if a full inbox may reject the task.
     pub(crate) fn is_droppable(&self) -> bool {
         matches!(self, Task::Do(Work::Message { .. } | Work::Request(_)))
     }

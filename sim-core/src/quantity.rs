@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::Deserializer;
 use serde::de::{Error, Visitor};
 
-/// Reads a quantity from a string by its `FromStr`, or from a bare number by the same rule.
+/// Deserializes a quantity from a string or a bare number, parsing both with `FromStr`.
 pub(crate) fn from_text<'de, T, D>(deserializer: D, expected: &'static str) -> Result<T, D::Error>
 where
     T: FromStr<Err = String>,

@@ -1,4 +1,4 @@
-//! What a run leaves behind. Everything after the world (checkers, metrics, pictures) reads it and nothing else.
+//! `Record`, the result of a run. Checkers, metrics and reports read only the record, never the engine's state.
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
@@ -9,74 +9,74 @@ use crate::peer::Peer;
 use crate::time::Time;
 use crate::value::{Key, Value};
 
-/// One finished run.
+/// Everything that was recorded about one finished run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Record {
-    /// The scenario's name; empty for a world built in code.
+    /// The scenario's name. Empty for a run configured in code.
     pub scenario: String,
-    /// The hash of the scenario as it was run, overrides included; empty for a world built in code.
+    /// Hash of the scenario as run, including overrides. Empty for a run configured in code.
     pub scenario_hash: String,
-    /// The seed.
+    /// The run's random seed.
     pub seed: u64,
-    /// The hash of every event.
+    /// Hash of all events of the run.
     pub fingerprint: Fingerprint,
-    /// How many events happened.
+    /// Number of events processed.
     pub events: u64,
-    /// When the run ended.
+    /// Time at which the run ended.
     pub ended: Time,
-    /// When the last fault was healed for good and the system was left to settle.
+    /// Time at which all faults were healed and the recovery period began.
     pub healed: Option<Time>,
-    /// How many nodes there are.
+    /// Number of nodes.
     #[serde(default)]
     pub node_count: u32,
-    /// The nodes, by index; empty for clusters of more than a hundred thousand, which have no names.
+    /// The nodes, by index. Empty for clusters of more than 100,000 nodes, which have no names.
     pub nodes: Vec<NodeInfo>,
     /// The names of the clients, by index.
     pub clients: Vec<String>,
-    /// Every operation.
+    /// All client operations.
     pub history: History,
-    /// How often each mark was made.
+    /// Number of occurrences of each mark.
     pub marks: IndexMap<String, u64>,
-    /// Every change of a node's status, in order.
+    /// All changes of a node's role or epoch, in order.
     pub statuses: Vec<StatusChange>,
-    /// Every start and stop of a node, in order.
+    /// All boots, crashes, halts, pauses and resumes of nodes, in order.
     pub lives: Vec<LifeChange>,
-    /// Every fault as it was injected, in order.
+    /// All injected faults, in order.
     pub faults: Vec<Injection>,
-    /// The groups into which partitions part the nodes.
+    /// The node groups of each partition.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parted: Vec<Parted>,
-    /// What became of the messages.
+    /// Message counts by delivery outcome.
     pub network: NetworkCounts,
     /// The numbers that nodes recorded, by name. Reserved entries hold [`Record::cost`] and [`Record::group_of`].
     pub measures: IndexMap<String, Vec<Measure>>,
-    /// When and in what all replicas of an object were alike, where somebody looked.
+    /// The intervals in which all replicas of an object agreed. Empty unless the run sampled its replicas.
     #[serde(default)]
     pub agreed: Vec<Agreed>,
-    /// Parts of requests' traces, in the order they ended.
+    /// Spans of request traces, in the order in which they ended.
     #[serde(default)]
     pub spans: Vec<TraceSpan>,
-    /// What stopped the run early, if something did.
+    /// The violation that stopped the run early, if any.
     pub violation: Option<Violation>,
 }
 
-/// A node as the record names it.
+/// A node's name and zone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
-    /// Its name in the scenario: `n0` unless it was given another.
+    /// The node's name in the scenario, such as `n0`.
     pub name: String,
-    /// The zone it is in, `region/zone`; empty where there is no topology.
+    /// The node's zone, as `region/zone`. Empty without a topology.
     pub place: String,
 }
 
-/// A node became something else.
+/// A change of a node's role or epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatusChange {
-    /// When.
+    /// Time of the change.
     pub at: Time,
-    /// Who.
+    /// The node that changed.
     pub node: Peer,
-    /// The role in the protocol's own word.
+    /// The new role, as the protocol names it.
     pub role: String,
     /// The term, view or epoch.
     pub epoch: u64,
@@ -85,79 +85,79 @@ pub struct StatusChange {
 /// A node's process started, stopped, was paused or resumed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LifeChange {
-    /// When.
+    /// Time of the change.
     pub at: Time,
-    /// Who.
+    /// The affected node.
     pub node: Peer,
-    /// What.
+    /// The change in the process's state.
     pub life: Life,
 }
 
-/// What happened to a node's process.
+/// A change in the state of a node's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Life {
-    /// It booted.
+    /// The process booted.
     Up,
-    /// It was stopped from outside, and lost what was not synced.
+    /// A fault crashed the process.
     Crashed,
-    /// It stopped itself.
+    /// The process stopped itself.
     Halted,
-    /// It stands still, and will go on where it was.
+    /// The process was suspended, and keeps its state.
     Paused,
-    /// It goes on.
+    /// The process resumed after a pause.
     Resumed,
 }
 
-/// A fault that was injected.
+/// One injection of a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Injection {
-    /// When it began.
+    /// Time at which the fault began.
     pub at: Time,
-    /// When it ended; `None` if it lasted to the end of the run or has no length.
+    /// Time at which the fault ended. `None` if it lasted until the end of the run or has no duration.
     pub until: Option<Time>,
-    /// The fault's name: `Crash`, `Partition`.
+    /// The fault's name, such as `Crash` or `Partition`.
     pub fault: String,
-    /// The nodes and clients it fell on.
+    /// The affected nodes and clients.
     pub targets: Vec<Peer>,
-    /// What exactly was done, in words: `n0 n1 | n2 n3 n4`.
+    /// Human-readable details, such as `n0 n1 | n2 n3 n4` for a partition.
     pub detail: String,
-    /// Which line of the plan it came from.
+    /// The entry of the fault plan that caused this injection.
     pub line: usize,
 }
 
-/// The groups of a partition.
+/// The groups into which a partition split the nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Parted {
-    /// The fault's place among the record's faults.
+    /// Index of the partition in `Record::faults`.
     pub fault: usize,
-    /// Who can still speak to each other. Who reaches several groups is in none.
+    /// Groups whose members can still reach each other. A node that reaches several groups is in none of them.
     pub groups: Vec<Vec<Peer>>,
 }
 
-/// How the detail of a fault ends that changed nothing.
+/// Start of the suffix in `Injection::detail` that marks a fault without effect.
 const NO_EFFECT: &str = "(no effect: ";
 
 impl Injection {
-    /// The reason why the fault changed nothing, if it did not: all nodes on one side of a partition, a factor of 1.
+    /// Returns the reason if the fault had no effect, such as a factor of 1 or all nodes on one side of a partition.
     #[must_use]
     pub fn no_effect(&self) -> Option<&str> {
         let (_, reason) = self.detail.split_once(NO_EFFECT)?;
         reason.strip_suffix(')')
     }
 
-    /// Says in the detail that the fault changed nothing, and why.
+    /// Appends to `detail` that the fault had no effect, and why.
     pub(crate) fn say_no_effect(&mut self, reason: &str) {
         self.detail = format!("{} {NO_EFFECT}{reason})", self.detail.trim_end_matches([' ', '|']));
     }
 }
 
 impl Record {
-    /// The faults that changed something.
+    /// Iterates over the faults that had an effect.
     pub fn effective_faults(&self) -> impl Iterator<Item = &Injection> {
         self.faults.iter().filter(|fault| fault.no_effect().is_none())
     }
 
-    /// The name of a node or a client.
+    /// Returns the name of a node or a client.
     #[must_use]
     pub fn name_of(&self, peer: Peer) -> String {
         let known = if peer.is_client() { None } else { self.nodes.get(peer.index()) };
@@ -165,85 +165,85 @@ impl Record {
     }
 }
 
-/// What became of the messages, requests and replies.
+/// Counts of messages by delivery outcome, including client requests and replies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NetworkCounts {
-    /// Handed to the network.
+    /// Messages sent.
     pub sent: u64,
-    /// Handed to a live node or a client.
+    /// Messages delivered to a running node or a client.
     pub delivered: u64,
-    /// Their bytes when handed to the network.
+    /// Total bytes sent.
     pub bytes: u64,
-    /// Lost on a link.
+    /// Messages lost on a link.
     pub lost: u64,
-    /// Delivered a second time.
+    /// Messages delivered a second time.
     pub duplicated: u64,
-    /// Stopped by a partition.
+    /// Messages blocked by a partition.
     pub blocked: u64,
-    /// Dropped by a link's full queue, or too large for its MTU.
+    /// Messages dropped because a link's queue was full or they exceeded its MTU.
     pub overflowed: u64,
-    /// Dropped because they arrived damaged and a checksum found it.
+    /// Messages dropped because a checksum detected corruption.
     pub corrupted: u64,
-    /// Arrived at a node that was down.
+    /// Messages that arrived at a node that was down.
     pub to_dead: u64,
-    /// Turned away by a node's full inbox.
+    /// Messages rejected because a node's inbox was full.
     pub inbox_full: u64,
 }
 
-/// A number a node asked to keep.
+/// One sample of a metric that a node recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Measure {
-    /// When.
+    /// Time of the sample.
     pub at: Time,
-    /// Who.
+    /// The node that recorded the sample.
     pub node: Peer,
-    /// What.
+    /// The measured value.
     pub value: i64,
 }
 
-/// For a while, each time somebody looked, all replicas of an object held these values and nothing else.
+/// An interval in which every sample found the same values on all replicas of an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Agreed {
-    /// The object.
+    /// The object's key. `None` for a model with a single object.
     pub key: Option<Key>,
-    /// One value, several for siblings; `Nil` for what was removed; none where no replica held the object at all.
+    /// The agreed value, or several for siblings. `Nil` for a deleted object. Empty if no replica had the object.
     pub values: Vec<Value>,
-    /// The first look at which it was so.
+    /// Time of the first sample in the interval.
     pub from: Time,
-    /// The last of them.
+    /// Time of the last sample in the interval.
     pub until: Time,
 }
 
-/// Part of one request's trace: what one node did for it, from when to when.
+/// A span of a distributed trace: one node's work on one request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceSpan {
-    /// The request.
+    /// Trace id, which identifies the request.
     pub trace: u64,
-    /// This part; unique in its trace.
+    /// Span id, unique within the trace.
     pub span: u64,
-    /// The part that caused it; 0 for the first.
+    /// Id of the parent span. 0 for the root.
     pub parent: u64,
-    /// Where it happened.
+    /// The node that did the work.
     pub node: Peer,
-    /// What it was.
+    /// Name of the work.
     pub name: String,
-    /// When it began.
+    /// Start time.
     pub begin: Time,
-    /// When it ended.
+    /// End time.
     pub end: Time,
-    /// Whether it ended well.
+    /// True if the work succeeded.
     pub ok: bool,
 }
 
-/// A property of the model that did not hold.
+/// A violation of one of the model's properties.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
-    /// When it was seen.
+    /// Time at which the violation was detected.
     pub at: Time,
-    /// At which node.
+    /// The node at which the violation was detected.
     pub node: Peer,
     /// The property's name.
     pub property: String,
-    /// What was seen, in words.
+    /// Human-readable description of the violation.
     pub detail: String,
 }

@@ -1,4 +1,4 @@
-//! What clients ask of nodes, and what nodes answer.
+//! Client requests and the replies that nodes send.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -9,42 +9,40 @@ use crate::peer::Peer;
 use crate::time::Time;
 use crate::value::{Operation, Value};
 
-/// Which attempt of which operation of which client a request is.
+/// Identifies one attempt of one client operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId {
-    /// Who asks; the reply goes there.
+    /// The client that sent the request and receives the reply.
     pub client: Peer,
-    /// The logical process the operation belongs to: at most one operation at a time, so a session.
+    /// The logical process of the operation. A process runs one operation at a time, so it serves as a session id.
     pub process: u32,
-    /// The operation's number within its process, from 1 up. Equal in every attempt of it.
+    /// The operation's sequence number within its process, from 1. The same for all attempts of the operation.
     pub serial: u32,
-    /// Which attempt, from 1 up.
+    /// Number of the attempt, from 1.
     pub attempt: u32,
 }
 
-/// A client's request as a node gets it.
+/// A client request, as a node receives it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Whom to answer, and what about.
+    /// The id to pass to `Context::reply`.
     pub id: RequestId,
-    /// What is asked.
+    /// The requested operation.
     pub operation: Operation,
-    /// How many replicas are to answer, where the client says so.
+    /// The consistency level, if the client sets one.
     pub level: Option<Level>,
-    /// What the latest answer about this key gave this session to bring back: Dynamo's context (§4.4).
+    /// The token from this session's latest reply for the same key: Dynamo's context (§4.4).
     pub token: Option<Token>,
-    /// Until when an answer is of use to the client, if its policies tell; a node's processor does not begin with what
-    /// is too late. True time on the way; a handler finds it on its node's monotonic clock, as a length that travels is
-    /// counted where it arrives.
+    /// Time after which the client no longer needs a reply, if its policies propagate deadlines. A node's CPU skips
+    /// expired requests. In transit this is true time; the handler receives it converted to its node's monotonic clock.
     pub deadline: Option<Time>,
 }
 
-/// Bytes that a node gives a session with an answer and gets back with its next request about the same key. What they
-/// say is the nodes' own business.
+/// Opaque bytes that a node attaches to a reply. The session sends them back with its next request for the same key.
 pub type Token = Arc<[u8]>;
 
 impl Hash for Request {
-    /// What is absent leaves no trace, so that requests without it hash as they did before there was any.
+    /// Skips absent fields, so that adding an optional field does not change existing fingerprints.
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.id.hash(state);
         self.operation.hash(state);
@@ -60,30 +58,31 @@ impl Hash for Request {
     }
 }
 
-/// A node's answer to a request.
+/// A node's reply to a client request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Reply {
-    /// It happened.
+    /// The operation succeeded with this result.
     Done(Answer),
-    /// This attempt certainly did nothing and never will; another node may know better.
+    /// This attempt had no effect and never will. The client should try another node, which may be named.
     Redirect(Option<Peer>),
-    /// This attempt certainly did nothing and never will: overloaded, shutting down, not offered here.
+    /// This attempt had no effect and never will, because the node is overloaded, shutting down or does not support the
+    /// call.
     Rejected,
-    /// The operation certainly did not happen and asking again is of no use: a transaction aborted.
+    /// The operation definitely failed and must not be retried, as with an aborted transaction.
     Failed(Reason),
-    /// It happened, and the session is to bring these bytes with its next request about this key.
+    /// The operation succeeded. The session must send the token with its next request for this key.
     Told(Answer, Token),
-    /// The process died and its machine reset the connection: nobody knows whether this attempt did anything.
+    /// The process crashed and the connection was reset. The attempt may or may not have taken effect.
     Reset,
 }
 
 impl Reply {
-    /// Done, with a value.
+    /// Returns a successful reply with a value.
     #[must_use]
     pub fn value(value: Value) -> Reply {
         Reply::Done(Answer::Value(value))
     }
-    /// Done, with nothing to tell.
+    /// Returns a successful reply without a value.
     #[must_use]
     pub fn done() -> Reply {
         Reply::value(Value::Nil)

@@ -1,11 +1,12 @@
-//! Room for lists that grow to the end of a run: logs, files, histories. Growing twofold copies about as much as is kept in the
-//! end; a list that is long already grows fourfold, which copies a third of that. Where memory is the system's to give, what is never
-//! written takes none. For models' lists too.
+//! A growth policy for vectors that grow throughout a run, such as logs, files and histories. Models can use it too.
+//!
+//! Doubling copies about as many bytes as the final size. Large vectors grow fourfold instead, which copies a third as
+//! much. With virtual memory, unused capacity costs nothing.
 
-/// From so many bytes on a list is long.
+/// Size in bytes from which a vector grows fourfold.
 const LONG: usize = 1 << 14;
 
-/// Makes room for `more` at the end of a list.
+/// Reserves capacity for `more` additional elements.
 #[inline]
 pub fn make<T>(list: &mut Vec<T>, more: usize) {
     if list.capacity() - list.len() < more {
@@ -13,7 +14,7 @@ pub fn make<T>(list: &mut Vec<T>, more: usize) {
     }
 }
 
-/// Adds a value at the end. It is made once there is room for it, so that its parts are written where they stay.
+/// Appends a value. The closure runs after the capacity check, so the value is built in place rather than copied.
 #[inline(always)]
 pub fn push<T>(list: &mut Vec<T>, value: impl FnOnce() -> T) {
     if list.len() == list.capacity() {

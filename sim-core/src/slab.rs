@@ -1,24 +1,25 @@
-//! A slab: values by small numbers, slots reused last-freed first, no allocation in steady state.
+//! A slab allocator: values indexed by small integers. Freed slots are reused in LIFO order, so the steady state does
+//! not allocate.
 
-/// Values by slot.
+/// A collection of values indexed by slot number.
 #[derive(Debug)]
 pub(crate) struct Slab<T> {
     slots: Vec<Slot<T>>,
-    /// The slot that was freed last.
+    /// Head of the free list: the most recently freed slot.
     free: u32,
 }
 
 #[derive(Debug)]
 enum Slot<T> {
     Full(T),
-    /// Free, and the one that was freed before it.
+    /// A free slot, with the next slot in the free list.
     Free(u32),
 }
 
-/// So many values at most, that a slot leaves room for a kind in a word.
+/// Maximum number of slots. It leaves four bits of a `u32` free for an event kind.
 pub(crate) const MOST: usize = 1 << 28;
 
-/// No slot is free.
+/// Marks the end of the free list.
 const NONE: u32 = u32::MAX;
 
 impl<T> Default for Slab<T> {
@@ -28,8 +29,8 @@ impl<T> Default for Slab<T> {
 }
 
 impl<T> Slab<T> {
-    /// Keeps a value and answers its slot. It is made once there is a place for it, so that its parts are written where they
-    /// stay: read as a whole right after that, they would hold the processor up.
+    /// Stores a value and returns its slot. The closure builds the value in place, which avoids a copy that would stall
+    /// the CPU (store forwarding).
     #[inline(always)]
     pub(crate) fn insert(&mut self, value: impl FnOnce() -> T) -> u32 {
         let slot = self.free;
@@ -38,7 +39,7 @@ impl<T> Slab<T> {
                 if let Slot::Free(before) = *place {
                     self.free = before;
                 }
-                // It is free, so there is nothing to drop.
+                // The slot was free, so skip its drop code.
                 std::mem::forget(std::mem::replace(place, Slot::Full(value())));
                 slot
             }
@@ -53,7 +54,7 @@ impl<T> Slab<T> {
         (self.slots.len() - 1) as u32
     }
 
-    /// The value in a slot, if there is one.
+    /// Returns the value in a slot, or `None` if the slot is free.
     pub(crate) fn get(&self, slot: u32) -> Option<&T> {
         match self.slots.get(slot as usize)? {
             Slot::Full(value) => Some(value),
@@ -61,21 +62,21 @@ impl<T> Slab<T> {
         }
     }
 
-    /// How many slots there are, free ones included.
+    /// Returns the number of slots, including free ones.
     pub(crate) fn len(&self) -> usize {
         self.slots.len()
     }
 
-    /// Fetches a slot into the caches.
+    /// Prefetches a slot into the CPU cache.
     #[inline(always)]
     pub(crate) fn fetch(&self, slot: u32) {
         prefetch_index::prefetch_index(&self.slots, slot as usize);
     }
 
-    /// Takes the value out of a slot.
+    /// Removes and returns the value in a slot.
     ///
     /// # Panics
-    /// If the slot is empty: an event would be handled twice.
+    /// Panics if the slot is free, which would mean that an event is handled twice.
     #[inline]
     pub(crate) fn take(&mut self, slot: u32) -> T {
         match std::mem::replace(&mut self.slots[slot as usize], Slot::Free(self.free)) {

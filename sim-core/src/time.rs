@@ -1,7 +1,7 @@
-//! Instants and lengths of simulated time, both in whole nanoseconds.
+//! Simulated instants and durations, both in whole nanoseconds.
 //!
-//! Nothing here reads a clock: an instant is the number of nanoseconds since a run began. A node's own reading
-//! of its clock is in [`crate::clock`].
+//! An instant counts from the start of the run, and nothing here reads a real clock. For a node's local clock, see
+//! [`crate::clock`].
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
@@ -16,91 +16,91 @@ use crate::describe::plain;
 #[serde(transparent)]
 pub struct Time(pub u64);
 
-/// A length of time in nanoseconds. In files it is written with its unit: `150ms`, `2s`, `1.5us`, `0`.
+/// A duration in nanoseconds. Scenario files write it with a unit: `150ms`, `2s`, `1.5us`, `0`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Span(pub u64);
 
 impl Time {
     /// The start of a run.
     pub const ZERO: Time = Time(0);
-    /// Later than everything that happens: the end of an operation that has not ended.
+    /// An instant later than every event, used for example as the completion time of an unfinished operation.
     pub const NEVER: Time = Time(u64::MAX);
 
-    /// The length from `earlier` to this instant; zero if `earlier` is later.
+    /// Returns the duration from `earlier` to this instant, or zero if `earlier` is later.
     #[must_use]
     pub fn since(self, earlier: Time) -> Span {
         Span(self.0.saturating_sub(earlier.0))
     }
 
-    /// Seconds since the start.
+    /// Returns the seconds since the start of the run.
     #[must_use]
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
     }
 }
 
-/// What fits into 63 bits, as a fraction.
+/// 2⁶³ as an f64. Smaller values fit in an `i64`.
 const SIGNED: f64 = 9_223_372_036_854_775_808.0;
 
 impl Span {
-    /// No time at all.
+    /// The zero duration.
     pub const ZERO: Span = Span(0);
-    /// Longer than any run.
+    /// The maximum duration, longer than any run.
     pub const FOREVER: Span = Span(u64::MAX);
 
-    /// `n` nanoseconds.
+    /// Creates a duration of `n` nanoseconds.
     #[must_use]
     pub const fn ns(n: u64) -> Span {
         Span(n)
     }
-    /// `n` microseconds.
+    /// Creates a duration of `n` microseconds.
     #[must_use]
     pub const fn us(n: u64) -> Span {
         Span(n * 1_000)
     }
-    /// `n` milliseconds.
+    /// Creates a duration of `n` milliseconds.
     #[must_use]
     pub const fn ms(n: u64) -> Span {
         Span(n * 1_000_000)
     }
-    /// `n` seconds.
+    /// Creates a duration of `n` seconds.
     #[must_use]
     pub const fn secs(n: u64) -> Span {
         Span(n * 1_000_000_000)
     }
-    /// The nearest whole number of nanoseconds to `seconds`; zero for a negative number or NaN, and
-    /// [`Span::FOREVER`] for what does not fit.
+    /// Converts seconds to the nearest nanosecond. Returns zero for negative values and NaN, and [`Span::FOREVER`] on
+    /// overflow.
     #[must_use]
     pub fn from_secs_f64(seconds: f64) -> Span {
         Span::from_ns_f64(seconds * 1e9)
     }
-    /// The nearest whole number of nanoseconds to `ns`, saturating as [`Span::from_secs_f64`] does.
+    /// Rounds `ns` to the nearest nanosecond, saturating like [`Span::from_secs_f64`].
     #[must_use]
     #[inline]
     pub fn from_ns_f64(ns: f64) -> Span {
         let shifted = ns + 0.5;
-        // `as` saturates, and turns NaN into zero; numbers with a sign take fewer instructions.
+        // `as` saturates and maps NaN to zero. Converting to i64 takes fewer instructions than converting to u64.
         if shifted < SIGNED { Span((shifted as i64).max(0) as u64) } else { Span(shifted as u64) }
     }
-    /// Seconds.
+    /// Returns the duration in seconds.
     #[must_use]
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
     }
-    /// Milliseconds.
+    /// Returns the duration in milliseconds.
     #[must_use]
     pub fn as_ms_f64(self) -> f64 {
         self.0 as f64 / 1e6
     }
-    /// This length `factor` times, saturating.
+    /// Multiplies the duration by `factor`, saturating.
     #[must_use]
     #[inline]
     pub fn times(self, factor: f64) -> Span {
-        // Numbers with a sign take fewer instructions.
+        // Converting i64 to f64 takes fewer instructions than converting u64.
         let ns = if let Ok(signed) = i64::try_from(self.0) { signed as f64 } else { self.0 as f64 };
         Span::from_ns_f64(ns * factor)
     }
-    /// The sum, or [`Span::FOREVER`].
+    /// Adds two durations, saturating at [`Span::FOREVER`].
     #[must_use]
     #[inline]
     pub fn saturating_add(self, other: Span) -> Span {
@@ -108,7 +108,7 @@ impl Span {
     }
 }
 
-/// A longer duration becomes [`Span::FOREVER`].
+/// Saturates at [`Span::FOREVER`].
 impl From<Duration> for Span {
     fn from(duration: Duration) -> Span {
         u64::try_from(duration.as_nanos()).map_or(Span::FOREVER, Span)
@@ -137,7 +137,7 @@ impl AddAssign<Span> for Time {
 
 impl Sub<Span> for Time {
     type Output = Time;
-    /// Saturates at the start.
+    /// Saturates at the start of the run.
     fn sub(self, span: Span) -> Time {
         Time(self.0.saturating_sub(span.0))
     }
@@ -151,7 +151,7 @@ impl Add for Span {
 }
 
 impl fmt::Display for Time {
-    /// Seconds with as many decimals as it takes: `2.5s`, `0.000013s`.
+    /// Formats as seconds with as many decimals as needed: `2.5s`, `0.000013s`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (whole, rest) = (self.0 / 1_000_000_000, self.0 % 1_000_000_000);
         if rest == 0 {
@@ -162,7 +162,7 @@ impl fmt::Display for Time {
     }
 }
 
-/// The units a length may be written in, with their nanoseconds, longest name first where one ends another.
+/// The accepted duration units and their lengths in nanoseconds.
 const UNITS: [(&str, u64); 8] = [
     ("ns", 1),
     ("us", 1_000),
@@ -175,7 +175,7 @@ const UNITS: [(&str, u64); 8] = [
 ];
 
 impl fmt::Display for Span {
-    /// The largest unit in which it is a whole number or short: `150ms`, `2.5s`, `0s`.
+    /// Formats in the largest of s, ms, us and ns that gives a value of at least 1: `150ms`, `2.5s`, `0s`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (unit, size) = match self.0 {
             0 => return f.pad("0s"),
@@ -196,10 +196,10 @@ impl fmt::Display for Span {
 impl std::str::FromStr for Span {
     type Err = String;
 
-    /// A decimal number with its unit (`ns us ms s min h d`), or a bare `0`.
+    /// Parses a decimal number with a unit (`ns us ms s min h d`), or a bare `0`.
     ///
     /// # Errors
-    /// What was expected, in words, when the text is not such a length.
+    /// Returns a message that describes the expected format.
     fn from_str(text: &str) -> Result<Span, String> {
         let text = text.trim();
         if text == "0" {

@@ -1,6 +1,7 @@
-//! The trace: a run told event by event, as it happens.
+//! The event trace of a run.
 //!
-//! An observer that turns every happening, and every effect of a handler, into a [`Line`] and hands it to a function.
+//! The `Trace` observer turns every event and every effect of a handler into a [`Line`], and passes it to a callback
+//! while the run proceeds.
 
 pub(crate) mod links;
 
@@ -23,38 +24,38 @@ use self::links::Links;
 /// One line of a trace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Line {
-    /// Its number in the whole trace, from 1.
+    /// Line number in the whole trace, from 1.
     pub id: u64,
-    /// The line that it comes of: the send of a message or of a drop, the arming of a timer, the event whose handler asked for
-    /// this, the fault that struck.
+    /// Id of the line that caused this one: the send of a delivered or dropped message, the setting of a timer, the
+    /// event whose handler emitted an effect, or a fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<u64>,
-    /// Of an operation's begin and end: which it is, by its `invoked_index` in the history.
+    /// For an invocation or completion: the operation's `invoked_index` in the history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<u64>,
     /// True time, in nanoseconds.
     pub at: Time,
-    /// Where it happens: a node's or client's name; empty for the engine's own doings.
+    /// Name of the node or client at which the event happens. Empty for engine events such as faults.
     pub who: String,
-    /// The kind of thing: `boot`, `message`, `send`, `invoke`, `fault` …
+    /// Kind of event, such as `boot`, `message`, `send`, `invoke` or `fault`.
     pub what: &'static str,
     /// The other party of a message, a request or a reply; empty if there is none.
     pub peer: String,
-    /// The message's kind, the operation, the fault; in words.
+    /// Human-readable description of the message, operation or fault.
     pub text: String,
 }
 
-/// The observer.
+/// An observer that passes each trace line to a callback.
 pub struct Trace<F> {
     names: Vec<String>,
     from: Time,
     tell: F,
     links: Links,
-    /// The line that is told, but for its text.
+    /// The ids of the line being emitted.
     next: Head,
 }
 
-/// What a line is, whatever it says.
+/// The ids of a trace line: its number, its cause and its operation.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Head {
     pub(crate) id: u64,
@@ -63,7 +64,8 @@ pub(crate) struct Head {
 }
 
 impl<F: FnMut(Line)> Trace<F> {
-    /// Tells everything from an instant on. `names` are the nodes' names by index; those beyond it go by `n7`.
+    /// Creates a trace that emits all lines from time `from` on. `names` has the node names by index; other nodes get
+    /// default names such as `n7`.
     pub fn new(names: Vec<String>, from: Time, tell: F) -> Trace<F> {
         Trace { names, from, tell, links: Links::default(), next: Head::default() }
     }
@@ -161,7 +163,7 @@ impl<F: FnMut(Line)> Trace<F> {
     }
 }
 
-/// A change of a node's process, in a word.
+/// Returns the trace's name for a process event.
 pub(crate) fn life_word(life: Life) -> &'static str {
     match life {
         Life::Up => "up",

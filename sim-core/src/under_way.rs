@@ -1,31 +1,33 @@
-//! Work that a fault stretches: when a fault strikes or ends, the rest of it proceeds at the speed that there is then.
+//! Progress tracking for work that faults can slow down. When a fault starts or ends, the remaining work continues at
+//! the new speed.
 
 use crate::time::{Span, Time};
 
-/// Later than every run, and still an event that can be brought forward.
+/// The latest time that can be scheduled. It is later than any run, but unlike `Time::NEVER` the event can still be
+/// moved earlier.
 pub(crate) const LAST: Time = Time(u64::MAX - 1);
 
-/// A piece of work whose end is on the event queue.
+/// Work in progress, whose completion is on the event queue.
 #[derive(Clone, Debug)]
 pub(crate) struct UnderWay {
-    /// When the part that is left begins.
+    /// Time at which the remaining work starts.
     pub(crate) begun: Time,
-    /// When the work is done, at the present speed.
+    /// Completion time at the current speed.
     pub(crate) done: Time,
-    /// The share of the work that is left at `begun`.
+    /// Fraction of the work that remains at `begun`.
     left: f64,
-    /// The latest fault that it has met. Later ones have not touched it.
+    /// Id of the newest fault that applies to this work. Later faults do not affect it.
     pub(crate) newest: u32,
 }
 
 impl UnderWay {
-    /// Work that takes from `begun` to `done` under the faults up to `newest`.
+    /// Creates work that runs from `begun` to `done` under the faults with ids up to `newest`.
     pub(crate) fn new(begun: Time, done: Time, newest: u32) -> UnderWay {
         UnderWay { begun, done, left: 1.0, newest }
     }
 
-    /// The speed changes: all of the work would take `whole` from here on. What is left begins at `free` or `now`, whichever is
-    /// later.
+    /// Reschedules the remaining work for a new speed, at which the entire work would take `whole`. The remainder
+    /// starts at the later of `now` and `free`.
     pub(crate) fn proceed(&mut self, now: Time, free: Time, whole: Span) {
         if self.done <= now {
             return;

@@ -1,5 +1,5 @@
-//! Quantities with units, as scenario files write them: probabilities (`10%`, `0.1`), rates (`50/s`) and sizes
-//! (`1MB`). Each is a plain number inside; what is outside its range is refused when it is read.
+//! Quantities with units, as written in scenario files: probabilities (`10%`, `0.1`), rates (`50/s`), sizes (`1MB`) and
+//! bandwidths. Each wraps a plain number, and parsing rejects values that are out of range.
 
 use std::fmt;
 use std::str::FromStr;
@@ -15,19 +15,19 @@ use crate::time::Span;
 pub struct Ratio(f64);
 
 impl Ratio {
-    /// Never.
+    /// 0%.
     pub const ZERO: Ratio = Ratio(0.0);
-    /// Always.
+    /// 100%.
     pub const ONE: Ratio = Ratio(1.0);
-    /// Half of the times.
+    /// 50%.
     pub const HALF: Ratio = Ratio(0.5);
 
-    /// A ratio from a number in 0..=1; `None` for anything else.
+    /// Creates a ratio, or returns `None` if `value` is outside 0..=1.
     #[must_use]
     pub fn new(value: f64) -> Option<Ratio> {
         (0.0..=1.0).contains(&value).then_some(Ratio(value))
     }
-    /// The number.
+    /// Returns the ratio as a number from 0 to 1.
     #[must_use]
     pub fn get(self) -> f64 {
         self.0
@@ -71,22 +71,22 @@ impl<'de> Deserialize<'de> for Ratio {
     }
 }
 
-/// How many a second; more than zero. Written `50/s`, `3/min`, `2000/s`.
+/// A positive rate, stored as events per second. Written as `50/s` or `3/min`.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub struct Rate(f64);
 
 impl Rate {
-    /// A rate from a number a second; `None` unless it is finite and above zero.
+    /// Creates a rate from events per second. Returns `None` unless `value` is finite and positive.
     #[must_use]
     pub fn per_second(value: f64) -> Option<Rate> {
         (value.is_finite() && value > 0.0).then_some(Rate(value))
     }
-    /// How many a second.
+    /// Returns the rate in events per second.
     #[must_use]
     pub fn get(self) -> f64 {
         self.0
     }
-    /// The mean time between two.
+    /// Returns the mean time between two events.
     #[must_use]
     pub fn interval(self) -> Span {
         Span::from_secs_f64(1.0 / self.0)
@@ -191,22 +191,22 @@ impl<'de> Deserialize<'de> for Bytes {
     }
 }
 
-/// Bytes a second; more than zero. Written `10MB/s`, `64KiB/s`, `1Gbit/s`.
+/// A positive bandwidth, stored as bytes per second. Written as `10MB/s`, `64KiB/s` or `1Gbit/s`.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub struct Bandwidth(f64);
 
 impl Bandwidth {
-    /// A bandwidth from bytes a second; `None` unless it is finite and above zero.
+    /// Creates a bandwidth. Returns `None` unless `value` is finite and positive.
     #[must_use]
     pub fn bytes_per_second(value: f64) -> Option<Bandwidth> {
         (value.is_finite() && value > 0.0).then_some(Bandwidth(value))
     }
-    /// Bytes a second.
+    /// Returns the bandwidth in bytes per second.
     #[must_use]
     pub fn get(self) -> f64 {
         self.0
     }
-    /// How long this many bytes take.
+    /// Returns the time needed to transfer `bytes` bytes.
     #[must_use]
     pub fn time_for(self, bytes: u64) -> Span {
         Span::from_secs_f64(bytes as f64 / self.0)

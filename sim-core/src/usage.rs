@@ -1,6 +1,7 @@
-//! Counts of how often a node uses the things that faults change. A fault had no effect if its counts stayed the same.
+//! Per-node counters of activities that faults can affect, such as reading the clock. If the relevant counters do not
+//! change during a fault, the fault had no effect.
 //!
-//! A node gets these counters with the first fault that needs them, so a run without faults counts nothing.
+//! The counters are allocated by the first fault that needs them, so runs without faults pay nothing.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -13,9 +14,9 @@ pub(crate) enum Use {
     MonotonicClock,
     /// The engine scheduled a timer on the node's clock.
     Timer,
-    /// A handler reached a call of `Context::unusual`.
+    /// A handler called `Context::unusual`.
     Unusual,
-    /// A handler scheduled work of its own that takes time.
+    /// A handler started self-scheduled work with a non-zero duration.
     OwnWork,
     /// Work had to wait for the end of a pause.
     Waiting,
@@ -35,13 +36,13 @@ impl Usage {
         counter.store(counter.load(Ordering::Relaxed).wrapping_add(1), Ordering::Relaxed);
     }
 
-    /// The sum of the counts of these kinds.
+    /// Returns the sum of the counters for `kinds`.
     pub(crate) fn total(&self, kinds: &[Use]) -> u64 {
         kinds.iter().map(|kind| u64::from(self.0[*kind as usize].load(Ordering::Relaxed))).sum()
     }
 }
 
-/// Counts an activity of a node that has counters.
+/// Increments the counter for `kind`, if the node has counters.
 #[inline(always)]
 pub(crate) fn count(usage: Option<&Usage>, kind: Use) {
     if let Some(usage) = usage {

@@ -1,7 +1,7 @@
-//! The vocabulary of operations: what clients ask, what they are told, in the words of Jepsen's histories.
+//! The operations that clients invoke and the values that they return, modeled on Jepsen's histories.
 //!
-//! Every model answers in these words, so one workload, one client and one checker serve them all, and two models
-//! can be asked the very same thing. A model that has no such operation rejects it.
+//! All models use these types, so they share workloads, clients and checkers, and two models can run exactly the same
+//! operations. A model rejects operations that it does not support.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -11,24 +11,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::describe::Describe;
 
-/// A value that an operation writes, reads or carries. Ordered, so that canonical forms are easy.
+/// A value that an operation writes or reads. Values are totally ordered, so collections of them can be sorted.
 #[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Describe)]
 pub enum Value {
-    /// Nothing: an absent key, an empty queue.
+    /// No value, as for an absent key or an empty queue.
     #[default]
     Nil,
-    /// True or false: the answer of a set's `Contains`.
+    /// A boolean, such as the result of `Contains`.
     Bool(bool),
-    /// A whole number.
+    /// An integer.
     Int(i64),
-    /// Text, as a key–value store with append holds.
+    /// A string, as in a key-value store with append.
     Text(Box<str>),
-    /// Several values in order: the elements of a list or of a set.
+    /// The elements of a list or a set, in order.
     List(Vec<Value>),
 }
 
 impl Clone for Value {
-    /// Most values are numbers: those are copied where they are needed.
+    /// Written by hand so that the common integer case is inlined.
     #[inline]
     fn clone(&self) -> Value {
         match self {
@@ -40,7 +40,7 @@ impl Clone for Value {
         }
     }
 
-    /// In place; the value that was there is dropped only where it owns memory.
+    /// Skips the drop code unless the old value owns heap memory.
     #[inline]
     fn clone_from(&mut self, source: &Value) {
         let value = source.clone();
@@ -65,7 +65,7 @@ fn clone_list(list: &[Value]) -> Value {
 }
 
 impl Hash for Value {
-    /// As derived: the number of the kind, and what is in it.
+    /// Produces the same hash as a derived impl, with a fast path for integers.
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
@@ -79,13 +79,14 @@ impl Hash for Value {
 }
 
 impl Value {
-    /// The number, if the value is one.
+    /// Returns the integer if this is an `Int`.
     #[must_use]
     pub fn as_int(&self) -> Option<i64> {
         if let Value::Int(number) = self { Some(*number) } else { None }
     }
 
-    /// A list by what matters of it, one of its elements: `30 values, with 361`. None of a value that is no list.
+    /// Summarizes a list by its length and whether it contains `sought`, as in `30 values, with 361`. Returns `None` if
+    /// this is not a list.
     #[must_use]
     pub fn summary(&self, sought: &Value) -> Option<String> {
         let Value::List(all) = self else { return None };
@@ -124,78 +125,79 @@ impl Value {
     }
 }
 
-/// The name of a register, of a row, of one object among many. Foreign histories with textual keys number them.
+/// The key of a register, row or other object. Textual keys of imported histories are mapped to numbers.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Describe,
 )]
 #[serde(transparent)]
 pub struct Key(pub u64);
 
-/// What an operation asks of the object it names.
+/// The action that an operation performs on its object.
 #[derive(Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 pub enum Call {
-    /// Register, map, counter, set, log: the present value. Answers it.
+    /// Register, map, counter, set, log: return the current value.
     Read,
     /// Register, map: replace the value.
     Write(Value),
-    /// Register, map: replace the value if it equals `from`; answers `Bool`: whether it did. An operation that ends
-    /// failed did nothing.
+    /// Register, map: replace the value if it equals `from`. Returns a `Bool` that says whether it did. A failed
+    /// operation has no effect.
     Cas {
-        /// What must be there.
+        /// The expected value.
         from: Value,
-        /// What is there afterwards.
+        /// The new value.
         to: Value,
     },
     /// Map: remove the key.
     Delete,
-    /// Map of texts: concatenate; map of lists or log: add one element at the end (a log answers its position).
+    /// Map of strings: concatenate. Map of lists, log: add one element at the end. A log returns the element's
+    /// position.
     Append(Value),
-    /// Counter: add this much (may be negative); answers nothing, or the new value if the store tells.
+    /// Counter: add this amount, which may be negative. Some models return the new value.
     Add(i64),
-    /// Set: insert the element; answers whether it was new, or nothing.
+    /// Set: insert the element. Some models return whether it was new.
     Insert(Value),
-    /// Set: remove the element; answers whether it was there, or nothing.
+    /// Set: remove the element. Some models return whether it was present.
     Remove(Value),
-    /// Set: whether the element is there.
+    /// Set: return whether the element is present.
     Contains(Value),
     /// Queue: add at the tail. Priority queue: add.
     Enqueue(Value),
-    /// Queue: take from the head; answers it, or `Nil` when empty. Priority queue: take the least.
+    /// Queue: remove and return the head, or `Nil` if empty. Priority queue: remove and return the smallest element.
     Dequeue,
     /// Stack: add on top.
     Push(Value),
-    /// Stack: take from the top; answers it, or `Nil` when empty.
+    /// Stack: remove and return the top element, or `Nil` if empty.
     Pop,
-    /// Mutex: take the lock.
+    /// Mutex: acquire the lock.
     Acquire,
-    /// Mutex: give the lock back.
+    /// Mutex: release the lock.
     Release,
-    /// Several micro-operations in one transaction; answers the same list with the reads filled in.
+    /// A transaction of several micro-operations. Returns the same list with the values of the reads filled in.
     Txn(Vec<Micro>),
     /// A call of a service's method.
     Invoke {
-        /// Which method, by the number its service graph gives it.
+        /// Index of the method in the service graph.
         method: u32,
-        /// What it carries.
+        /// The request's payload.
         payload: Value,
     },
-    /// List: put the element at a place.
+    /// List: insert an element at a relative position.
     InsertAt {
-        /// Where, as a share of the list's length in 65,536ths: 0 is the head. Only the node that answers knows the
-        /// length.
+        /// Position as a fraction of the list's length, in units of 1/65,536. 0 is the head. It is relative because
+        /// only the serving node knows the length.
         place: u16,
-        /// The element.
+        /// The element to insert.
         value: Value,
     },
-    /// List: take out the element at a place.
+    /// List: remove the element at a relative position.
     RemoveAt {
-        /// Where, as with `InsertAt`.
+        /// Position as a fraction of the list's length, as in `InsertAt`.
         place: u16,
     },
 }
 
 impl Clone for Call {
-    /// The common calls are copied where they are needed.
+    /// Written by hand so that the common variants are inlined.
     #[inline(always)]
     fn clone(&self) -> Call {
         match self {
@@ -207,28 +209,29 @@ impl Clone for Call {
     }
 }
 
-/// One step of a transaction, in Elle's words.
+/// One step of a transaction: a micro-operation, as in Jepsen's Elle.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 pub enum Micro {
     /// `[:append k v]`: add an element at the end of the list.
     Append(Key, Value),
     /// `[:w k v]`: replace the register's value.
     Write(Key, Value),
-    /// `[:r k v]`: what was read; `None` where it is not known (before the transaction ran, or after it failed).
+    /// `[:r k v]`: read a key. The value is `None` before the transaction has run, or if it failed.
     Read(Key, Option<Value>),
 }
 
-/// One operation: a call, and the object it is for. The key is absent where the system is one object.
+/// A client operation: a call and the key that it applies to.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 pub struct Operation {
-    /// Which object; `None` for the only one, and for a transaction, whose steps name their own.
+    /// The object's key. `None` if the model has a single object, and for a transaction, whose steps have their own
+    /// keys.
     pub key: Option<Key>,
-    /// What is asked of it.
+    /// The action to perform.
     pub call: Call,
 }
 
 impl Call {
-    /// The name of the call as histories write it: `read`, `write`, `cas` …
+    /// Returns the call's name as written in histories, such as `read`, `write` or `cas`.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -254,7 +257,8 @@ impl Call {
         }
     }
 
-    /// The value that the call brings into the system, if it is a single one.
+    /// Returns the value that the call writes, appends, inserts, enqueues or pushes. `None` for other calls, including
+    /// `InsertAt` and transactions.
     #[must_use]
     pub fn value(&self) -> Option<&Value> {
         match self {
@@ -291,7 +295,7 @@ impl Call {
         }
     }
 
-    /// Whether the call changes nothing, so that an attempt whose answer is lost did no harm.
+    /// Returns true if the call changes nothing, so an attempt whose reply was lost cannot have had an effect.
     #[must_use]
     #[inline]
     pub fn is_read_only(&self) -> bool {
@@ -316,7 +320,7 @@ impl From<&str> for Value {
 }
 
 impl fmt::Display for Value {
-    /// As Jepsen's EDN writes it: `nil`, `true`, `5`, `"text"`, `[1 2 3]`.
+    /// Formats as EDN, like Jepsen: `nil`, `true`, `5`, `"text"`, `[1 2 3]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Value::Nil => f.write_str("nil"),
@@ -342,7 +346,7 @@ impl fmt::Display for Key {
 }
 
 impl fmt::Display for Micro {
-    /// As Elle writes it: `[:append 3 1]`, `[:r 3 [1]]`.
+    /// Formats in Elle's notation: `[:append 3 1]`, `[:r 3 [1]]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Micro::Append(key, value) => write!(f, "[:append {key} {value}]"),
@@ -354,7 +358,7 @@ impl fmt::Display for Micro {
 }
 
 impl fmt::Display for Operation {
-    /// In words: `read x3`, `write x3 5`, `cas x3 1→2`.
+    /// Formats as, for example, `read x3`, `write x3 5` or `cas x3 1→2`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.call.name())?;
         if let Some(key) = self.key {

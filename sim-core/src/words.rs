@@ -1,19 +1,19 @@
-//! Values in words, for people: the text that a type's `Debug` gives, without Rust's syntax.
+//! Human-readable formatting of values, made by parsing their `Debug` output and removing the Rust syntax.
 //!
-//! Messages, timers and answers are data until somebody prints them; [`in_words`] is how they are printed. A type that
-//! derives `Debug` is said by its names and fields: `Tree { depth: 0, home: None }` is "tree: depth 0". A type that says it
-//! better writes its own `Debug`, which is left as it is if it begins in lower case, as Raft's messages do.
+//! [`in_words`] prints messages, timers and replies. With a derived `Debug`, `Tree { depth: 0, home: None }` becomes
+//! "tree: depth 0". For better text, implement `Debug` by hand. Output that starts in lower case is left unchanged, as
+//! with Raft's messages.
 
 use std::fmt::{self, Debug, Write};
 
-/// A value in words. Fields that hold nothing are left out.
+/// Formats a value's `Debug` output as plain text. Omits fields that are `None` or empty.
 #[must_use]
 pub fn in_words(value: &dyn Debug) -> String {
     read(&format!("{value:?}"))
 }
 
-/// The same in at most this many characters, an ellipsis aside. Of a value that takes very long to print only the beginning is
-/// read.
+/// Like `in_words`, but truncates to a maximum number of characters plus an ellipsis. Stops formatting a very large
+/// value early.
 #[must_use]
 pub fn in_few_words(value: &dyn Debug, most: usize) -> String {
     let mut start = Start(String::new());
@@ -26,7 +26,7 @@ pub fn in_few_words(value: &dyn Debug, most: usize) -> String {
     }
 }
 
-/// The beginning of a long text.
+/// A string writer that fails after 8,000 bytes, to stop the formatting of very large values.
 struct Start(String);
 
 impl fmt::Write for Start {
@@ -36,33 +36,33 @@ impl fmt::Write for Start {
     }
 }
 
-/// A derived text in words.
+/// Converts derived `Debug` output to plain text.
 fn read(text: &str) -> String {
     let mut reader = Reader(text);
     match reader.item() {
         Some(item) if reader.0.is_empty() => item.top(),
-        // No derived text after all.
+        // The text is not derived `Debug` output, so leave it unchanged.
         _ => text.to_string(),
     }
 }
 
-/// Types whose name says nothing that their content does not.
+/// Wrapper names that are omitted because they add no information.
 const WRAPPERS: [&str; 6] = ["Some", "Value", "Int", "Bool", "Text", "Txn"];
 
-/// A part of a derived text.
+/// A node in the parse tree of `Debug` output.
 #[derive(Debug)]
 enum Item<'a> {
-    /// A number, a string, a name without content, or anything that is no derived text.
+    /// A number, a string, a unit variant, or text from a hand-written `Debug`.
     Word(&'a str),
-    /// `Name(…)`, and a tuple, which has no name.
+    /// `Name(…)`, or a plain tuple with an empty name.
     Tuple(&'a str, Vec<Item<'a>>),
     /// `Name { field: … }`.
     Fields(&'a str, Vec<(&'a str, Item<'a>)>),
-    /// `[…]`, or `{…}`: of a map, each item with its key.
+    /// `[…]` or `{…}`. The items of a map have keys.
     Many(char, Vec<(Option<Item<'a>>, Item<'a>)>),
 }
 
-/// What is left of a text.
+/// A parser of `Debug` output, which wraps the remaining input.
 struct Reader<'a>(&'a str);
 
 impl<'a> Reader<'a> {
@@ -78,7 +78,7 @@ impl<'a> Reader<'a> {
         taken
     }
 
-    /// A name as Rust writes types and fields; empty if there is none.
+    /// Consumes a Rust identifier. Returns an empty string if there is none.
     fn name(&mut self) -> &'a str {
         let other = |c: char| !(c.is_ascii_alphanumeric() || c == '_');
         self.take(self.0.find(other).unwrap_or(self.0.len()))
@@ -120,7 +120,7 @@ impl<'a> Reader<'a> {
         Some(Item::Word(self.take(end? + 1)))
     }
 
-    /// Anything else, up to where the item that holds it goes on.
+    /// Consumes arbitrary text up to the next delimiter outside brackets.
     fn word(&mut self) -> Option<Item<'a>> {
         let mut depth = 0_u32;
         for (at, c) in self.0.char_indices() {
@@ -160,7 +160,7 @@ impl<'a> Reader<'a> {
 }
 
 impl Item<'_> {
-    /// The whole of a text.
+    /// Renders the root item.
     fn top(&self) -> String {
         match self {
             Item::Fields(name, fields) => {
@@ -171,7 +171,7 @@ impl Item<'_> {
         }
     }
 
-    /// A part of a text, in a field of this name; `None` if there is nothing to say.
+    /// Renders a nested item that is the value of `field`. Returns `None` if the item is empty.
     fn within(&self, field: &str) -> Option<String> {
         let named = |name: &str, rest: String| {
             let name = spaced(name);
@@ -182,7 +182,7 @@ impl Item<'_> {
             Item::Word(word) => Some(spaced(word)),
             Item::Tuple("", items) if items.is_empty() => None,
             Item::Tuple("", items) => Some(format!("({})", listed(items))),
-            // An answer without elements is an answer.
+            // An empty list is a meaningful result, so print it as `[]`.
             Item::Tuple("List", items) => Some(items.first()?.within("").unwrap_or_else(|| "[]".into())),
             Item::Tuple("Key", items) => Some(format!("x{}", listed(items))),
             Item::Tuple(name, items) => match items.as_slice() {
@@ -199,7 +199,7 @@ impl Item<'_> {
                 let value = |item: &Item<'_>| item.within("").unwrap_or_else(|| "none".into());
                 let entry = |(key, item): &(Option<Item<'_>>, Item<'_>)| match key {
                     Some(key) => format!("{}: {}", value(key), value(item)),
-                    // A list of pairs is a map that may have a key twice.
+                    // Render a list of pairs like a map, although keys may repeat.
                     None => match item {
                         Item::Tuple("", pair) if pair.len() == 2 => {
                             format!("{}: {}", value(&pair[0]), value(&pair[1]))
@@ -214,7 +214,7 @@ impl Item<'_> {
     }
 }
 
-/// Items that have places: one that holds nothing keeps its own.
+/// Renders positional items, separated by commas. An empty item becomes "none" so that positions are preserved.
 fn listed(items: &[Item<'_>]) -> String {
     let items = items.iter().map(|item| item.within("").unwrap_or_else(|| "none".into()));
     items.collect::<Vec<_>>().join(", ")
@@ -226,7 +226,8 @@ fn said(fields: &[(&str, Item<'_>)]) -> String {
     said.collect::<Vec<_>>().join(", ")
 }
 
-/// A name of Rust's as words: `AntiEntropy` and `anti_entropy` are "anti entropy". Anything else stays as it is.
+/// Converts an identifier to lowercase words: `AntiEntropy` and `anti_entropy` become "anti entropy". Other text is
+/// unchanged.
 fn spaced(name: &str) -> String {
     if !name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_') {
         return name.to_string();

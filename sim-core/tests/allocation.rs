@@ -1,5 +1,5 @@
-//! In steady state no event allocates: a counting allocator sees none while a warm world runs on. And a node takes less
-//! than 400 bytes beside its own state, all that waits for it included. One test, for the allocator counts all threads.
+//! Tests with a counting allocator that events do not allocate in steady state, and that a node costs under 400 bytes
+//! beyond its own state, including pending events. This is a single test because the allocator counts all threads.
 
 use std::alloc::System;
 
@@ -16,7 +16,7 @@ use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 #[global_allocator]
 static ALLOCATOR: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
-/// Passes messages on, and has two timers, one of which it takes back and arms anew at every message.
+/// A node that forwards messages and has two timers, one of which it re-arms on every message.
 struct Passer {
     nodes: u32,
 }
@@ -41,7 +41,7 @@ impl Node for Passer {
     }
     fn on_message(&mut self, from: Peer, _: u64, ctx: &mut Context<'_, u64, bool>) {
         if from == ctx.me() {
-            // A message to oneself takes no time; without this it would go round for ever.
+            // A message to self has no latency, so forward to another node to avoid an endless loop.
             ctx.send(Peer::node((from.raw() + 1) % self.nodes), 8);
             return;
         }
@@ -58,7 +58,7 @@ impl Node for Passer {
 fn world(nodes: u32, draws: Draws, loss: bool) -> World<Passer> {
     let mut link = LinkConfig::with_latency(Distribution::Uniform { min: Span::ms(1), max: Span::ms(10) });
     if loss {
-        // Drawn for every message, and too rare to be seen.
+        // Too rare to occur, but still costs a random draw per message.
         (link.loss, link.duplicate) =
             (Ratio::new(1e-12).expect("a ratio"), Ratio::new(1e-12).expect("a ratio"));
     }
@@ -88,7 +88,7 @@ fn a_warm_world_allocates_nothing_and_a_node_takes_little() {
         let allocated = stats.allocations + stats.reallocations;
         assert!(events > 10_000, "{nodes} nodes: {events} events");
         println!("{nodes} nodes: {allocated} allocations in {events} events");
-        // Buckets of the queue may still reach a length they never had before.
+        // Allow a few allocations, because queue buckets can still grow to a new maximum.
         assert!(
             allocated * 1_000 <= events as usize,
             "{nodes} nodes: {allocated} allocations in {events} events"

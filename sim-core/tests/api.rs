@@ -1,5 +1,5 @@
-//! What programs outside this workspace lean on: constructors, conversions, clusters of several kinds of node, and names
-//! that are refused before a run.
+//! Tests of the public API that external programs rely on: constructors, conversions, mixed node types and name
+//! validation.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ enum Message {
     Answer,
 }
 
-/// Leaves everything about messages at its default.
+/// A node that uses the default message kinds and sizes.
 struct Asker;
 
 impl Node for Asker {
@@ -41,7 +41,7 @@ impl Node for Asker {
     }
 }
 
-/// Names and sizes messages.
+/// A node that defines message kinds and sizes.
 struct Answerer;
 
 impl Node for Answerer {

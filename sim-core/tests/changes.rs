@@ -1,4 +1,4 @@
-//! Changes by hand do what they say, to what they name, and to nothing else.
+//! Tests that each manual intervention (`Change`) affects its target and nothing else.
 
 use crate::common::{Beater, Config, at, clients, config, record};
 use sim_core::change::{Change, Entity};
@@ -13,7 +13,7 @@ use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 use sim_core::world::{World, WorldConfig};
 
-/// When each beat of n0 reached n1, by its number.
+/// The number and arrival time of each heartbeat from n0 to n1.
 type Arrivals = Vec<(u64, Time)>;
 
 fn changed(config: WorldConfig<Config>, changes: &[Change]) -> (Arrivals, Record) {
@@ -72,10 +72,10 @@ fn other_luck_from_an_instant_on_leaves_what_was_before() {
     let (seen, _) = changed(config(3, Span::ms(100)), &of(link(), Span::secs(5)));
     let parted = plain.iter().zip(&seen).position(|(a, b)| a != b).expect("latencies are others");
     assert!((48..=51).contains(&parted), "the 50th beat is the first after 5 s: {parted}");
-    // The luck of a node is not that of its links.
+    // Reseeding a node does not affect the random draws of its links.
     let (seen, _) = changed(config(3, Span::ms(100)), &of(Entity::Node("n0".into()), Span::ZERO));
     assert_eq!(seen, plain);
-    // From the start on, it is the other seed's.
+    // Reseeding everything at time 0 gives the same run as the other seed.
     let (seen, _) = changed(config(3, Span::ms(100)), &of(Entity::All, Span::ZERO));
     let other = WorldConfig { seed: 99, ..config(3, Span::ms(100)) };
     assert_eq!(seen, changed(other, &[]).0);
@@ -120,7 +120,7 @@ fn the_next_timer_fires_early_and_once() {
     let (plain, _) = changed(config(3, Span::ms(100)), &[]);
     let timeout = Change::Timeout { node: "n0".into(), at: Span::ms(130) };
     let (hastened, record) = changed(config(3, Span::ms(100)), &[timeout]);
-    // Each message keeps its latency, and all beats from the second on are 70 ms early.
+    // Each message keeps its latency, and every heartbeat after the first is 70 ms early.
     let later: Arrivals = hastened[1..9].iter().map(|(number, at)| (*number, *at + Span::ms(70))).collect();
     assert_eq!((hastened[0], later.as_slice()), (plain[0], &plain[1..9]));
     assert_eq!(
@@ -146,7 +146,7 @@ fn a_fault_ends_before_its_time() {
     assert_eq!(run(&[]), (Some(at(7)), vec![at(7)]));
     let end = |secs| [Change::End { fault: 0, at: Span::secs(secs) }];
     assert_eq!(run(&end(3)), (Some(at(3)), vec![at(3)]));
-    // There is nothing to end before it strikes.
+    // Ending a fault before it is injected has no effect.
     assert_eq!(run(&end(1)), run(&[]));
 }
 

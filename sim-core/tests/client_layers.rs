@@ -1,4 +1,4 @@
-//! Clients whose patience is layers: what each layer does before any model, in the order written.
+//! Tests of client policy layers and of the effect of their order.
 
 use crate::common::{at, clients};
 use sim_core::client::load::{Arrivals, Load};
@@ -18,7 +18,7 @@ use sim_core::units::{Rate, Ratio};
 use sim_core::value::{Call, Value};
 use sim_core::world::{World, WorldConfig};
 
-/// Answers reads with how many writes it had, after so long; node 0 after a second longer.
+/// A node that replies with its write count after a delay. Node 0 takes one second longer.
 struct Counter {
     writes: i64,
     takes: Span,
@@ -75,7 +75,7 @@ fn run(config: WorldConfig<Span>) -> Record {
     world.finish()
 }
 
-/// Of one client that asks so often: reads of the fast node unless it says otherwise.
+/// Runs one client that reads from the fast node at `rate`, with the policies in `text`.
 fn asks(rate: f64, text: &str) -> Record {
     run(config(group(rate, Ask::Read, Routing::Node(1), text), 0.0))
 }
@@ -94,7 +94,7 @@ fn ms(entry: &Entry) -> u64 {
 
 #[test]
 fn a_timeout_means_what_it_stands_before() {
-    // Node 0 takes a second. 300 ms for the whole, or for each of three attempts.
+    // Node 0 takes a second. The 300 ms timeout covers either the whole call or each of three attempts.
     let slow = |text: &str| run(config(group(2.0, Ask::Read, Routing::Node(0), text), 0.0));
     let whole = slow("[Timeout(\"300ms\"), Retry((attempts: 3))]");
     assert!(whole.history.entries.iter().all(|e| e.attempts == 1 && ms(e) == 300), "one attempt, and 300 ms");
@@ -112,7 +112,7 @@ fn what_may_have_landed_ends_unknown_and_a_late_answer_still_answers() {
     let given_up = writes("[Timeout(\"300ms\")]");
     let unknown = |e: &Entry| e.outcome == Outcome::Unknown(Reason::Timeout);
     assert!(given_up.history.entries.iter().all(unknown), "a write may have landed");
-    // The second attempt would go out at 1.3 s; the first is answered at 1.022.
+    // The retry would be sent at 1.3 s, but the first attempt's reply arrives at 1.022 s.
     let late = writes("[Retry((attempts: 2, backoff: Fixed(\"1s\"))), Timeout(\"300ms\")]");
     let ended: Vec<&Entry> = late.history.entries.iter().filter(|e| e.is_ok()).collect();
     assert!(ended.len() >= 17 && ended.iter().all(|e| e.attempts == 1 && ms(e) == 1022));
@@ -134,7 +134,7 @@ fn a_rejected_attempt_is_tried_again_and_did_nothing() {
 
 #[test]
 fn gates_hold_back_what_is_too_much() {
-    // Twenty a second for ten seconds; each takes 22 ms.
+    // Twenty operations per second for ten seconds, each taking 22 ms.
     let sent = |text: &str| {
         let record = asks(20.0, text);
         assert_eq!(record.history.entries.len(), 200, "{text}");
@@ -148,13 +148,13 @@ fn gates_hold_back_what_is_too_much() {
     let leaks = sent("[LeakyBucket((rate: \"10/s\", holds: 3)), Timeout(\"1s\")]");
     assert!((100..=106).contains(&leaks), "ten a second: {leaks}");
     assert_eq!(sent("[Bulkhead((places: 1)), Timeout(\"1s\")]"), 200, "22 ms are over before the next comes");
-    // To the slow node: one place is free once a second.
+    // With the slow node, the single bulkhead slot frees up once per second.
     let slow = |text: &str| attempts(&run(config(group(20.0, Ask::Read, Routing::Node(0), text), 0.0)));
     assert!((9..=10).contains(&slow("[Bulkhead((places: 1)), Timeout(\"2s\")]")));
     assert!((19..=20).contains(&slow(
         "[Concurrency((rule: Vegas(alpha: 3, beta: 6), initial: 2, most: 2)), Timeout(\"2s\")]"
     )));
-    // Five wait for it.
+    // Five more calls may queue for the slot.
     let waiting = slow("[Bulkhead((places: 1, waiting: 5)), Timeout(\"2s\")]");
     assert!((14..=16).contains(&waiting), "and those that wait when nobody asks any more: {waiting}");
 }
@@ -189,7 +189,7 @@ fn a_hedge_asks_the_other_node_and_takes_the_first_answer() {
 
 #[test]
 fn reads_share_an_answer_and_writes_do_not() {
-    // A thousand a second, each 22 ms: some 22 reads join each that is sent.
+    // At 1,000 reads per second and 22 ms each, about 22 reads share each request.
     let reads = asks(1000.0, "[Coalesce, Timeout(\"1s\")]");
     let sent = attempts(&reads);
     assert!(reads.history.entries.iter().all(Entry::is_ok));
@@ -201,7 +201,7 @@ fn reads_share_an_answer_and_writes_do_not() {
 
 #[test]
 fn a_node_does_not_begin_with_what_is_too_late() {
-    // A request takes 100 ms of the processor, and twenty a second come: the queue grows.
+    // Requests need 100 ms of CPU and arrive at 20 per second, so the queue grows.
     let busy = |text: &str| {
         let mut config = config(group(20.0, Ask::Read, Routing::Node(1), text), 0.0);
         config.groups[0].processor.request = Distribution::Fixed(Span::ms(100));
@@ -250,7 +250,7 @@ fn any_layers_in_any_order_end_every_operation_once() {
     for case in 0..60 {
         let mut chosen: Vec<&str> = all[1..].iter().copied().filter(|_| rng.chance(0.5)).collect();
         rng.shuffle(&mut chosen);
-        // A timeout around all, so that everything ends, and one around each attempt.
+        // An outer timeout ensures that every operation ends, and an inner one bounds each attempt.
         let text = format!("[{}, {}, Timeout(\"200ms\")]", all[0], chosen.join(", ")).replace(", ,", ",");
         let mut asked = group(100.0, Ask::Read, Routing::Random, &text);
         asked.mix.operations.push((Ask::Write, 1.0));

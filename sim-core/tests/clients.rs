@@ -1,4 +1,4 @@
-//! Clients: arrivals, retries, the three ends of an operation.
+//! Tests of clients: arrivals, retries and the ok, failed and unknown outcomes.
 
 use crate::common::{at, clients, config, record, world};
 use sim_core::client::load::{Arrivals, Load};
@@ -56,7 +56,7 @@ fn a_closed_loop_waits_for_its_answers() {
         config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(300)), bandwidth: None };
         config.network.link.latency = Distribution::Fixed(Span::ms(50));
     });
-    // 100 ms of thought, 50 there, 300 on disk, 50 back.
+    // Each cycle is 100 ms of think time, 50 ms for the request, 300 ms on disk and 50 ms for the reply.
     assert_eq!(record.history.entries.len(), 20);
     for (i, entry) in record.history.entries.iter().take(19).enumerate() {
         assert_eq!((entry.invoked, entry.process), (Time(100_000_000 + i as u64 * 500_000_000), 0));
@@ -157,7 +157,7 @@ fn waits_lie_between_the_attempts() {
     assert_eq!(spent, 4 * record.history.entries.len() as u64);
 }
 
-/// Sends everyone to node 2, which counts.
+/// A node that redirects every request to node 2, which serves it.
 struct Pointer;
 impl Node for Pointer {
     type Config = ();
@@ -186,7 +186,7 @@ fn a_redirect_is_followed_and_remembered() {
     assert!((1..=60).contains(&redirected), "only until the clients know: {redirected}");
 }
 
-/// Replicas that answer reads themselves and know who takes updates.
+/// A node that serves reads locally and redirects updates to node 2.
 struct Replica;
 
 impl Node for Replica {
@@ -258,7 +258,7 @@ fn guards_hold_back_what_a_client_would_send() {
     assert!(broken < 30, "a probe a second: {broken} for {asked}");
 }
 
-/// Answers at once, but for node 0, which takes a second.
+/// A node that replies immediately, except that node 0 takes a second.
 struct OneSlow {
     waiting: Vec<sim_core::node::RequestId>,
 }
@@ -286,7 +286,8 @@ impl Node for OneSlow {
     }
 }
 
-/// The latencies in milliseconds, the greatest first, and how many attempts there were.
+/// Runs a client with `guards`. Returns the latencies in ms (highest first), the number of attempts and the number of
+/// rejected calls.
 fn with_guards(guards: Vec<sim_core::client::policy::Guard>) -> (Vec<u64>, u32, u64) {
     let link = config(2, Span::ZERO).network.link;
     let mut group = ClientConfig { routing: Routing::RoundRobin, ..clients(1, 20.0, Span::secs(5), 1) };
@@ -318,7 +319,7 @@ fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
     use sim_core::client::policy::Guard;
     let (fast, ..) = with_guards(vec![Guard::Deadline(Span::ms(300))]);
     assert!(fast[0] < 300, "what would take a second is given up: {} ms", fast[0]);
-    // Half of all operations take a second, at twenty a second: with five places most are refused.
+    // Half of the 20 operations per second take a second, so five bulkhead slots reject many calls.
     let (_, _, refused) = with_guards(vec![Guard::Bulkhead(5)]);
     let (_, _, none) = with_guards(vec![Guard::Bulkhead(1000)]);
     assert!(refused > 50 && none == 0, "{refused} {none}");

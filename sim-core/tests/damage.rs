@@ -1,4 +1,4 @@
-//! Faults of what a disk holds: each damages what it says, and the next boot finds it.
+//! Tests of disk corruption faults, checking the contents that the next boot finds.
 
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
@@ -12,9 +12,9 @@ use sim_core::world::{World, WorldConfig};
 
 const SECTOR: usize = 512;
 
-/// Writes a sector with its own number every 10 ms, and syncs it.
+/// A node that appends and syncs a sector every 10 ms. Each sector is filled with its index.
 struct Ledger {
-    /// What the latest boot found.
+    /// The file contents at the latest boot.
     found: Vec<u8>,
 }
 
@@ -45,7 +45,8 @@ impl Node for Ledger {
     }
 }
 
-/// The length that a node finds which restarts after a second, and the sectors that do not hold their number.
+/// Injects `fault` and crashes the node after a second. Returns the file length at reboot and the indexes of corrupt
+/// sectors.
 fn found(fault: Fault, (from, lasts): (u64, u64), how: Crash) -> (usize, Vec<usize>) {
     let link = LinkConfig::with_latency(Distribution::ZERO);
     let mut config = WorldConfig::new(1, 1, (), link, Vec::new());
@@ -93,7 +94,7 @@ fn sectors_return_to_what_they_held_when_the_fault_began() {
     assert_eq!((len, wrong), (101 * SECTOR, (51..101).collect()), "what was written since is gone");
     let (_, some) = found(Fault::Stale(Ratio::new(0.5).expect("a share")), (505, 497), Crash::LoseUnsynced);
     assert!((10..40).contains(&some.len()), "{some:?}");
-    // The disk returns nothing once all faults have healed, and nothing before this one ends.
+    // No stale data appears if the reboot happens before this fault ends, or after all faults have healed.
     assert_eq!(found(Fault::Stale(Ratio::ONE), (505, 5_000), Crash::LoseUnsynced), (101 * SECTOR, vec![]));
 }
 
@@ -117,6 +118,6 @@ fn the_last_whole_copy_is_spared() {
         nodes.len()
     };
     assert_eq!([0, 1, 3].map(|keep_up| spoiled(keep_up, Target::All, false)), [3, 2, 0]);
-    // After a boot, a node whose copy is as good as the others' counts again.
+    // After a reboot, a node whose copy is intact counts as a good replica again.
     assert_eq!([false, true].map(|restarts| spoiled(2, Target::InTurn, restarts)), [1, 2]);
 }

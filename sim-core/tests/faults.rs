@@ -1,4 +1,4 @@
-//! Each fault does what it says, for as long as it says, and is in the record.
+//! Tests each fault's effect, duration and entry in the record.
 
 use crate::common::{Beater, at, clients, config, record, world};
 use sim_core::fault::{Crash, Event, Fault, FaultLine, FaultSpec, Lie, Shape, Target, Trigger};
@@ -18,14 +18,14 @@ fn named(name: &str) -> Target {
     Target::Nodes(vec![name.into()])
 }
 
-/// Five nodes that beat every 100 ms; the fault from second 2 to second 4, on n0.
+/// Returns five nodes with 100 ms heartbeats and `fault` on n0 from 2 s to 4 s.
 fn with(fault: Fault) -> WorldConfig<crate::common::Config> {
     let mut config = config(5, Span::ms(100));
     config.faults.push(FaultLine::new(Trigger::At(Span::secs(2)), named("n0"), fault).lasting(Span::secs(2)));
     config
 }
 
-/// How many beats of `from` reached `to` between two instants of true time.
+/// Counts the heartbeats from `from` that reached `to` in the given time interval.
 fn heard(world: &World<Beater>, from: Peer, to: Peer, between: (Time, Time)) -> usize {
     let seen = &world.states().get(to).expect("it is up").seen;
     seen.iter().filter(|(sender, _, when)| *sender == from && *when >= between.0 && *when < between.1).count()
@@ -72,7 +72,7 @@ fn a_pause_holds_everything_back_and_loses_nothing() {
 #[test]
 fn a_slow_node_is_late_even_where_work_is_free() {
     let world = world(with(Fault::Slow { factor: 1.0, extra: Span::ms(30) }));
-    // Ten beats a second of its own and forty of others', 30 ms each: it cannot keep up.
+    // Each second, n0 handles 10 timers and 40 incoming heartbeats at 30 ms each, so it falls behind.
     assert!(heard(&world, N0, N1, DURING) < 12, "{}", heard(&world, N0, N1, DURING));
     assert!(heard(&world, N0, N1, (at(7), at(9))) >= 18);
 }
@@ -142,7 +142,7 @@ fn links_lose_delay_repeat_hold_back_and_narrow() {
     assert!(numbers.windows(2).any(|pair| pair[0] > pair[1]), "some overtook others");
 
     let narrow = with(Fault::Bandwidth(Bandwidth::bytes_per_second(80.0).expect("a bandwidth")));
-    // A beat has 16 bytes: at 80 bytes a second five of twenty get through in each of the two seconds.
+    // A heartbeat has 16 bytes, so at 80 bytes per second only five get through each second.
     let through = heard(&world(narrow), N0, N1, DURING);
     assert!((8..=11).contains(&through), "{through}");
 }
@@ -150,7 +150,7 @@ fn links_lose_delay_repeat_hold_back_and_narrow() {
 #[test]
 fn links_lose_in_bursts_damage_and_turn_large_messages_away() {
     let ratio = |share| Ratio::new(share).expect("a ratio");
-    // In the good state nothing is lost, in the bad one everything; each lasts five messages on average.
+    // The good state loses nothing and the bad state everything. Each lasts five messages on average.
     let (to_bad, to_good) = (ratio(0.2), ratio(0.2));
     let model = GilbertElliott { to_bad, to_good, loss_good: Ratio::ZERO, loss_bad: Ratio::ONE };
     let mut config = with(Fault::BurstLoss(model));
@@ -218,7 +218,7 @@ fn a_line_strikes_when_its_trigger_says() {
     assert!((10..=35).contains(&hits), "{hits}");
     let on = |event, skip, times| Trigger::On { event, after: Span::ms(5), skip, times, from: Span::ZERO };
     assert_eq!(strikes(on(Event::Mark("third beat".into()), 0, 1)), [Time(305_000_000)]);
-    // Five nodes make the mark at 300 ms; each restart leads to another. Four are let pass, nine is the most.
+    // All five nodes emit the mark at 300 ms, and again after each restart. The trigger skips the first four.
     let marks = strikes(on(Event::Mark("third beat".into()), 4, 3));
     assert_eq!((marks.len(), marks[0]), (3, Time(305_000_000)));
     assert!(marks[1] > marks[0], "the second strike waits for a mark that the first one led to");
@@ -325,7 +325,7 @@ fn a_liar_repeats_itself_and_uses_other_names() {
     let repeated = numbers(&replay, N0, N1, DURING);
     assert!(!repeated.is_sorted() && repeated.len() >= 19, "{repeated:?}");
 
-    // Beats under other names are missing under the own one.
+    // Forged heartbeats appear to come from other nodes, so fewer come from n0.
     let forged = lie(Lie::Forge);
     let heard = |from: Peer| numbers(&forged, from, N1, DURING).len();
     assert!(heard(N0) < 12 && heard(n2) > 20, "{} and {}", heard(N0), heard(n2));
@@ -352,7 +352,7 @@ fn faults_wait_for_messages_and_for_events_in_order() {
     let in_order =
         |events: &[Event]| Trigger::InOrder { events: events.to_vec(), after: Span::ZERO, times: 1 };
     let (mark, sends) = (Event::Mark("third beat".into()), Event::Sends("message".into()));
-    // The mark follows the messages of its node's third beat, so the next message is another node's.
+    // A node emits the mark after sending its third heartbeat, so the next message comes from another node.
     assert_eq!(struck(in_order(&[mark.clone(), sends.clone()])), [Time(300_000_000)]);
     assert_eq!(struck(in_order(&[mark.clone(), mark.clone(), mark, sends])), [Time(400_000_000)]);
     assert_eq!(struck(in_order(&[Event::Crashes, Event::Boots])), []);
@@ -398,7 +398,8 @@ fn a_calm_line_strikes_only_after_a_time_without_faults() {
     world.space_faults([Span::ZERO, Span::ms(1_500)]);
     let _ = world.run(at(9), &mut ());
     let struck = world.finish().faults.into_iter().filter(|fault| fault.line == 1);
-    // Without a pause before it at 1 s; not during the pause from 2 s to 4 s, nor just after it; then every other second.
+    // The fault is injected at 1 s, skipped during and just after the pause from 2 s to 4 s, and then injected every
+    // other second.
     assert_eq!(struck.map(|fault| fault.at).collect::<Vec<_>>(), [at(1), at(6), at(8)]);
 }
 

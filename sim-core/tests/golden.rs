@@ -1,4 +1,4 @@
-//! Golden fingerprints of worlds that use every part of the engine: what is made faster must stay what it was.
+//! Golden fingerprints of runs that exercise every part of the engine, so that optimisations cannot change behaviour.
 
 use crate::common::{Config, clients, config, record};
 use sim_core::disk::DiskConfig;
@@ -53,7 +53,7 @@ fn faults() -> WorldConfig<Config> {
     config
 }
 
-/// So many nodes that what is due soon is fetched ahead. Each sends to a few of them.
+/// Returns a configuration with enough nodes to enable event prefetching. Each node sends to only a few others.
 fn large(change: impl Fn(&mut WorldConfig<Config>)) -> WorldConfig<Config> {
     let mut config = faults();
     config.groups[0].count = 5_000;
@@ -62,7 +62,7 @@ fn large(change: impl Fn(&mut WorldConfig<Config>)) -> WorldConfig<Config> {
     config
 }
 
-/// Every world of the list, by name.
+/// Returns all golden configurations with their names.
 fn worlds() -> Vec<(&'static str, WorldConfig<Config>)> {
     vec![
         ("plain", busy()),

@@ -1,4 +1,4 @@
-//! When a fault ends, what it did to anything still under way ends too; and faults that overlap stay within bounds.
+//! Tests that a fault's effect on work in progress ends with the fault, and that overlapping faults do not compound.
 
 use crate::common::{Beater, at, clients, config, record, world};
 use sim_core::disk::DiskConfig;
@@ -14,7 +14,7 @@ use sim_core::world::{World, WorldConfig};
 
 const HOUR: Span = Span::secs(3600);
 
-/// Three nodes that beat, with clients whose writes wait for a disk; the fault on all of them from second 2 to second 4.
+/// Returns three nodes with heartbeats and durable client writes, and `fault` on all of them from 2 s to 4 s.
 fn with(fault: &Fault, in_order: bool) -> WorldConfig<crate::common::Config> {
     let mut config = config(3, Span::ms(100));
     config.network.link.in_order = in_order;
@@ -29,7 +29,7 @@ fn with(fault: &Fault, in_order: bool) -> WorldConfig<crate::common::Config> {
     config
 }
 
-/// The longest time that an operation took after the fault had ended.
+/// Returns the longest operation latency, counting only time after the fault ended.
 fn longest(record: &Record) -> Span {
     let entries = record.history.entries.iter();
     entries.map(|entry| entry.completed.since(entry.invoked.max(at(4)))).max().expect("clients ask")
@@ -82,7 +82,8 @@ fn what_is_left_of_a_sync_proceeds_at_the_usual_speed() {
     config.clients = vec![clients(1, 1_000.0, HOUR, 1)];
     (config.clients[0].start, config.schedule.stop_at) = (Span::ms(2_500), Span::ms(2_510));
     let record = record(config);
-    // The first sync begins some 5 ms after the first request and would take 10 s: 15% of it is done at 4 s.
+    // The first sync starts about 5 ms after the first request and would take 10 s. It is 15% done when the fault ends
+    // at 4 s.
     let first = record.history.entries.iter().map(|entry| entry.completed).min().expect("asked");
     assert!(
         first > Time(4_008_000_000) && first < Time(4_019_000_000),
@@ -165,7 +166,7 @@ fn a_fault_that_changes_nothing_says_so() {
     assert_eq!((record.faults.len(), record.marks["fault without a target"]), (0, 1));
 }
 
-/// A process hears of a failed sync when the fault is over already: it gives up, and is started again.
+/// A process that sees a failed sync only after the fault has ended still halts, and must be restarted.
 #[test]
 fn a_process_that_gives_up_too_late_is_started_again() {
     let mut config = with(&Fault::SyncFails(Ratio::ONE), false);

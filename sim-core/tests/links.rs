@@ -1,4 +1,4 @@
-//! A trace says of each line which other one it comes of.
+//! Tests the causal links between trace lines.
 
 use crate::common::{Beater, at, clients, config};
 use sim_core::disk::DiskConfig;
@@ -10,7 +10,7 @@ use sim_core::trace::{Line, Trace};
 use sim_core::units::Ratio;
 use sim_core::world::World;
 
-/// Busy nodes on links that lose and repeat, with faults that hold things up.
+/// Returns the trace of busy nodes with message loss, duplication and delaying faults.
 fn lines() -> Vec<Line> {
     let mut config = config(3, Span::ms(20));
     let share = |share| Ratio::new(share).expect("a ratio");

@@ -1,4 +1,4 @@
-//! Processors, disks, clocks and places: what the machines under the nodes do.
+//! Tests of the simulated hardware: CPUs, disks, clocks and node placement.
 
 use crate::common::{Config, at, clients, config, record, world};
 use sim_core::disk::DiskConfig;
@@ -14,11 +14,11 @@ use sim_core::time::{Span, Time};
 use sim_core::units::{Bandwidth, Ratio};
 use sim_core::world::{NodeGroup, World, WorldConfig};
 
-/// One node, requests of 10 ms, `rate` of them a second.
+/// Returns one node that receives `rate` requests per second, each needing 10 ms.
 fn server(workers: u32, rate: f64, exponential: bool) -> WorldConfig<Config> {
     let mut config = config(1, Span::ZERO);
     config.network.link.latency = Distribution::ZERO;
-    // Through the disk an answer would wait twice: its completion stands in the same inbox.
+    // Bypass the disk. Sync completions share the inbox, so a request would queue twice.
     config.groups[0].config.direct = true;
     config.groups[0].processor.workers = workers;
     config.groups[0].processor.request = if exponential {
@@ -114,7 +114,7 @@ fn a_disk_is_as_fast_as_it_says_and_slower_when_it_is_slow() {
     let latency = |slow: bool| {
         let mut config = config(1, Span::ZERO);
         config.network.link.latency = Distribution::ZERO;
-        // One byte at 100 bytes a second: 10 ms, on top of 5.
+        // Writing one byte at 100 bytes per second adds 10 ms to the 5 ms sync.
         let bandwidth = Bandwidth::bytes_per_second(100.0);
         config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(5)), bandwidth };
         config.clients = vec![clients(1, 1.0, Span::secs(1), 1)];
@@ -251,11 +251,11 @@ fn different_kinds_of_node_live_in_one_cluster() {
         Some(Mixed::Asker(asker)) => asker.answers,
         _ => panic!("node {node} asks"),
     };
-    // The database serves 125 a second; 200 a second are asked.
+    // The database serves 125 requests per second and receives 200.
     assert!((1_240..=1_250).contains(&(answers(0) + answers(1))));
 }
 
-/// Counts the syncs that failed, and stops at the first.
+/// A node that halts at its first failed sync.
 mod failing {
     use sim_core::disk::{SyncId, SyncResult};
     use sim_core::node::{Context, Node};
@@ -285,8 +285,8 @@ mod failing {
     }
 }
 
-/// Syncs take a second. One that begins under the fault fails, unless the fault is over when it ends; a process that
-/// stopped for it boots again then.
+/// Syncs take a second. A sync that starts during the fault fails, unless the fault ends first. A process halted by the
+/// failure reboots when the fault ends.
 #[test]
 fn a_sync_fails_while_the_fault_lasts_and_not_after() {
     let lives = |from_ms: u64, for_ms: u64| {

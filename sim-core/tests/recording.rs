@@ -1,4 +1,5 @@
-//! A recording tells the same events as the trace, with what nodes showed, and says which part of the run it covers.
+//! Tests that a recording contains the same events as the trace, plus node state, and reports which part of the run it
+//! covers.
 
 use std::ops::ControlFlow;
 
@@ -41,7 +42,7 @@ fn lines() -> Vec<Line> {
 
 const WHOLE: Part = Part { from: Time::ZERO, until: Time::NEVER, events: usize::MAX };
 
-/// Line, instant, kind and cause of each event, looked up in the trace.
+/// Asserts that each recorded event's time, kind and cause match its line in the trace.
 fn compare(recording: &Recording, lines: &[Line]) -> Vec<usize> {
     let (events, mut line, mut now) = (&recording.events, 0_usize, 0_u64);
     let mut told: Vec<usize> = Vec::new();

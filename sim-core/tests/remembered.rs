@@ -1,4 +1,5 @@
-//! What a client compares with: what it last saw under a key, by a read, a write, or a compare-and-set that happened.
+//! Tests that a client's compare-and-set expects the last value it saw for the key, from a read, a write or a
+//! successful compare-and-set.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Value};
 use sim_core::world::{World, WorldConfig};
 
-/// Registers.
+/// A node that stores one register per key.
 #[derive(Default)]
 struct Registers(BTreeMap<Option<Key>, Value>);
 
@@ -60,7 +61,7 @@ fn run(keys: u64) -> Record {
     world.finish()
 }
 
-/// What an operation showed.
+/// Returns the register value that a completed operation revealed, if any.
 fn shown(entry: &Entry) -> Option<&Value> {
     match (&entry.operation.call, &entry.outcome) {
         (Call::Read, Outcome::Ok(Answer::Value(value))) | (Call::Write(value), Outcome::Ok(_)) => Some(value),

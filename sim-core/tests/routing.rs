@@ -1,4 +1,4 @@
-//! Each routing does what its documentation says, for clients with `retry` and for clients with `policies`.
+//! Tests of each client routing mode, configured with either `retry` or `policies`.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -24,7 +24,7 @@ use crate::common::{at, clients};
 #[derive(Clone, Copy, Debug)]
 enum Server {
     Answers,
-    /// Answers after 100 ms.
+    /// Replies after 100 ms.
     Slow,
     Silent,
     Rejects,
@@ -58,7 +58,7 @@ impl Node for Server {
     }
 }
 
-/// The nodes that each operation went to, in the order of the operations' first attempts.
+/// The nodes that each operation was sent to, ordered by first attempt.
 #[derive(Default)]
 struct Paths {
     positions: BTreeMap<(u32, u32), usize>,
@@ -81,7 +81,7 @@ impl Observer<Server> for Paths {
     }
 }
 
-/// The same behaviour as `retry` and as `policies`.
+/// One client behaviour written two ways: as a `retry` setting and as a `policies` list.
 type Forms = [&'static str; 2];
 
 const ONCE: Forms = [r#"(timeout: "50ms", attempts: 1)"#, r#"[Timeout("50ms")]"#];

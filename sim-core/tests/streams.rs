@@ -1,4 +1,4 @@
-//! Nobody's draws move when someone joins: a node, a client, a fault, an observer.
+//! Tests that adding a node, client, fault or observer does not change any other random stream.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -18,7 +18,7 @@ use sim_core::units::Ratio;
 use sim_core::value::Operation;
 use sim_core::world::{World, WorldConfig};
 
-/// Everything that was drawn: nodes' own draws, message fates by link, what clients asked and when.
+/// All random outcomes of a run: node draws, message latencies and client operations.
 #[derive(Debug, Default, PartialEq)]
 struct Drawn {
     nodes: BTreeMap<Peer, Vec<u64>>,
@@ -135,7 +135,7 @@ fn a_loss_rate_switched_on_leaves_the_survivors_as_they_were() {
     lossy.network.link.duplicate = Ratio::new(0.1).expect("a ratio");
     for (link, fates) in drawn(lossy).links {
         for (number, latency) in fates {
-            // A message delivered twice was seen last with its copy's latency, which is no smaller.
+            // For a duplicated message, the recorded latency is that of the later copy, so it can only be larger.
             assert!(latency >= before.links[&link][&number], "{link:?} {number}");
         }
     }
@@ -167,7 +167,7 @@ fn a_tie_break_explores_orders_and_only_orders() {
     assert_eq!(one.fingerprint, run(Some(1)).fingerprint);
 }
 
-/// In which order operations began and ended.
+/// The order in which client processes invoked and completed operations.
 #[derive(Default)]
 struct Order {
     began: Vec<u32>,
@@ -190,7 +190,7 @@ impl Observer<Beater> for Order {
     }
 }
 
-/// Time-outs of clients that are alike wait in a list, in order; where the order is drawn they must not.
+/// Timeouts of identical clients normally share an ordered list. With random tie-breaking, their order must still vary.
 #[test]
 fn a_tie_break_explores_the_orders_of_time_outs() {
     let order = |tie_break| {

@@ -1,4 +1,4 @@
-//! The model of one file: the one that `--model` names, or the one that its store and its operations imply.
+//! Selects the model to check a file against: from `--model`, or inferred from the Jepsen store and the operations.
 
 use scenarios::checks::foreign::{Bounds, Question, Words, infer};
 use scenarios::checks::format::{Foreign, Spelling, Value};
@@ -10,28 +10,28 @@ use super::store::Store;
 const BOUNDED: [&str; 7] =
     ["bank", "staleness", "convergence", "durability", "updates", "delivery", "effects"];
 
-/// A model with its options.
+/// The model and options that a history is checked against.
 #[derive(Clone, Debug)]
 pub struct Choice {
     pub model: String,
     pub question: Question,
-    /// How Squall arrived at the model; `None` if `--model` named it.
+    /// How the model was inferred; `None` if it was given with `--model`.
     pub inferred: Option<Inferred>,
 }
 
 /// The origin of an inferred model.
 #[derive(Clone, Debug)]
 pub struct Inferred {
-    /// The evidence, such as "the operations".
+    /// Source of the inference, such as "the operations".
     pub source: &'static str,
-    /// Options that the store supplied, as they would be typed.
+    /// Options taken from the Jepsen store, in command-line syntax.
     pub options: Vec<String>,
     /// Other models that fit the operations.
     pub alternatives: Vec<&'static str>,
 }
 
 impl Choice {
-    /// This model with the options of the command line.
+    /// Selects `model` with the options from the command line.
     pub fn named(model: &str, args: &CheckArgs) -> Result<Choice, String> {
         let words = Words {
             model,
@@ -48,8 +48,8 @@ impl Choice {
         Ok(Choice { model: model.to_owned(), question, inferred: None })
     }
 
-    /// Infers the model. The store decides if its model has the history's operations; otherwise the operations do. Options
-    /// that only some models take rule out the others.
+    /// Infers the model. Prefers the store's model if it supports the history's operations, and otherwise infers it
+    /// from the operations. Model-specific options narrow the choice.
     pub fn infer(
         foreign: &Foreign,
         spelling: impl FnOnce() -> Spelling,
@@ -80,11 +80,12 @@ impl Choice {
                 "the operations fit several models; choose one with --model: {} (`squall explain NAME` describes each)",
                 candidates.join(", ")
             )),
-            // The usual model says which option or operation it lacks.
+            // Nothing fits. Try the most likely model anyway, so that its error names the unsupported option or
+            // operation.
             (model, []) => match model.or(inference.alternatives.first().copied()) {
                 Some(model) => choose(model, "the operations", Vec::new())
                     .map_err(|why| format!("inferred --model {model}, but {why}")),
-                // Every model gives the verdict `unknown`.
+                // For an empty history every model returns `unknown`, so any will do.
                 None if foreign.history.entries.is_empty() => Choice::named("register", args),
                 None => {
                     Err("no model has these operations; `squall list checks` lists all models".to_owned())
@@ -93,7 +94,7 @@ impl Choice {
         }
     }
 
-    /// What was inferred, in a sentence.
+    /// Returns a message that says which model was inferred and from what.
     pub fn note(&self) -> Option<String> {
         let Inferred { source, options, alternatives } = self.inferred.as_ref()?;
         let mut note = format!("inferred --model {} from {source}", self.model);
@@ -117,17 +118,18 @@ fn bounds(args: &CheckArgs) -> Bounds {
     }
 }
 
-/// Adds the options of the stored test that the command line leaves open, and lists them.
+/// Fills in options missing from the command line with the stored test's values. Also returns the options added.
 fn with_stored_options(model: &str, store: &Store, args: &CheckArgs) -> (CheckArgs, Vec<String>) {
     let (mut args, mut options) = (args.clone(), Vec::new());
     let is_transactional = ["list-append", "rw-register"].contains(&model.trim_start_matches("txn-"));
-    // Strict serializability is the default. Naming it would also start a search that Elle does not make.
+    // Leave strict serializability implicit: it is the default, and naming it would start an extra search that Elle
+    // does not run.
     let is_weaker = !store.consistency.is_empty() && store.consistency != ["strict-serializable"];
     if is_transactional && is_weaker && args.consistency.is_empty() && args.anomalies.is_empty() {
         args.consistency.clone_from(&store.consistency);
         options.push(format!("--consistency {}", args.consistency.join(",")));
     }
-    // Maelstrom always assumes this.
+    // Maelstrom always assumes that writes follow reads within a transaction.
     if model == "txn-rw-register" && args.assume.is_empty() {
         args.assume.push("writes-follow-reads-keys".to_owned());
         options.push(format!("--assume {}", args.assume[0]));

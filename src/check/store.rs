@@ -1,7 +1,7 @@
-//! What the folder of a history says about its test, if Jepsen or Maelstrom wrote it.
+//! Reads a test's settings from the store directory that Jepsen or Maelstrom wrote around a history.
 //!
-//! A store is `store/NAME/TIME/`. Its jepsen.log begins with the test's options, a top-level key a line. Its results.edn has
-//! keys that only one checker writes. test.jepsen is binary, and Squall does not read it.
+//! A store is `store/NAME/TIME/`. Its jepsen.log begins with the test's options, one top-level key per line. Keys in
+//! its results.edn identify the checker. Squall does not read the binary test.jepsen.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -11,13 +11,13 @@ use scenarios::checks::foreign::MAELSTROM_WORKLOADS;
 
 use crate::own::{HISTORY_EDN, HISTORY_JSON};
 
-/// The names of a history in a folder, in order of preference. history.txt omits times and marks.
+/// History file names in a store, in order of preference. history.txt omits times and marks.
 const HISTORIES: [&str; 4] = [HISTORY_EDN, "history.edn.gz", HISTORY_JSON, "history.txt"];
 
-/// Bytes to read of the log and of the results.
+/// Maximum bytes read from jepsen.log and results.edn.
 const HEAD_BYTES: u64 = 1 << 20;
 
-/// Keys in results.edn, and the model that equals the checker which writes them.
+/// Keys in results.edn that identify a Jepsen checker, each with the equivalent Squall model.
 const RESULT_KEYS: [(&str, &str); 6] = [
     (":final-reads", "pn-counter"),
     (":stable-count", "set-full"),
@@ -27,25 +27,26 @@ const RESULT_KEYS: [(&str, &str); 6] = [
     ("knossos.model.MultiRegister", "multi-register"),
 ];
 
-/// Jepsen's usual names of workloads, and the model that equals the checker of each.
+/// Common Jepsen workload names, each with the equivalent Squall model.
 const JEPSEN_WORKLOADS: [(&str, &str); 4] =
     [("bank", "bank"), ("counter", "counter-bounds"), ("long-fork", "long-fork"), ("set", "set-full")];
 
-/// The facts of one test.
+/// Test settings found in a Jepsen or Maelstrom store.
 #[derive(Debug, Default)]
 pub struct Store {
     /// Models that the store suggests, the most reliable first, each with its source.
     pub models: Vec<(&'static str, &'static str)>,
-    /// The consistency models that the test asked of transactions.
+    /// The test's `:consistency-models` option, for transactions.
     pub consistency: Vec<String>,
-    /// The total balance of a bank.
+    /// The bank workload's total balance.
     pub total: Option<i64>,
-    /// Whether a bank allows negative balances.
+    /// Whether the bank workload allows negative balances.
     pub allows_negative: bool,
 }
 
 impl Store {
-    /// The store of a history file. Empty unless the file has a name that stores use.
+    /// Reads the store that contains a history file. Returns an empty `Store` unless the file has a standard name, such
+    /// as history.edn.
     pub fn of(history: &Path) -> Store {
         let Ok(path) = history.canonicalize() else { return Store::default() };
         let is_stored = path.file_name().is_some_and(|name| HISTORIES.iter().any(|own| name == *own));
@@ -73,7 +74,7 @@ impl Store {
     }
 }
 
-/// The history in a folder, or in its `latest` test. Any other path is returned unchanged.
+/// Returns the history file in the folder `path` or its `latest` subfolder. Returns `path` unchanged if there is none.
 pub fn history_of(path: &Path) -> PathBuf {
     let folders = [path.to_path_buf(), path.join("latest")];
     let mut files = folders.iter().flat_map(|folder| HISTORIES.map(|name| folder.join(name)));
@@ -89,7 +90,7 @@ fn model_of(workload: &str) -> Option<&'static str> {
     jepsen.or_else(|| maelstrom_workload(workload))
 }
 
-/// The start of a file; empty if there is no such file.
+/// Returns the first `HEAD_BYTES` of a file, or an empty string if it cannot be read.
 fn head(path: &Path) -> String {
     let mut bytes = Vec::new();
     let is_read = path.is_file()
@@ -97,7 +98,7 @@ fn head(path: &Path) -> String {
     if is_read { String::from_utf8_lossy(&bytes).into_owned() } else { String::new() }
 }
 
-/// The top-level keys of the map that follows "Running test:" in a log, each with the text of its value.
+/// Parses the map after "Running test:" in jepsen.log into its top-level keys and their raw values.
 fn test_options(log: &str) -> Vec<(&str, String)> {
     let lines = log.lines().skip_while(|line| !line.ends_with("Running test:")).skip(1);
     let mut options: Vec<(&str, String)> = Vec::new();
@@ -114,7 +115,7 @@ fn test_options(log: &str) -> Vec<(&str, String)> {
     options
 }
 
-/// The names and numbers in an EDN value.
+/// Splits an EDN value into names and numbers.
 fn words(value: &str) -> impl Iterator<Item = &str> {
     value.split(|c: char| !c.is_ascii_alphanumeric() && !"-+".contains(c)).filter(|word| !word.is_empty())
 }

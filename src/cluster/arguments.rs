@@ -1,4 +1,4 @@
-//! The command line of `squall cluster`.
+//! Command-line arguments of `squall cluster`.
 
 use std::path::PathBuf;
 
@@ -11,16 +11,16 @@ use super::slurm::SlurmArgs;
 /// Options of `cluster`.
 #[derive(Debug, Args)]
 pub struct ClusterArgs {
-    /// Engine that runs the shards [default: the first one installed here; Kubernetes only after a question]
+    /// Job scheduler that runs the shards [default: the first one installed; asks before using Kubernetes]
     #[arg(long, value_name = "ENGINE", value_enum)]
     pub on: Option<Engine>,
     /// Directory for the job's files, its shards and the result, on a file system that all workers share
     #[arg(long, value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]
     pub dir: PathBuf,
-    /// Number of shards; at least 2 are used, except by a hunt
+    /// Number of shards; every command except hunt uses at least 2
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub shards: u64,
-    /// Processors for each shard
+    /// Number of CPUs per shard
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1024))]
     pub cpus: u32,
     /// Write the job's files and submit nothing
@@ -35,12 +35,12 @@ pub struct ClusterArgs {
     /// Options for Kubernetes.
     #[command(flatten)]
     pub kubernetes: KubernetesArgs,
-    /// What to run.
+    /// The command to run on the cluster.
     #[command(subcommand)]
     pub what: What,
 }
 
-/// What a cluster does.
+/// The subcommands of `squall cluster`.
 #[derive(Debug, Subcommand)]
 pub enum What {
     /// Explore a scenario in shards; takes the arguments of `squall explore`
@@ -51,15 +51,15 @@ pub enum What {
     Sweep(Words),
     /// Hunt in shards; takes the arguments of `squall hunt`
     Hunt(Words),
-    /// Write a page about finished jobs: runs a day, failures by cause, each with its fastest seed
+    /// Write an HTML report on finished jobs: runs per day, and failures by cause with the seed that fails fastest
     Report(ReportArgs),
 }
 
-/// The arguments of another command, as they were typed.
+/// Arguments passed through unparsed to another squall command.
 #[derive(Debug, Args)]
 #[command(disable_help_flag = true)]
 pub struct Words {
-    /// Its arguments
+    /// Arguments of the command
     #[arg(value_name = "ARGUMENTS", trailing_var_arg = true, allow_hyphen_values = true, required = true)]
     pub words: Vec<String>,
 }
@@ -67,10 +67,10 @@ pub struct Words {
 /// Options of `cluster report`.
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// Directories of jobs, as given to `squall cluster --dir`, or directories that contain some
+    /// Job directories, as given to `squall cluster --dir`, or their parent directories
     #[arg(value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
     pub dirs: Vec<PathBuf>,
-    /// Write the page to DIR
+    /// Write the report to DIR
     #[arg(long, value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
     pub out: PathBuf,
 }

@@ -1,4 +1,5 @@
-//! The engines that run a job on many machines, behind one interface: a job file, and commands to submit, watch and cancel.
+//! A common interface to the job schedulers (Slurm, HyperQueue, Kubernetes): write a job file, then submit, poll and
+//! cancel the job.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,21 +13,21 @@ use super::kubernetes::{self, Target};
 use super::{hyperqueue, slurm};
 use crate::trouble::{Trouble, cannot};
 
-/// The script that runs a shard.
+/// File name of the script that runs one shard.
 pub const SHARD: &str = "shard.sh";
 
-/// A system that runs jobs on many machines, in order of preference.
+/// Supported job schedulers, in order of preference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Engine {
-    /// Slurm, by a job array
+    /// Slurm, as a job array
     Slurm,
     /// HyperQueue
     Hyperqueue,
-    /// Kubernetes, by an indexed job
+    /// Kubernetes, as an indexed job
     Kubernetes,
 }
 
-/// Where a job was submitted.
+/// The scheduler instance to which a job was submitted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Queue {
@@ -38,20 +39,20 @@ pub enum Queue {
     Kubernetes(Target),
 }
 
-/// The shards of a job that cannot start yet, by the engine's name for the reason.
+/// A job's pending shards, grouped by the reason that the scheduler reports.
 pub type Pending = BTreeMap<String, Waiting>;
 
-/// Shards that wait for the same reason.
+/// Shards that are pending for the same reason.
 #[derive(Default)]
 pub struct Waiting {
-    /// Their number.
     pub count: u64,
-    /// The engine's explanation for one of them; may be empty.
+    /// The scheduler's message for one of these shards; may be empty.
     pub detail: String,
 }
 
 impl Engine {
-    /// The engine that the options name, if any. An option of another engine is an error.
+    /// Returns the scheduler that `--on` or a scheduler-specific option selects, if any. Options of different
+    /// schedulers are an error.
     pub fn named(args: &ClusterArgs) -> Result<Option<Engine>, Trouble> {
         let mut named = args.on;
         for (option, is_given, engine) in [
@@ -69,12 +70,12 @@ impl Engine {
         Ok(named)
     }
 
-    /// The first one that is installed here.
+    /// Returns the first scheduler that is installed on this machine.
     pub fn installed() -> Option<Engine> {
         Engine::value_variants().iter().copied().find(|engine| engine.is_installed())
     }
 
-    /// The program that submits jobs to it.
+    /// Returns the name of the program that submits jobs.
     pub fn program(self) -> &'static str {
         match self {
             Engine::Slurm => "sbatch",
@@ -83,13 +84,13 @@ impl Engine {
         }
     }
 
-    /// Whether that program is on the path.
+    /// Returns true if the scheduler's submit program is on `PATH`.
     pub fn is_installed(self) -> bool {
         let paths = std::env::var_os("PATH").unwrap_or_default();
         std::env::split_paths(&paths).any(|dir| dir.join(self.program()).is_file())
     }
 
-    /// The name of its job file.
+    /// Returns the name of the scheduler's job file.
     pub fn file(self) -> &'static str {
         match self {
             Engine::Slurm => slurm::FILE,
@@ -98,7 +99,7 @@ impl Engine {
         }
     }
 
-    /// The content of its job file.
+    /// Returns the contents of the scheduler's job file.
     pub fn text(self, job: &Job<'_>) -> String {
         match self {
             Engine::Slurm => slurm::text(job),
@@ -107,7 +108,7 @@ impl Engine {
         }
     }
 
-    /// The command that submits the job file, to type in its directory.
+    /// Returns the shell command that submits the job file manually from its directory.
     pub fn by_hand(self, args: &ClusterArgs) -> String {
         match self {
             Engine::Slurm => slurm::SUBMIT.join(" "),
@@ -116,7 +117,7 @@ impl Engine {
         }
     }
 
-    /// Submits a job whose files are written. Returns its queue and its id there.
+    /// Submits a job whose files are already written. Returns the queue and the job ID.
     pub fn submit(self, job: &Job<'_>) -> Result<(Queue, String), Trouble> {
         let (queue, id) = match self {
             Engine::Slurm => (Queue::Slurm, slurm::submit(&job.dir)?),
@@ -135,7 +136,7 @@ impl Engine {
 }
 
 impl Queue {
-    /// Whether a job in this queue is one that the engine and the options ask for.
+    /// Returns true if this queue matches the scheduler and options that `job` requests.
     pub fn serves(&self, job: &Job<'_>) -> bool {
         match self {
             Queue::Slurm => job.engine == Engine::Slurm,
@@ -146,7 +147,7 @@ impl Queue {
         }
     }
 
-    /// A job's name in messages.
+    /// Formats a job's name for messages, such as `Slurm job 42`.
     pub fn describe(&self, id: &str) -> String {
         match self {
             Queue::Slurm => format!("Slurm job {id}"),
@@ -155,7 +156,7 @@ impl Queue {
         }
     }
 
-    /// Whether a job waits or runs. An error means that the engine does not answer.
+    /// Returns true if the job is pending or running. Fails if the scheduler does not respond.
     pub fn is_active(&self, id: &str) -> Result<bool, Trouble> {
         match self {
             Queue::Slurm => slurm::is_active(id),
@@ -164,7 +165,7 @@ impl Queue {
         }
     }
 
-    /// The shards that cannot start yet. HyperQueue gives no reasons.
+    /// Returns the shards that cannot start yet. Always empty for HyperQueue, which reports no reasons.
     pub fn pending(&self, id: &str) -> Result<Pending, Trouble> {
         match self {
             Queue::Slurm => slurm::pending(id),
@@ -173,12 +174,12 @@ impl Queue {
         }
     }
 
-    /// The engine's word for the unit that runs a shard.
+    /// Returns the scheduler's term for the unit that runs a shard: "pod" or "task".
     pub fn unit(&self) -> &'static str {
         if matches!(self, Queue::Kubernetes(_)) { "pod" } else { "task" }
     }
 
-    /// Cancels the rest of a job.
+    /// Cancels the job's remaining shards.
     pub fn cancel(&self, id: &str) -> Result<(), Trouble> {
         match self {
             Queue::Slurm => slurm::cancel(id),
@@ -187,7 +188,7 @@ impl Queue {
         }
     }
 
-    /// Where to find out why a shard did not end, as a sentence.
+    /// Returns a sentence that tells the user where to find an unfinished shard's log.
     pub fn log_hint(&self, id: &str, dir: &Path, shard: u64) -> String {
         match self {
             Queue::Kubernetes(target) => target.log_hint(id),

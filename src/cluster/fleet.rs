@@ -1,4 +1,4 @@
-//! `squall cluster report`: static files about finished jobs, for a web server or a browser.
+//! `squall cluster report`: writes a static HTML report on finished jobs.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -18,13 +18,13 @@ use super::job::{RESULT, State};
 use crate::trouble::{Trouble, cannot};
 use crate::{atomic_write, campaign, output, pictures};
 
-/// A finished job with what it found.
+/// A finished job and its results.
 struct Finished {
     state: State,
     found: Found,
 }
 
-/// Writes the page of the jobs in these folders.
+/// Runs `squall cluster report`.
 pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {
     let mut jobs = Vec::new();
     for dir in &args.dirs {
@@ -42,11 +42,11 @@ pub fn report(args: &ReportArgs) -> Result<ExitCode, Trouble> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The finished job in a folder, or those in the folders below.
+/// Adds the finished job in `dir` to `jobs`. If `dir` is not a job folder, searches its subfolders.
 fn collect(dir: &Path, jobs: &mut Vec<Finished>) -> Result<(), Trouble> {
     if let Some(mut state) = State::read(dir)? {
         let result = dir.join(RESULT);
-        // A job that was merged by hand ended when its result was written.
+        // A manually merged job has no recorded end time, so use the result's modification time.
         let written = std::fs::metadata(result.join(RECIPE)).and_then(|file| file.modified());
         if let Ok(written) = written {
             let written = written.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());

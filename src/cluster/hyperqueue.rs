@@ -10,12 +10,13 @@ use super::job::Job;
 use super::shell::{last_line, run, run_in};
 use crate::trouble::Trouble;
 
-/// The job file.
+/// Name of the job file.
 pub const FILE: &str = "hyperqueue.toml";
-/// The command that submits it and prints the job's id.
+/// Command that submits the job file and prints the job ID.
 pub const SUBMIT: [&str; 5] = ["hq", "--output-mode=quiet", "job", "submit-file", FILE];
 
-/// The job file's content. A job has one `array`, which has a list of alternative requests.
+/// Returns the job file's contents. HyperQueue allows one `array` per job, with a list of alternative resource
+/// requests.
 pub fn text(job: &Job<'_>) -> String {
     let (heading, last, cpus) = (job.heading(), job.shards - 1, job.args.cpus);
     format!(
@@ -40,13 +41,13 @@ pub fn submit(dir: &Path) -> Result<String, Trouble> {
     Ok(last_line(&run_in(dir, &SUBMIT)?).to_string())
 }
 
-/// Whether a job waits or runs. `hq` prints lines such as `7 RUNNING`.
+/// Returns true if the job is waiting or running. `hq` prints lines such as `7 RUNNING`.
 pub fn is_active(id: &str) -> Result<bool, Trouble> {
     let jobs = run(&["hq", "--output-mode=quiet", "job", "list", "--filter", "waiting,running"])?;
     Ok(jobs.lines().any(|line| line.split_whitespace().next() == Some(id)))
 }
 
-/// Cancels the rest of a job.
+/// Cancels the job's remaining shards.
 pub fn cancel(id: &str) -> Result<(), Trouble> {
     run(&["hq", "job", "cancel", id]).map(drop)
 }

@@ -1,4 +1,5 @@
-//! A job's folder: what is written before it runs, readable and fit for a repository, and what is noted of it afterwards.
+//! A cluster job's folder: the generated scripts, which are readable and can be committed, and the job's state in
+//! `job.json`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,70 +20,70 @@ use crate::atomic_write;
 use crate::merge::MergeArgs;
 use crate::trouble::{Trouble, cannot};
 
-/// The file that says what a job was.
+/// Name of the file that stores a job's `State`.
 pub const JOB: &str = "job.json";
-/// The folder of its result.
+/// Name of the subfolder for the merged result.
 pub const RESULT: &str = "result";
 
-/// A job on a cluster.
+/// A squall command split into shards to run on a cluster.
 pub struct Job<'a> {
-    /// The options of `cluster`.
+    /// Options of `squall cluster`.
     pub args: &'a ClusterArgs,
-    /// Its folder.
+    /// The job's folder.
     pub dir: PathBuf,
-    /// What runs it.
+    /// The scheduler that runs the shards.
     pub engine: Engine,
-    /// How many shards it has.
+    /// Number of shards.
     pub shards: u64,
-    /// How many runs, if that is known.
+    /// Total number of runs, if known in advance.
     pub runs: Option<u64>,
-    /// The build and the scenarios, as one hash.
+    /// Hash of the build ID and the scenarios.
     inputs: String,
-    /// The command's name.
+    /// The subcommand, such as `explore`.
     name: String,
-    /// The command's arguments.
+    /// The subcommand's arguments.
     words: &'a [String],
-    /// Where the command was typed: its files are named from there.
+    /// The user's working directory, against which relative paths in the arguments are resolved.
     home: PathBuf,
 }
 
-/// What is noted of a job.
+/// A job's persistent state, stored in `job.json`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct State {
     schema: u32,
-    /// The engine's name of it.
+    /// The job ID that the scheduler assigned.
     pub id: String,
-    /// Where it was submitted.
+    /// The scheduler instance to which the job was submitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queue: Option<Queue>,
-    /// The command, as one would type it for one machine.
+    /// The equivalent single-machine command.
     pub command: String,
-    /// The build and the scenarios that it runs, as one hash.
+    /// Hash of the build ID and the scenarios.
     inputs: String,
-    /// The commit of the repository that the command was typed in; empty if there is none.
+    /// Git commit of the working directory; empty outside a repository.
     pub commit: String,
-    /// Whether files there differed from the commit.
+    /// True if tracked files had uncommitted changes.
     pub is_changed: bool,
-    /// When it was submitted, in seconds since 1970.
+    /// Submission time, in seconds since the Unix epoch.
     pub began: u64,
-    /// When its last shard had ended; 0 before.
+    /// Time at which the last shard finished, in seconds since the Unix epoch; 0 until then.
     pub ended: u64,
 }
 
 impl State {
-    /// The same job, which the engine has just taken under this name.
+    /// Returns a copy of the state, marked as just submitted to `queue` under `id`.
     pub fn begun(&self, queue: Queue, id: String) -> State {
         State { id, queue: Some(queue), began: now(), ended: 0, ..self.clone() }
     }
 
-    /// The same job, ended.
+    /// Returns a copy of the state with the end time set, unless it is already set.
     pub fn ended(&self) -> State {
         let ended = if self.ended == 0 { now() } else { self.ended };
         State { ended, ..self.clone() }
     }
 
-    /// The commit as one names it for people.
+    /// Formats the commit for display: its short hash, and whether there were uncommitted changes.
     pub fn commit_name(&self) -> String {
         let short = self.commit.get(..12).unwrap_or(&self.commit);
         match (short, self.is_changed) {
@@ -92,13 +93,13 @@ impl State {
         }
     }
 
-    /// Reads what is noted of the job in a folder; `None` if there is none.
+    /// Reads `job.json` in `dir`. Returns `None` if the file does not exist.
     pub fn read(dir: &Path) -> Result<Option<State>, Trouble> {
         let path = dir.join(JOB);
         match std::fs::read(&path) {
             Ok(text) => serde_json::from_slice(&text)
                 .map(Some)
-                .map_err(|why| cannot(format!("{}: not a job of squall's: {why}", path.display()))),
+                .map_err(|why| cannot(format!("{}: not a valid squall job file: {why}", path.display()))),
             Err(why) if why.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(why) => Err(cannot(format!("{}: {why}", path.display()))),
         }
@@ -106,7 +107,7 @@ impl State {
 }
 
 impl<'a> Job<'a> {
-    /// The job of a command that was typed here.
+    /// Creates a job for the subcommand `name`, run from the current directory.
     pub(super) fn new(
         args: &'a ClusterArgs,
         engine: Engine,
@@ -130,7 +131,7 @@ impl<'a> Job<'a> {
         })
     }
 
-    /// Writes the job's files, and returns what is noted of it.
+    /// Writes the job's scripts and state file, and returns the state.
     pub fn write(&self) -> Result<State, Trouble> {
         let known = self.known()?;
         atomic_write::make_dir(&self.dir.join("logs"))?;
@@ -142,13 +143,13 @@ impl<'a> Job<'a> {
         Ok(known)
     }
 
-    /// The command as one would type it for one machine.
+    /// Returns the equivalent single-machine command line.
     fn line(&self) -> String {
         let words: String = self.words.iter().map(|word| format!(" {}", quoted(word))).collect();
         format!("{} {}{words}", program(), self.name)
     }
 
-    /// The comment that opens the engine's file.
+    /// Returns the header comment of the scheduler's job file.
     pub fn heading(&self) -> String {
         let heading =
             format!("# {}\n# Submit it in this folder: {}", self.line(), self.engine.by_hand(self.args));
@@ -156,7 +157,7 @@ impl<'a> Job<'a> {
         heading.replace(['\u{2028}', '\u{2029}'], " ")
     }
 
-    /// The script that runs one shard, wherever the engine starts it.
+    /// Returns the shell script that runs one shard, from any working directory.
     fn script(&self) -> String {
         let (back, there) = self.paths();
         let [back, there, program] = [back, there, self.program()].map(|word| script_word(&word));
@@ -174,8 +175,8 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         )
     }
 
-    /// The paths from the job's folder to the current directory, and back. They are relative if the folder is inside that
-    /// directory, so that a repository can be moved with the job in it.
+    /// Returns the paths from the job's folder to the working directory, and back. They are relative if the folder is
+    /// inside the working directory, so that a repository can be moved with the job in it.
     pub fn paths(&self) -> (String, String) {
         let (dir, home) = (absolute(&self.dir), absolute(&self.home));
         let Ok(below) = dir.strip_prefix(&home) else {
@@ -190,7 +191,8 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         }
     }
 
-    /// This program as workers find it: by its name if that is what the name leads to here.
+    /// Returns the command with which workers start this program: its bare name on Kubernetes or if `PATH` resolves to
+    /// this executable, otherwise its full path.
     fn program(&self) -> String {
         let Ok(own) = std::env::current_exe() else { return program().into() };
         let paths = std::env::var_os("PATH").unwrap_or_default();
@@ -202,7 +204,7 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         own.display().to_string()
     }
 
-    /// What is noted of the job that is in the folder, or of a new one.
+    /// Loads the state stored in the job's folder, or creates a new state. Fails if the folder holds a different job.
     fn known(&self) -> Result<State, Trouble> {
         let dir = self.dir.display();
         match State::read(&self.dir)? {
@@ -221,29 +223,29 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         }
     }
 
-    /// Notes how the job stands.
+    /// Writes `state` to `job.json`.
     pub fn keep(&self, state: &State) -> Result<(), Trouble> {
         let text = serde_json::to_string_pretty(state).map_err(cannot)? + "\n";
         atomic_write::write_whole(&self.dir.join(JOB), text.as_bytes())
     }
 
-    /// The folders of its shards.
+    /// Returns the output folder of each shard.
     pub fn folders(&self) -> Vec<PathBuf> {
         (0..self.shards).map(|shard| self.dir.join("shards").join(shard.to_string())).collect_vec()
     }
 
-    /// The shards that have not ended.
+    /// Returns the indexes of the unfinished shards.
     pub fn missing(&self) -> Vec<u64> {
         let folders = self.folders().into_iter().zip(0..);
         folders.filter(|(dir, _)| !dir.join(MANIFEST).exists()).map(|(_, shard)| shard).collect_vec()
     }
 
-    /// The merge of its shards into its result.
+    /// Returns the `squall merge` arguments that merge the shards into the result folder.
     pub fn merged(&self, json: bool) -> MergeArgs {
         MergeArgs { dirs: self.folders(), out: Some(self.dir.join(RESULT)), json }
     }
 
-    /// The command that merges them by hand.
+    /// Returns the shell command that merges the shards manually.
     pub fn collect_command(&self) -> String {
         let dir = quoted(&self.dir.display().to_string());
         format!("{} merge {dir}/shards/* --out {dir}/{RESULT}", program())
@@ -254,7 +256,7 @@ fn absolute(path: &Path) -> PathBuf {
     std::fs::canonicalize(path).or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_path_buf())
 }
 
-/// The commit of the repository around a folder, and whether files there differ from it.
+/// Returns the git commit checked out in `dir`, and whether tracked files have uncommitted changes.
 fn commit(dir: &Path) -> (String, bool) {
     let git = |words: &[&str]| {
         let output = Command::new("git").arg("-C").arg(dir).args(words).output().ok()?;
@@ -266,7 +268,7 @@ fn commit(dir: &Path) -> (String, bool) {
     (commit, changed)
 }
 
-/// Seconds since 1970.
+/// Returns the current time in seconds since the Unix epoch.
 #[expect(clippy::disallowed_methods, reason = "when a job ran is noted beside its result, never in it")]
 pub fn now() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())

@@ -19,16 +19,16 @@ use super::job::Job;
 use super::shell::{last_line, run_in};
 use crate::trouble::{Trouble, cannot};
 
-/// The job file.
+/// Name of the job manifest.
 pub const FILE: &str = "kubernetes.yaml";
-/// The arguments of `kubectl` that submit it and print `job.batch/NAME`.
+/// `kubectl` arguments that create the job and print `job.batch/NAME`.
 const SUBMIT: [&str; 4] = ["create", "--output=name", "--filename", FILE];
 
 /// Options for Kubernetes.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Kubernetes")]
 pub struct KubernetesArgs {
-    /// Context of kubectl to submit to [default: the current one]
+    /// kubectl context to submit to [default: the current context]
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     pub context: Option<String>,
     /// Namespace of the job [default: the context's]
@@ -42,14 +42,14 @@ pub struct KubernetesArgs {
     pub volume: String,
 }
 
-/// A context and a namespace. `None` leaves the choice to `kubectl`.
+/// A kubectl context and namespace. `None` means kubectl's default.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Target {
     context: Option<String>,
     namespace: Option<String>,
 }
 
-/// The job file's content.
+/// Returns the job manifest as YAML.
 pub fn text(job: &Job<'_>) -> String {
     // A JSON string is a YAML string. Kubernetes expands `$(NAME)` in a command, and reads `$$` as `$`.
     let script = Value::from(format!("{}/{SHARD}", job.paths().1).replace('$', "$$"));
@@ -89,7 +89,7 @@ spec:
     )
 }
 
-/// Prints where the job would run and returns that target. Asks first, unless `--on` or `--context` named Kubernetes.
+/// Prints the target cluster and returns it. Asks the user for confirmation, unless `--on` or `--context` was given.
 pub fn confirmed(job: &Job<'_>) -> Result<Target, Trouble> {
     let options = &job.args.kubernetes;
     let target = Target::resolve(options)?;
@@ -118,12 +118,12 @@ pub fn confirmed(job: &Job<'_>) -> Result<Target, Trouble> {
 }
 
 impl Target {
-    /// The parts that the options name.
+    /// Creates a target from `--context` and `--namespace` alone.
     pub fn named(options: &KubernetesArgs) -> Target {
         Target { context: options.context.clone(), namespace: options.namespace.clone() }
     }
 
-    /// The options, completed from the configuration of `kubectl`. This contacts no cluster.
+    /// Creates a target from the options, with defaults from kubectl's configuration. Does not contact a cluster.
     fn resolve(options: &KubernetesArgs) -> Result<Target, Trouble> {
         let mut target = Target::named(options);
         if target.context.is_none() {
@@ -146,13 +146,13 @@ impl Target {
         Ok(target)
     }
 
-    /// Whether the options name no other context or namespace.
+    /// Returns true unless the options name a different context or namespace.
     pub fn matches(&self, options: &KubernetesArgs) -> bool {
         (options.context.is_none() || options.context == self.context)
             && (options.namespace.is_none() || options.namespace == self.namespace)
     }
 
-    /// The words of a `kubectl` command for this target.
+    /// Builds a `kubectl` argument list with this target's context and namespace.
     fn command(&self, arguments: &[&str]) -> Vec<String> {
         let context = self.context.iter().map(|name| format!("--context={name}"));
         let namespace = self.namespace.iter().map(|name| format!("--namespace={name}"));
@@ -160,7 +160,7 @@ impl Target {
         words.chain(context).chain(namespace).collect()
     }
 
-    /// The same for a user to type.
+    /// Formats a `kubectl` command for this target, quoted for a shell.
     fn typed(&self, arguments: &[&str]) -> String {
         self.command(arguments).iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
     }
@@ -169,7 +169,7 @@ impl Target {
         run_in(Path::new("."), &self.command(arguments))
     }
 
-    /// The objects that `kubectl get` lists.
+    /// Runs `kubectl get` and returns the listed objects.
     fn list(&self, kind: &str, selector: &str) -> Result<Vec<Value>, Trouble> {
         let text = self.kubectl(&["get", kind, selector, "--output=json"])?;
         let mut list: Value = serde_json::from_str(&text)
@@ -177,7 +177,7 @@ impl Target {
         Ok(list.get_mut("items").and_then(Value::as_array_mut).map(std::mem::take).unwrap_or_default())
     }
 
-    /// The command that submits the job file, to type in its directory.
+    /// Returns the shell command that submits the job manually from its directory.
     pub fn by_hand(&self) -> String {
         self.typed(&SUBMIT)
     }
@@ -188,7 +188,7 @@ impl Target {
         Ok(last_line(&output).rsplit('/').next().unwrap_or_default().to_string())
     }
 
-    /// Whether a job exists and has not ended.
+    /// Returns true if the job exists and has neither completed nor failed.
     pub fn is_active(&self, name: &str) -> Result<bool, Trouble> {
         let fields = r#"--output=jsonpath={.kind} {.status.conditions[?(@.status=="True")].type}"#;
         let state = self.kubectl(&["get", &format!("job.batch/{name}"), "--ignore-not-found", fields])?;
@@ -196,7 +196,8 @@ impl Target {
         Ok(has("Job") && !has("Complete") && !has("Failed"))
     }
 
-    /// The pending pods of a job. If it has no pods, the reason why it cannot create any, such as a quota.
+    /// Returns the job's pending pods by reason. If the job has no pods, returns the reason why none could be created,
+    /// such as a quota.
     pub fn pending(&self, name: &str) -> Result<Pending, Trouble> {
         let pods = self.list("pods", &format!("--selector=job-name={name}"))?;
         let mut pending = Pending::new();
@@ -227,7 +228,7 @@ impl Target {
         self.kubectl(&["delete", &job, "--ignore-not-found", "--cascade=foreground"]).map(drop)
     }
 
-    /// Where to find out why a shard did not end, as a sentence.
+    /// Returns a sentence that tells the user how to find the logs of unfinished shards.
     pub fn log_hint(&self, name: &str) -> String {
         let logs = self.typed(&["logs", &format!("--selector=job-name={name}")]);
         format!("Check that the current directory is the root of the volume, and see `{logs}`")

@@ -1,7 +1,8 @@
-//! `squall cluster`: a command in shards, on an engine that runs jobs on many machines.
+//! `squall cluster`: splits a command into shards and runs them through a job scheduler.
 //!
-//! Everything goes through one folder that all machines share: the job's files (`job`), the shards' own folders, the result. The
-//! engine starts shards, and starts them again where a machine dies; what has run is told by the folder alone (`watch`).
+//! All coordination goes through one shared folder, which holds the job's files (`job`), each shard's output and the
+//! result. The scheduler starts shards, and restarts them if a machine dies. Progress is read from the folder alone
+//! (`watch`).
 
 pub mod arguments;
 mod engine;
@@ -40,7 +41,7 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, Trouble> {
         What::Hunt(words) => ("hunt", words),
         What::Report(report) => return fleet::report(report),
     };
-    // The result is printed here, not by the shards.
+    // Remove `--json` from the shards' arguments, because this process prints the result.
     let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
     let (options, rest) = words.split_at(end);
     let json = options.iter().any(|word| word == "--json");
@@ -90,7 +91,7 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, Trouble> {
     }
 }
 
-/// Submits a job, unless its engine still has it.
+/// Submits the job, or reattaches to it if it is still active in the scheduler.
 fn submitted(job: &Job<'_>, known: State) -> Result<(Queue, State), Trouble> {
     if let Some(queue) = known.queue.clone().filter(|queue| known.ended == 0 && queue.serves(job))
         && queue.is_active(&known.id)?
@@ -105,25 +106,25 @@ fn submitted(job: &Job<'_>, known: State) -> Result<(Queue, State), Trouble> {
     Ok((queue, state))
 }
 
-/// What is known of a command before it runs.
+/// Facts about a command that are known before it runs.
 #[derive(Default)]
 struct Planned {
-    /// The hashes of its scenarios.
+    /// Hashes of the command's scenarios.
     scenarios: Vec<String>,
-    /// The number of its runs.
+    /// Total number of runs, if known.
     runs: Option<u64>,
-    /// What an exploration is.
+    /// The manifest of the whole job; only for `explore`.
     manifest: Option<Manifest>,
 }
 
-/// Reads the command as its shards will, and plans it, so that what is wrong is told here.
+/// Parses and plans the command as its shards will, so that errors are reported before submission.
 fn planned(name: &str, words: &[String]) -> Result<Planned, Trouble> {
     let jobs = if name == "hunt" { None } else { Some("--jobs=1") };
     let own = ["squall", name, "--shard=0/1", "--out=shard"].into_iter().chain(jobs);
     let mut command = match Cli::try_parse_from(own.chain(words.iter().map(String::as_str))) {
         Ok(cli) => cli.command,
         Err(error) => {
-            // The user may have typed none of the options that these errors name.
+            // clap's error may name options that were added above, so explain where they come from.
             let _ = error.print();
             return Err(cannot(format!(
                 "each shard of `cluster {name}` has --shard, --out and --jobs of its own; --cpus sets the jobs"

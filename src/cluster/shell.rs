@@ -1,4 +1,4 @@
-//! Commands of other programs: running them, and quoting words for scripts.
+//! Runs external commands and quotes arguments for shell scripts.
 
 use std::path::Path;
 use std::process::Command;
@@ -12,7 +12,7 @@ pub fn run(words: &[&str]) -> Result<String, Trouble> {
     run_in(Path::new("."), words)
 }
 
-/// The same in a directory.
+/// Runs a command in `dir` and returns its standard output.
 pub fn run_in(dir: &Path, words: &[impl AsRef<str>]) -> Result<String, Trouble> {
     let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
     let output = Command::new(words[0]).args(&words[1..]).current_dir(dir).output();
@@ -24,12 +24,12 @@ pub fn run_in(dir: &Path, words: &[impl AsRef<str>]) -> Result<String, Trouble> 
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// The last line of a command's output, where engines print a new job's id.
+/// Returns the last line of a command's output, where schedulers print a new job's ID.
 pub fn last_line(output: &str) -> &str {
     output.trim().lines().last().unwrap_or_default().trim()
 }
 
-/// A word for a script that any `sh` runs. [`quoted`] is for terminals, and uses `$'…'`, which dash does not read.
+/// Quotes an argument for POSIX `sh`. [`quoted`] is unsuitable because it uses `$'…'`, which dash does not support.
 pub fn script_word(word: &str) -> String {
     if quoted(word) == word { word.to_string() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }

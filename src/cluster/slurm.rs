@@ -10,9 +10,9 @@ use super::job::Job;
 use super::shell::{last_line, run, run_in};
 use crate::trouble::Trouble;
 
-/// The job file.
+/// Name of the batch script.
 pub const FILE: &str = "slurm.sh";
-/// The command that submits it and prints the job's id.
+/// Command that submits the batch script and prints the job ID.
 pub const SUBMIT: [&str; 3] = ["sbatch", "--parsable", FILE];
 
 /// Options for Slurm.
@@ -30,7 +30,7 @@ pub struct SlurmArgs {
     pub time: Option<String>,
 }
 
-/// Accepts a name that is one word of an `#SBATCH` line.
+/// Validates a partition or account name, which must be a single word on an `#SBATCH` line.
 fn name(text: &str) -> Result<String, String> {
     if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c.is_control() || "#'\"\\".contains(c))
     {
@@ -48,13 +48,13 @@ fn time_limit(text: &str) -> Result<String, String> {
         return Ok(text.into());
     }
     match text.parse::<Span>() {
-        // To Slurm, 0 minutes means no limit.
+        // Round up to at least 1, because Slurm treats 0 minutes as no limit.
         Ok(span) => Ok(span.0.div_ceil(Span::secs(60).0).max(1).to_string()),
         Err(_) => Err("expected a duration such as 90min, or Slurm's MINUTES, HH:MM:SS or DAYS-HH".into()),
     }
 }
 
-/// The job file's content.
+/// Returns the contents of the batch script.
 pub fn text(job: &Job<'_>) -> String {
     let (heading, last, cpus) = (job.heading(), job.shards - 1, job.args.cpus);
     let SlurmArgs { partition, account, time } = &job.args.slurm;
@@ -81,7 +81,7 @@ pub fn submit(dir: &Path) -> Result<String, Trouble> {
     Ok(last_line(&run_in(dir, &SUBMIT)?).split(';').next().unwrap_or_default().to_string())
 }
 
-/// The state and the reason of each task that has not ended. `--all` includes hidden partitions.
+/// Returns the state and reason of each unfinished task of the job. `--all` includes hidden partitions.
 fn tasks(id: &str) -> Result<Vec<(String, String)>, Trouble> {
     let lines = run(&["squeue", "--me", "--all", "--array", "--noheader", "--format=%F %T %r"])?;
     let task = |line: &str| {
@@ -92,12 +92,12 @@ fn tasks(id: &str) -> Result<Vec<(String, String)>, Trouble> {
     Ok(lines.lines().filter_map(task).collect())
 }
 
-/// Whether a job waits or runs.
+/// Returns true if the job is pending or running.
 pub fn is_active(id: &str) -> Result<bool, Trouble> {
     Ok(!tasks(id)?.is_empty())
 }
 
-/// The pending tasks of a job, while none runs. Otherwise they only wait for their turn.
+/// Returns the job's pending tasks by reason. Empty if any task is running, because the others are then just queued.
 pub fn pending(id: &str) -> Result<Pending, Trouble> {
     let (tasks, mut pending) = (tasks(id)?, Pending::new());
     if tasks.iter().all(|(state, _)| state == "PENDING") {
@@ -108,7 +108,7 @@ pub fn pending(id: &str) -> Result<Pending, Trouble> {
     Ok(pending)
 }
 
-/// Cancels the rest of a job.
+/// Cancels the job's remaining shards.
 pub fn cancel(id: &str) -> Result<(), Trouble> {
     run(&["scancel", id]).map(drop)
 }

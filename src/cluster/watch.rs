@@ -1,4 +1,4 @@
-//! A job under way: how far its shards are, by what is in their folders.
+//! Monitors a running job by polling its shards' folders.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -18,24 +18,24 @@ use super::job::Job;
 use crate::meter::{clear, now};
 use crate::trouble::{Trouble, cannot};
 
-/// How watching ended.
+/// The reason why monitoring a job stopped.
 pub enum End {
-    /// All shards have ended.
+    /// All shards finished.
     Done,
-    /// Enough failures are known, and the rest is cancelled.
+    /// The `--stop-after` number of failures was reached, and the remaining shards were cancelled.
     Enough,
-    /// The user left.
+    /// The user pressed Ctrl-C. The job keeps running.
     Left,
 }
 
-/// The time between two looks at the folders.
+/// Interval between polls of the shards' folders.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The time between two questions to the engine. One that has just taken a job may not list it yet.
+/// Interval between scheduler queries. It also delays the first query, because a new job may not be listed yet.
 const ASK: Duration = Duration::from_secs(5);
-/// Where no terminal shows the progress, it is told so often.
+/// Interval between progress messages when standard error is not a terminal.
 const TELL: Duration = Duration::from_secs(60);
 
-/// Follows a job to its end.
+/// Shows a job's progress until it finishes, `enough` distinct failures are found, or `stop` is set.
 pub fn watch(
     job: &Job<'_>,
     queue: &Queue,
@@ -73,14 +73,14 @@ pub fn watch(
             return Err(unfinished(job, &missing, &queue.log_hint(id, &job.dir, missing[0])));
         }
         if asked.elapsed() >= ASK {
-            // What ended since the look above is seen by the next one.
+            // If the job has ended, poll the folders once more to catch shards that just finished.
             is_idle = status.has_ended(queue, id, terminal);
             asked = now();
         }
         let line = progress(job, &logs, (missing.len(), failures.len()), started) + &status.summary(queue);
         if terminal {
             clear(true);
-            // A terminal that cannot be written to is no reason to stop.
+            // Ignore errors when writing progress.
             let _ = write!(std::io::stderr(), "{line}");
         } else if told.elapsed() >= TELL {
             say!("squall: {line}");
@@ -90,18 +90,19 @@ pub fn watch(
     }
 }
 
-/// The engine's latest report on a job.
+/// The job's status as last reported by the scheduler.
 #[derive(Default)]
 struct Status {
     pending: Pending,
-    /// The reasons for waiting that have been printed.
+    /// Pending reasons that were already printed.
     printed: BTreeSet<String>,
     /// Whether the latest query failed.
     is_failing: bool,
 }
 
 impl Status {
-    /// Queries the engine, and prints each new reason why shards cannot start. A query that fails is tried again later.
+    /// Queries the scheduler and returns true if the job has ended. Prints each new reason why shards are pending. A
+    /// failed query returns false, to be retried later.
     fn has_ended(&mut self, queue: &Queue, id: &str, terminal: bool) -> bool {
         let pending = match queue.is_active(id) {
             Ok(false) => return true,
@@ -131,7 +132,7 @@ impl Status {
         false
     }
 
-    /// The end of the progress line.
+    /// Returns the pending count as a suffix for the progress line.
     fn summary(&self, queue: &Queue) -> String {
         match self.pending.values().map(|waiting| waiting.count).sum() {
             0 => String::new(),
@@ -154,7 +155,7 @@ fn progress(job: &Job<'_>, logs: &[Log], (missing, failures): (usize, usize), st
     format!("{runs}{of} runs, {ended} of {} shards, {failures} distinct failures{left}", job.shards)
 }
 
-/// The engine has nothing to do any more, and shards are missing.
+/// Returns the error for a job that ended with unfinished shards.
 fn unfinished(job: &Job<'_>, missing: &[u64], hint: &str) -> Trouble {
     let names: Vec<String> = missing.iter().take(10).map(u64::to_string).collect_vec();
     let more = if missing.len() > names.len() { ", …" } else { "" };
@@ -166,7 +167,7 @@ fn unfinished(job: &Job<'_>, missing: &[u64], hint: &str) -> Trouble {
     ))
 }
 
-/// The log of a shard, read as it grows.
+/// Tails a shard's run log.
 struct Log {
     dir: PathBuf,
     read: u64,
@@ -178,13 +179,13 @@ impl Log {
         Log { dir, read: 0, runs: 0 }
     }
 
-    /// Counts the lines that are new, and keeps what failed in them.
+    /// Reads new complete lines, counts them as runs, and adds their failure causes to `failures`.
     fn look(&mut self, failures: &mut SortedSet<String>) {
         let opened = [RUNS, WORLDS].iter().find_map(|name| File::open(self.dir.join(name)).ok());
         let mut text = Vec::new();
         let found = opened
             .map(|mut file| file.seek(SeekFrom::Start(self.read)).and_then(|_| file.read_to_end(&mut text)));
-        // A log that cannot be read is looked at again soon.
+        // If the log cannot be read, try again at the next poll.
         let Some(Ok(_)) = found else { return };
         let whole = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
         for line in text[..whole].split_inclusive(|byte| *byte == b'\n') {

@@ -1,4 +1,4 @@
-//! The store through many failovers: `cargo test`.
+//! Tests the store through many failovers: `cargo test`.
 
 use squall::testing::check;
 use store::Store;

@@ -1,4 +1,4 @@
-//! The command line run as its users run it; shared by the tests of it.
+//! Shared helpers for running the `squall` binary in tests.
 
 use std::path::PathBuf;
 use std::process::{Command, Output};
@@ -27,7 +27,7 @@ pub fn json(output: &Output) -> serde_json::Value {
     serde_json::from_str(&out(output)).unwrap_or_else(|error| panic!("{error}: {}", out(output)))
 }
 
-/// A folder of the test's own, empty; `name` may have several parts.
+/// Creates an empty temporary folder for a test. `name` may contain slashes.
 pub fn folder(name: &str) -> PathBuf {
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
     let _ = std::fs::remove_dir_all(&path);

@@ -1,4 +1,4 @@
-//! A model from another crate, with the mistakes that its settings choose: panics and nondeterminism.
+//! A test model defined outside Squall, with selectable bugs that cause panics or nondeterminism.
 
 #![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "the mistakes under test")]
 
@@ -11,17 +11,17 @@ use serde::{Deserialize, Serialize};
 use squall::prelude::{Cluster, Context, Describe, Model, Node, NodeGroup, Peer, Reply, Request, Value};
 use squall::sim_core;
 
-/// Nodes that tell each other of every request.
+/// Nodes that notify each other of every request.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 pub struct Faulty {
-    /// The mistake.
+    /// The bug to enable.
     mistake: Mistake,
 }
 
-/// A mistake of the nodes.
+/// A deliberate bug in the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Mistake {
-    /// No mistake.
+    /// No bug.
     Sound,
     /// Every restart panics. The message differs from node to node.
     Restart,
@@ -41,7 +41,7 @@ pub enum Mistake {
     StaticAfterRestart,
     /// Only the first restart in the process panics.
     PanicOnce,
-    /// Restarts panic in the process of a hunt, and in no other.
+    /// Restarts panic only in the process that runs the hunt.
     OneProcess,
     /// After a restart, a node sends itself messages for ever.
     Livelock,

@@ -1,6 +1,7 @@
-//! Panics and nondeterminism in a model from another crate, on the command line and in `squall::testing`.
+//! Tests how the command line and `squall::testing` report panics and nondeterminism in an external model.
 //!
-//! The command line needs a program that has the model. This program is one if `SQUALL_OUTSIDE` is set, so it has no test harness.
+//! The command line tests need a binary that includes the model. This binary acts as `squall` when `SQUALL_OUTSIDE` is
+//! set, so it uses no test harness.
 
 mod faulty;
 
@@ -92,7 +93,7 @@ impl Project {
         serde_json::from_str(&self.squall(code, &[arguments, &["--json"]].concat()).0).expect("a document")
     }
 
-    /// The message with which `testing::check` fails.
+    /// Runs `testing::check`, which must fail, and returns its panic message.
     fn test_failure(&self, seeds: u64) -> String {
         let path = self.0.join("faulty.ron").display().to_string();
         failure(|| drop(check::<Faulty>(&path, &[], seeds)))
@@ -109,13 +110,13 @@ fn assert_has(text: &str, parts: &[&str]) {
     parts.iter().for_each(|part| assert!(text.contains(part), "no {part:?} in:\n{text}"));
 }
 
-/// The file and line of the model that have this code.
+/// Returns the `file:line` in `faulty.rs` that contains `code`.
 fn line_of(code: &str) -> String {
     let index = include_str!("faulty.rs").lines().position(|line| line.contains(code)).expect("a line");
     format!("tests/outside/faulty.rs:{}", index + 1)
 }
 
-/// The source lines of a hunt's failures, which must all be panics.
+/// Returns the source locations of a hunt's failures, which must all be panics.
 fn panics(hunt: &Value) -> Vec<String> {
     let failures = hunt["failures"].as_array().expect("a list");
     assert!(failures.iter().all(|failure| failure["check"] == "panic"), "{hunt}");
@@ -146,7 +147,7 @@ fn a_panic_is_a_failure_of_a_hunt_and_its_capsule_works_everywhere() {
     let text = small["capsule"].as_str().expect("a capsule");
     assert_has(&failure(|| check_capsule::<Faulty>(text)), &[&line, "is broken"]);
     check_capsule::<Faulty>(&text.replace("mistake: Restart", "mistake: Sound"));
-    // A scenario that is no capsule works as well.
+    // These commands also accept a plain scenario instead of a capsule.
     for command in ["shrink", "diagnose"] {
         assert_eq!(project.json(0, &[command, "faulty.ron", "--set", RESTART_ALL])["check"], "panic");
     }
@@ -171,7 +172,7 @@ fn panics_are_grouped_by_source_line() {
     let project = Project::new("TwoLines");
     let found = project.json(1, &[&HUNT[..], &["--out", "found"]].concat());
     assert_eq!(panics(&found), [line_of("an even node"), line_of("an odd node")]);
-    // Shrinking stays on its line, although one node alone would panic on the other.
+    // Shrinking must preserve the panic's location, although a single node would panic on the other line.
     for failure in found["failures"].as_array().expect("a list") {
         let small = project.squall(0, &["shrink", failure["file"].as_str().expect("a file")]).0;
         assert_has(&small, &[&format!("panic: {}: ", failure["anomaly"].as_str().expect("a line"))]);
@@ -220,7 +221,7 @@ fn runs_without_a_verdict_are_counted() {
     let project = Project::new("Livelock");
     let found = project.json(0, &HUNT);
     assert!(found["unjudged"]["limit"]["runs"].as_u64().is_some_and(|runs| runs > 0), "{found}");
-    // A hunt in which no run reaches its end has shown nothing.
+    // A hunt in which every run hits a limit has no verdict.
     let cut = ["--by", "seeds", "--set", "run.limits.events=20"];
     assert_has(
         &project.squall(1, &[&HUNT[..], &cut].concat()).0,
@@ -285,7 +286,7 @@ fn a_finding_that_does_not_repeat_is_nondeterminism() {
     assert_has(&project.squall(3, &hunt).1, &[&REPORT[..], &["second run: reply "]].concat());
     assert!(!project.0.join("faulty.capsules").exists(), "a run that does not repeat is no regression test");
     project.squall(3, &[&HUNT[..], &["--shard", "0/1", "--out", "shard"]].concat());
-    // Seed 2 has no restart within the run, so only a finding shows the mistake.
+    // Seed 2 has no restart, so the bug only shows up when a failing run is repeated.
     let seldom = r#"faults=[(when: Every(gap: Exponential(mean: "20s")), target: All, fault: Restart)]"#;
     project.squall(0, &["explore", "faulty.ron", "--set", seldom, "--seeds", "2..3"]);
     assert_has(
@@ -308,7 +309,7 @@ fn a_capsule_from_another_process_must_repeat() {
     let capsule = found["failures"][0]["file"].as_str().expect("a file");
     for command in ["shrink", "diagnose"] {
         assert_has(&project.squall(3, &[command, capsule]).1, &["nondeterminism", "between processes"]);
-        // With another seed, it is simply a run that passes.
+        // With another seed, the run simply passes.
         project.squall(2, &[command, capsule, "--seed", "4711"]);
     }
 }

@@ -1,5 +1,5 @@
-//! The practical limit: a loop of our own over a slab of plain events and a queue, one generator of random numbers,
-//! no network, no order between equal times, no fingerprint.
+//! A bare event loop, used as the practical speed limit. It has a slab of events, a queue and one random number
+//! generator, but no network, tie-breaking or fingerprint.
 
 pub mod queues;
 
@@ -7,13 +7,13 @@ use crate::bare::queues::Queue;
 use crate::random::Random;
 use crate::worker::{Measured, Slices};
 
-/// A node and how often it was called.
+/// A node, which only counts the events it handles.
 #[derive(Clone, Copy, Debug, Default)]
 struct Node {
     called: u64,
 }
 
-/// An event on its way to a node.
+/// An event scheduled for node `to`.
 #[derive(Clone, Copy, Debug)]
 struct Event {
     to: u32,
@@ -80,7 +80,7 @@ impl<Q: Queue> Loop<Q> {
         self.schedule(at, Event { to, hops });
     }
 
-    /// Hands out messages or timers until nothing more is due; answers how many.
+    /// Passes each event due by `until` to `handle`. Returns the number of events handled.
     fn run(&mut self, until: u64, mut handle: impl FnMut(&mut Loop<Q>, Event)) -> u64 {
         let before = self.handled;
         while let Some(event) = self.next(until) {
@@ -91,7 +91,7 @@ impl<Q: Queue> Loop<Q> {
     }
 }
 
-/// Measures H.
+/// Measures workload H (hold: timers that re-arm themselves).
 #[must_use]
 pub fn hold<Q: Queue>(pending: u32, budget_s: f64) -> Measured {
     let mut sim: Loop<Q> = Loop::new(1, pending, 1_000_000_000);
@@ -99,7 +99,7 @@ pub fn hold<Q: Queue>(pending: u32, budget_s: f64) -> Measured {
     Slices::hold(pending).measure(budget_s, |span| sim.run(sim.now + span, |sim, event| sim.arm(event.to)))
 }
 
-/// Measures P.
+/// Measures workload P (ping: nodes forward messages at random).
 #[must_use]
 pub fn ping<Q: Queue>(nodes: u32, budget_s: f64) -> Measured {
     let mut sim: Loop<Q> = Loop::new(1, nodes, 5_500_000);
@@ -114,7 +114,7 @@ fn pass<Q: Queue>(sim: &mut Loop<Q>, event: Event) {
     }
 }
 
-/// Measures S.
+/// Measures workload S (seeds: many short five-node runs).
 #[must_use]
 pub fn seeds<Q: Queue>(budget_s: f64) -> Measured {
     crate::worker::worlds(budget_s, |seed| {

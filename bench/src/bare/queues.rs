@@ -1,19 +1,17 @@
-//! Three event queues for the bare loop, with nothing that a simulator would add.
+//! Three minimal event queues for the bare loop.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// A due time and the slab slot of its event. The order of equal times is that of their slots: a bare loop has no
-/// other.
+/// An event's due time and slab slot. The slot breaks ties between equal times.
 pub type Entry = (u64, u32);
 
-/// What the bare loop asks of a queue.
+/// The priority queue used by the bare event loop.
 pub trait Queue {
-    /// An empty queue, tuned to `pending` entries spread over `span_ns`.
+    /// Creates an empty queue sized for `pending` entries spread over `span_ns`.
     fn tuned(pending: usize, span_ns: u64) -> Self;
-    /// Adds an entry.
     fn push(&mut self, entry: Entry);
-    /// Takes the least entry due at `until` or before.
+    /// Removes and returns the earliest entry, if it is due by `until`.
     fn pop(&mut self, until: u64) -> Option<Entry>;
 }
 
@@ -92,11 +90,12 @@ impl Queue for Radix {
     }
 }
 
-/// A calendar queue (Brown 1988) whose year and days are tuned beforehand to the number pending and their spread.
+/// A calendar queue (Brown 1988). The bucket count and width are fixed in advance from the expected number and spread
+/// of events.
 #[derive(Debug)]
 pub struct Calendar {
     days: Vec<Vec<Entry>>,
-    /// A day is this many bits of nanoseconds long.
+    /// Log2 of the width of a day (a bucket) in nanoseconds.
     shift: u32,
     today: u64,
     len: usize,

@@ -1,4 +1,4 @@
-//! The peers that are libraries of Rust, each driven as its users would.
+//! Workloads for the other simulators that are Rust libraries, each written in that library's usual style.
 
 pub mod nexosim;
 pub mod turmoil;

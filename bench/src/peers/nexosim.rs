@@ -1,5 +1,5 @@
-//! nexosim 1.0, on one thread. H is one model that schedules its own events; in P and S each node is a model behind a
-//! mailbox of its own, and a model of the network keeps messages for their latency and passes them on.
+//! Workloads on nexosim 1.0, single-threaded. In H, one model schedules its own events. In P and S, each node is a
+//! model with its own mailbox, and a network model delays and forwards messages.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ fn advance(simulation: &mut Simulation, span_ns: u64) -> u64 {
     HANDLED.load(Ordering::Relaxed) - before
 }
 
-/// Measures H.
+/// Measures workload H (hold: timers that re-arm themselves).
 #[must_use]
 pub fn hold(pending: u32, budget_s: f64) -> Measured {
     let mailbox = Mailbox::new();
@@ -134,14 +134,14 @@ fn ping_simulation(seed: u64, nodes: u32, hops: u32) -> Simulation {
     simulation
 }
 
-/// Measures P.
+/// Measures workload P (ping: nodes forward messages at random).
 #[must_use]
 pub fn ping(nodes: u32, budget_s: f64) -> Measured {
     let mut simulation = ping_simulation(1, nodes, u32::MAX);
     Slices::ping(nodes).measure(budget_s, |span_ns| advance(&mut simulation, span_ns))
 }
 
-/// Measures S.
+/// Measures workload S (seeds: many short five-node runs).
 #[must_use]
 pub fn seeds(budget_s: f64) -> Measured {
     worlds(budget_s, |seed| {

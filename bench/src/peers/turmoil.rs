@@ -1,5 +1,5 @@
-//! turmoil 0.7: hosts with tasks and UDP sockets, the clock in ticks of one millisecond, which is its default. Its
-//! latencies are exponential within the bounds given.
+//! Workloads on turmoil 0.7, using hosts with tasks and UDP sockets and the default 1 ms tick. Turmoil's latencies are
+//! exponential within the given bounds.
 
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -33,7 +33,7 @@ fn advance(sim: &mut Sim<'_>, handled: &Cell<u64>, span_ns: u64) -> u64 {
     handled.get() - before
 }
 
-/// Measures H: one host with a task a timer.
+/// Measures workload H (timers that re-arm themselves) on one host, with one task per timer.
 #[must_use]
 pub fn hold(pending: u32, budget_s: f64) -> Measured {
     let handled = Rc::new(Cell::new(0));
@@ -62,7 +62,7 @@ fn ping_sim<'a>(seed: u64, nodes: u32, hops: u32, handled: &Rc<Cell<u64>>) -> Si
         sim.client(format!("n{me}"), async move {
             let mut random = Random(seed ^ u64::from(me) << 32);
             let socket = UdpSocket::bind(("0.0.0.0", PORT)).await?;
-            // Every host is there before the first message goes.
+            // Wait until every host exists before sending the first message.
             tokio::time::sleep(Duration::from_millis(1)).await;
             let peers: Vec<SocketAddr> =
                 (0..nodes).map(|node| SocketAddr::new(turmoil::lookup(format!("n{node}")), PORT)).collect();
@@ -82,7 +82,7 @@ fn ping_sim<'a>(seed: u64, nodes: u32, hops: u32, handled: &Rc<Cell<u64>>) -> Si
     sim
 }
 
-/// Measures P.
+/// Measures workload P (ping: nodes forward messages at random).
 #[must_use]
 pub fn ping(nodes: u32, budget_s: f64) -> Measured {
     let handled = Rc::new(Cell::new(0));
@@ -90,7 +90,8 @@ pub fn ping(nodes: u32, budget_s: f64) -> Measured {
     Slices::ping(nodes).measure(budget_s, |span_ns| advance(&mut sim, &handled, span_ns))
 }
 
-/// Measures S. The run ends when the last message has been delivered: the clock would tick on.
+/// Measures workload S (many short runs). Each run stops after the last delivery, because turmoil's clock would tick
+/// forever.
 #[must_use]
 pub fn seeds(budget_s: f64) -> Measured {
     worlds(budget_s, |seed| {

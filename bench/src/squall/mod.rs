@@ -1,4 +1,4 @@
-//! The workloads on Squall, as a user of its engine writes them.
+//! The benchmark workloads on Squall, written against the engine's public API.
 
 pub mod raft;
 
@@ -16,7 +16,7 @@ use sim_core::world::{World, WorldConfig};
 
 use crate::worker::{Measured, Slices};
 
-/// H: a node with one timer, armed anew after an exponential time.
+/// The node of workload H. It re-arms its only timer with an exponential delay.
 #[derive(Debug)]
 pub struct Holder;
 
@@ -39,7 +39,7 @@ impl Node for Holder {
     }
 }
 
-/// P and S: a node that passes on each message it gets to a random other node, while the message has hops left.
+/// The node of workloads P and S. It forwards each message to a random other node until the message runs out of hops.
 #[derive(Debug)]
 pub struct Passer {
     nodes: u32,
@@ -53,12 +53,12 @@ impl Passer {
     }
 }
 
-/// What a [`Passer`] is told.
+/// Configuration of a [`Passer`].
 #[derive(Clone, Copy, Debug)]
 pub struct PasserConfig {
-    /// How many nodes there are.
+    /// Number of nodes.
     pub nodes: u32,
-    /// How often a message is passed on.
+    /// Number of hops that each message makes.
     pub hops: u32,
 }
 
@@ -80,7 +80,8 @@ impl Node for Passer {
     fn on_timer(&mut self, (): (), _: &mut Context<'_, u32, ()>) {}
 }
 
-/// The link of P and S. Loss and duplication are so rare that none is seen, and are drawn for every message.
+/// Returns the link for workloads P and S. Loss and duplication are too rare to occur, but still cost a random draw per
+/// message.
 #[must_use]
 pub fn link() -> LinkConfig {
     let rare = Ratio::new(1e-12).expect("a ratio");
@@ -92,14 +93,14 @@ fn world_of<N: Node>(config: WorldConfig<N::Config>) -> World<N> {
     World::new(config).expect("a sound configuration")
 }
 
-/// The world of H.
+/// Builds workload H with `pending` timers.
 #[must_use]
 pub fn hold_world(pending: u32) -> World<Holder> {
     let link = LinkConfig::with_latency(Distribution::ZERO);
     world_of(WorldConfig::new(1, pending, (), link, Vec::new()))
 }
 
-/// The world of P, and of S with few nodes and hops.
+/// Builds workload P. Workload S uses the same setup with few nodes and hops.
 #[must_use]
 pub fn ping_world(seed: u64, nodes: u32, hops: u32, draws: Draws) -> World<Passer> {
     let mut config = WorldConfig::new(seed, nodes, PasserConfig { nodes, hops }, link(), Vec::new());
@@ -107,38 +108,38 @@ pub fn ping_world(seed: u64, nodes: u32, hops: u32, draws: Draws) -> World<Passe
     world_of(config)
 }
 
-/// From this many nodes on, P draws fates by sender, as the documentation of [`Draws`] advises.
+/// Node count from which workload P uses one random stream per sender, as [`Draws`] recommends.
 const BY_SENDER: u32 = 1_000;
 
-/// Runs on for a stretch of simulated time; answers how many events it held.
+/// Advances simulated time by `span_ns` and returns the number of events handled.
 pub fn advance<N: Node>(world: &mut World<N>, span_ns: u64) -> u64 {
     let before = world.events();
     assert!(world.run(Time(world.now().0 + span_ns), &mut ()).is_continue());
     world.events() - before
 }
 
-/// Measures H.
+/// Measures workload H (hold: timers that re-arm themselves).
 #[must_use]
 pub fn hold(pending: u32, budget_s: f64) -> Measured {
     let mut world = hold_world(pending);
     Slices::hold(pending).measure(budget_s, |span_ns| advance(&mut world, span_ns))
 }
 
-/// Measures P.
+/// Measures workload P (ping: nodes forward messages at random).
 #[must_use]
 pub fn ping(nodes: u32, budget_s: f64) -> Measured {
     let draws = if nodes >= BY_SENDER { Draws::PerSender } else { Draws::PerLink };
     ping_by(nodes, budget_s, draws)
 }
 
-/// Measures P with fates drawn by link or by sender.
+/// Measures workload P with one random stream per link or per sender.
 #[must_use]
 pub fn ping_by(nodes: u32, budget_s: f64, draws: Draws) -> Measured {
     let mut world = ping_world(1, nodes, u32::MAX, draws);
     Slices::ping(nodes).measure(budget_s, |span_ns| advance(&mut world, span_ns))
 }
 
-/// One world of S; answers the number of deliveries.
+/// Performs one run of workload S and returns the number of deliveries.
 #[must_use]
 pub fn seed(seed: u64) -> u64 {
     let mut world = ping_world(seed, 5, 1_000, Draws::PerLink);
@@ -148,13 +149,13 @@ pub fn seed(seed: u64) -> u64 {
     record.network.delivered
 }
 
-/// Measures S on one core.
+/// Measures workload S (many short five-node runs) on one core.
 #[must_use]
 pub fn seeds(budget_s: f64) -> Measured {
     crate::worker::worlds(budget_s, seed)
 }
 
-/// Measures S on all cores.
+/// Measures workload S (many short five-node runs) on all cores.
 #[must_use]
 pub fn seeds_parallel(budget_s: f64) -> Measured {
     use rayon::iter::{IntoParallelIterator, ParallelIterator};
@@ -168,7 +169,7 @@ pub fn seeds_parallel(budget_s: f64) -> Measured {
     Measured::new(done, start.elapsed().as_secs_f64())
 }
 
-/// A world of one delivery a node: little but its start and its end.
+/// Performs a run with one delivery per node, to measure setup and teardown.
 #[must_use]
 pub fn short_seed(seed: u64) -> u64 {
     let mut world = ping_world(seed, 5, 1, Draws::PerLink);

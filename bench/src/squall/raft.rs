@@ -1,5 +1,6 @@
-//! R: the library's `raft/healthy`, as `squall explore` runs it: five servers with disks, heartbeats every 50 ms, 1,000
-//! operations a second, the invariants watched at every step, the history judged for linearizability, the metrics computed.
+//! Workload R: the library scenario `raft/healthy`, run as `squall explore` runs it. It has five servers with disks, 50
+//! ms heartbeats and 1,000 operations per second. It includes invariant checks at every step, the linearizability check
+//! and metrics.
 
 use std::time::Instant;
 
@@ -8,11 +9,11 @@ use scenarios::run::{RunOptions, run};
 
 use crate::worker::{Measured, cpu_s};
 
-/// The scenario with so many keys: 100 and 10 clients as the library has it, or else 50 clients, which ask as often
-/// together.
+/// Loads `raft/healthy` with `keys` keys. With 100 keys it keeps the library's 10 clients; otherwise 50 clients share
+/// the same total rate.
 ///
 /// # Errors
-/// What the library says is wrong.
+/// Fails if the scenario is invalid.
 pub fn scenario(keys: u32) -> Result<Loaded, String> {
     let more = [
         format!("clients[0].mix.keys={keys}"),
@@ -23,7 +24,7 @@ pub fn scenario(keys: u32) -> Result<Loaded, String> {
     scenarios::load("raft/healthy", overrides).map_err(|error| error.to_string())
 }
 
-/// One run, all checks included; answers how many seconds it simulated.
+/// Performs one run with all checks. Returns the simulated seconds and the number of events.
 ///
 /// # Panics
 /// If a check does not pass.
@@ -34,13 +35,13 @@ pub fn simulate(loaded: &Loaded, seed: u64) -> (f64, u64) {
     (outcome.record.ended.0 as f64 / 1e9, outcome.record.events)
 }
 
-/// Measures R: simulated seconds.
+/// Measures workload R (Raft) in simulated seconds.
 ///
 /// # Errors
-/// What [`scenario`] says.
+/// Fails if [`scenario`] fails.
 pub fn measure(keys: u32, budget_s: f64) -> Result<Measured, String> {
     let loaded = scenario(keys)?;
-    // As `explore` does.
+    // Tune the allocator as `squall explore` does.
     scenarios::memory::keep_freed();
     let _ = simulate(&loaded, u64::MAX);
     let (start, mut simulated_s, mut seed) = (Instant::now(), 0.0, 1);

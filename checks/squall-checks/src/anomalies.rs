@@ -1,6 +1,6 @@
-//! What the names of violations mean.
+//! Descriptions of the anomalies that checks report.
 
-/// Each name that a verdict gives a violation, with its meaning. Names of cycles may end in `-process` or `-realtime`.
+/// Each anomaly name with its description. The names of cycles may also end in `-process` or `-realtime`.
 const ANOMALIES: &[(&str, &str)] = &[
     ("stale read", "a read returned a value that had been replaced before the read began"),
     ("phantom value", "a value was read that nobody had written"),
@@ -40,23 +40,23 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("monotonic writes violation", "writes of one client were seen in another order than they were made"),
     ("writes follow reads violation", "a write was seen without what its client had read before it"),
     ("negative balance", "an account fell below zero, which was not allowed"),
-    ("partial effect", "an operation took effect in some of its places only"),
+    ("partial effect", "an operation took effect on only some of its targets"),
     ("lost effect", "an acknowledged operation took effect nowhere"),
     ("late effect", "an acknowledged record missed its deadline and still waits for a consumer"),
     ("repeated effect", "an operation took effect more than once"),
-    ("reordered effects", "operations took effect in another order than asked"),
+    ("reordered effects", "operations took effect in a different order than requested"),
     ("phantom effect", "something took effect that nobody had asked for"),
     ("thin-air read", "a value was read that nobody had written"),
     ("aborted read", "a value was read whose transaction had aborted"),
     ("future-read", "a transaction read what a later step of its own wrote"),
     ("internal", "a transaction did not see its own earlier steps"),
     ("garbage-read", "a value was read that nobody had written"),
-    ("incompatible-order", "two reads saw the elements of a list in orders that exclude each other"),
-    ("cyclic-versions", "the versions of a key can be put in no order"),
+    ("incompatible-order", "two reads saw the elements of a list in incompatible orders"),
+    ("cyclic-versions", "the versions of a key have no consistent order"),
     ("lost-update", "two transactions read one version of a key, and both replaced it"),
     ("write skew", "two transactions each read what the other changed, and neither saw the other's change"),
     ("long fork", "two transactions saw two independent writes in opposite orders"),
-    ("missing balance", "a read of all accounts lacks one"),
+    ("missing balance", "a read of all accounts omitted an account"),
     ("unavailable", "fewer operations succeeded over the whole run than the check requires"),
     ("not live", "after the faults had ended, fewer operations succeeded than the check requires"),
     ("no recovery", "operations did not succeed again after the faults had ended"),
@@ -64,8 +64,8 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("slow", "operations took longer than the check allows"),
     ("unsteady", "answers became slower as the run went on, as under overload"),
     ("objective missed", "fewer operations were answered in time than the objective demands"),
-    ("out of bounds", "a figure of the run lies outside the bounds of its check"),
-    ("never reached", "the run never did what the check waits for"),
+    ("out of bounds", "a measured value lies outside the bounds of its check"),
+    ("never reached", "an event that the check requires never occurred"),
     ("wrong echo", "a reply did not contain the payload of its request"),
     ("duplicate ID", "two operations received the same ID"),
     ("wrong final count", "a final read of a counter returned no possible sum of the additions"),
@@ -93,7 +93,7 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("empty-transaction-graph", "no transaction depends on another, so the history proves nothing"),
 ];
 
-/// What the name of a violation means.
+/// Returns the description of an anomaly, or `None` for an unknown name.
 #[must_use]
 pub fn about(name: &str) -> Option<String> {
     let find = |name: &str| ANOMALIES.iter().find(|(own, _)| *own == name).map(|(_, about)| *about);

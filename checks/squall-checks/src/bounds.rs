@@ -1,4 +1,4 @@
-//! Properties that are bounds on figures: objectives with error budgets, shares in a part of the run, metrics, marks.
+//! Checks that compare a number with bounds: service-level objectives, success rates, metrics and mark counts.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -21,7 +21,7 @@ fn within(what: &str, found: f64, (least, most): (f64, f64)) -> Judged {
     if (least..=most).contains(&found) { (Verdict::Pass, line) } else { fail("out of bounds", line) }
 }
 
-/// Of the operations asked from one time until another, the share that ended ok lies between two bounds.
+/// Checks that the success rate of operations invoked between `from` and `until` is within `bounds`.
 #[must_use]
 pub fn share(record: &Record, from: Span, until: Span, bounds: (f64, f64)) -> Judged {
     let range = Time::ZERO + from..Time::ZERO + until;
@@ -32,7 +32,7 @@ pub fn share(record: &Record, from: Span, until: Span, bounds: (f64, f64)) -> Ju
     }
 }
 
-/// A metric lies between two bounds.
+/// Checks that a metric is within `bounds`.
 #[must_use]
 pub fn metric(metrics: &Metrics, name: &str, bounds: (f64, f64)) -> Judged {
     match metrics.get(name) {
@@ -41,7 +41,8 @@ pub fn metric(metrics: &Metrics, name: &str, bounds: (f64, f64)) -> Judged {
     }
 }
 
-/// A metric of a run lies between two bounds. The verdict on an outage is unknown if the limit lies within its resolution.
+/// Checks that a run's metric is within `bounds`. For an outage metric, the verdict is unknown if requests are too
+/// sparse to decide.
 #[must_use]
 pub fn metric_of_run(
     record: &Record,
@@ -70,7 +71,7 @@ pub fn metric_of_run(
     }
 }
 
-/// A mark was made between so and so often.
+/// Checks that the number of occurrences of a mark is within the given bounds.
 #[must_use]
 pub fn count(record: &Record, mark: &str, (least, most): (u64, u64)) -> Judged {
     let found = record.marks.get(mark).copied().unwrap_or(0);
@@ -81,53 +82,53 @@ pub fn count(record: &Record, mark: &str, (least, most): (u64, u64)) -> Judged {
     if (least..=most).contains(&found) { (Verdict::Pass, line) } else { fail("out of bounds", line) }
 }
 
-/// Whether nothing happened in a run of which a mark could tell: no operation succeeded, or there were none and no mark was made.
+/// Returns whether the run did no work: no operation succeeded, or there were neither operations nor marks.
 fn is_idle(record: &Record) -> bool {
     let entries = &record.history.entries;
     if entries.is_empty() { record.marks.is_empty() } else { !entries.iter().any(Entry::is_ok) }
 }
 
-/// What an objective asks.
+/// A service-level objective (SLO).
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Goal {
-    /// Of all operations, the share that is to end ok.
+    /// The required fraction of operations that succeed in time.
     pub share: f64,
-    /// Within this time.
+    /// The latency limit of a successful operation.
     pub within: Span,
-    /// And with a full answer: a lesser one, as a fallback gives, counts as none.
+    /// Whether a degraded reply, such as a fallback, counts as a failure.
     pub full: bool,
 }
 
-/// How an objective stands after a run.
+/// The state of an objective's error budget after a run.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Budget {
-    /// Which part of the error budget is spent; above 1 the objective is missed.
+    /// Fraction of the error budget spent. Above 1, the objective is missed.
     pub spent: f64,
-    /// The highest burn rate in any sixtieth of the run: 1 spends the budget exactly in the time it is for.
+    /// The highest burn rate in any sixtieth of the run. A rate of 1 spends the budget exactly over its period.
     pub burn_max: f64,
-    /// When that began.
+    /// Start of the window with the highest burn rate.
     pub burn_at: Time,
 }
 
-/// One stretch of a run under an objective.
+/// One time window of a run, with its burn rate for an objective.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Stretch {
-    /// When it begins.
+    /// Start of the window.
     pub from: Time,
-    /// Operations asked in it.
+    /// Number of operations invoked in the window.
     pub operations: f64,
-    /// Of them, those that failed or were late.
+    /// Number of the window's operations that missed the objective.
     pub missed: f64,
-    /// How many times faster than allowed the budget burns: 1 spends it exactly in the time it is for.
+    /// The burn rate. A rate of 1 spends the error budget exactly over its period.
     pub burn: f64,
 }
 
-/// The share of operations that may miss an objective.
+/// Returns the fraction of operations that may miss the objective.
 pub(crate) fn allowed(share: f64) -> f64 {
     (1.0 - share).max(1e-9)
 }
 
-/// The run in sixty stretches, each with its burn rate.
+/// Splits the run into 60 windows and returns the burn rate of each.
 #[must_use]
 pub fn stretches(record: &Record, goal: &Goal) -> Vec<Stretch> {
     let width = record.ended.0 / 60 + 1;
@@ -144,7 +145,7 @@ pub fn stretches(record: &Record, goal: &Goal) -> Vec<Stretch> {
     list
 }
 
-/// The operations by which an objective is judged: all but those in flight that could still meet it.
+/// Returns the operations that count for an objective: all except those still in flight that could yet meet it.
 pub(crate) fn judged<'r>(
     record: &'r Record,
     goal: &Goal,
@@ -155,12 +156,13 @@ pub(crate) fn judged<'r>(
     record.history.entries.iter().filter(move |entry| !is_open(entry))
 }
 
-/// Whether an operation counts against an objective: it did not end ok, or too late, or with too little.
+/// Returns whether an operation misses the objective: it failed, was too slow, or was degraded when a full reply is
+/// required.
 pub(crate) fn misses(entry: &Entry, goal: &Goal) -> bool {
     !entry.is_ok() || entry.completed.since(entry.invoked) > goal.within || (goal.full && entry.is_lesser())
 }
 
-/// An objective's error budget. `None` if nobody asked anything.
+/// Returns the state of an objective's error budget, or `None` if there were no operations.
 #[must_use]
 pub fn budget(record: &Record, goal: &Goal) -> Option<Budget> {
     let list = stretches(record, goal);
@@ -175,7 +177,8 @@ pub fn budget(record: &Record, goal: &Goal) -> Option<Budget> {
     })
 }
 
-/// The budget of a period, of which the run is a part; without one, of the run.
+/// Returns the state of the error budget for a `period` that contains the run. Without a period, the budget covers just
+/// the run.
 #[must_use]
 pub fn budget_over(record: &Record, goal: &Goal, period: Option<Span>) -> Option<Budget> {
     let own = budget(record, goal)?;
@@ -183,8 +186,8 @@ pub fn budget_over(record: &Record, goal: &Goal, period: Option<Span>) -> Option
     Some(Budget { spent: own.spent * period.map_or(1.0, part), ..own })
 }
 
-/// What each whole period of a run has spent of its own budget, with the start of the period. Periods in which nobody asked
-/// anything are left out, and so is the rest of the run behind the last one.
+/// Returns the start time and the fraction of budget spent for each whole period of a run. Omits periods without
+/// operations and the final partial period.
 #[must_use]
 pub fn periods(record: &Record, goal: &Goal, period: Span) -> Vec<(Time, f64)> {
     let count = record.ended.0 / period.0.max(1);
@@ -202,7 +205,7 @@ pub fn periods(record: &Record, goal: &Goal, period: Span) -> Vec<(Time, f64)> {
     (0..).zip(all).filter_map(spent).collect_vec()
 }
 
-/// A period as people state it: `30 days`.
+/// Formats a period in days if it is a whole number of days, such as `30 days`.
 #[must_use]
 pub fn in_days(period: Span) -> String {
     const DAY: u64 = 86_400_000_000_000;
@@ -213,19 +216,19 @@ pub fn in_days(period: Span) -> String {
     }
 }
 
-/// The objective is met.
+/// Checks that the run meets the objective.
 #[must_use]
 pub fn objective(record: &Record, goal: &Goal) -> Judged {
     objective_over(record, goal, None)
 }
 
-/// The run does not spend the whole budget of a period.
+/// Checks that the run does not overspend the error budget of `period`.
 #[must_use]
 pub fn objective_over(record: &Record, goal: &Goal, period: Option<Span>) -> Judged {
     let Some(budget) = budget_over(record, goal, period) else {
         return unknown("nothing to check: no operations");
     };
-    // A run of several periods has a budget for each.
+    // A run that spans several periods has a separate budget for each.
     if let Some(period) = period.filter(|period| record.ended.0 >= 2 * period.0) {
         let all = periods(record, goal, period);
         let worst = all.iter().copied().max_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or_default();
@@ -251,7 +254,7 @@ pub fn objective_over(record: &Record, goal: &Goal, period: Option<Span>) -> Jud
     if budget.spent <= 1.0 { (Verdict::Pass, line) } else { fail("objective missed", line) }
 }
 
-/// What is to be said of lesser answers, which are easily taken for success.
+/// Returns a note on degraded replies, which are easily mistaken for successes. Empty if there were none.
 fn lesser(record: &Record, goal: &Goal) -> String {
     let lesser = record.history.entries.iter().filter(|entry| entry.is_lesser()).count();
     match lesser {
@@ -281,7 +284,7 @@ mod tests {
     fn record() -> Record {
         let mut record = Record { ended: Time(59_999), ..Record::default() };
         for i in 0..600_u64 {
-            // Ten an instant of 1,000; in the tenth one, half are slow, one fails.
+            // Ten operations per window of 1,000 ns. In window 10, five are slow and one fails.
             let invoked = Time(i * 100);
             let slow = (100..105).contains(&i);
             let outcome = if i == 106 {

@@ -1,8 +1,8 @@
-//! What spent an error budget: each operation that missed its objective, by the fault or the planned work that it met, and by
-//! what its client was told.
+//! Attributes each operation that missed an objective to a fault or to planned work, and classifies why it missed.
 //!
-//! An operation belongs to what began last of all that lasted during it. A fault also answers for the operations after its end,
-//! until a second is as good as it was before all of them, or until nine of ten are well.
+//! An operation is attributed to the overlapping event that began last. An event's effect lasts beyond its end, until
+//! the first healthy second. A second is healthy if its miss rate is below 10%, or below 1.5 times the rate before the
+//! first event.
 
 use sim_core::history::{Entry, Outcome, Reason};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -14,44 +14,44 @@ use crate::bounds::{Budget, Goal, budget_over, judged, misses};
 use crate::metrics::leaderless;
 use crate::services::{edges, service_of, told};
 
-/// Planned work that may cost operations, such as the replacement of an instance.
+/// Planned work that may cause failed operations, such as the replacement of an instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Planned {
-    /// Its name, which its parts share: `deployment of web`.
+    /// The name, such as `deployment of web`. Entries with the same name are reported together.
     pub name: String,
-    /// When it begins.
+    /// Start of the work.
     pub from: Time,
-    /// When it ends.
+    /// End of the work.
     pub until: Time,
 }
 
-/// Why an operation missed its objective.
+/// The reason that an operation missed its objective.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Why {
-    /// It succeeded too late.
+    /// The operation succeeded too late.
     Slow,
-    /// It got a degraded reply.
+    /// The operation got a degraded reply.
     Degraded,
     /// There was no leader or primary.
     NoLeader,
-    /// A breaker was open on this edge.
+    /// A circuit breaker was open on this edge.
     BreakerOpen(String),
     /// This service shed load.
     Shed(String),
     /// No reply came in time.
     Timeout,
-    /// A node rejected it.
+    /// A node rejected the operation.
     Rejected,
-    /// Nobody was there to ask.
+    /// No node could be reached.
     Unreachable,
-    /// The system aborted it.
+    /// The system aborted the operation.
     Aborted,
-    /// The run ended first, or nobody knows.
+    /// The run ended first, or the outcome has no stated reason.
     Unknown,
 }
 
 impl Why {
-    /// The reason in a few words.
+    /// Returns a short description of the reason.
     #[must_use]
     pub fn words(&self) -> String {
         match self {
@@ -69,47 +69,47 @@ impl Why {
     }
 }
 
-/// What spent a part of the budget.
+/// A fault or planned work, with the part of the error budget that it spent.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cause {
-    /// The fault with its targets, or the planned work; `None` for operations that met neither.
+    /// The fault with its targets, or the planned work; `None` for operations that overlapped neither.
     pub name: Option<String>,
-    /// When the first of them began that cost something.
+    /// Start of the first occurrence that caused a miss.
     pub from: Time,
-    /// How many of them cost something.
+    /// Number of occurrences that caused a miss.
     pub times: usize,
-    /// The operations that missed the objective.
+    /// Number of operations that missed the objective.
     pub missed: u64,
-    /// The part of the budget that they spent.
+    /// Fraction of the error budget that those misses spent.
     pub spent: f64,
-    /// Why they missed it, the most frequent first.
+    /// The reasons for the misses with their counts, most frequent first.
     pub why: Vec<(Why, u64)>,
 }
 
-/// An objective's budget with what spent it.
+/// An objective's error budget, broken down by cause.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Account {
-    /// The whole budget.
+    /// The totals over all causes.
     pub budget: Budget,
-    /// The causes, the greatest first.
+    /// The causes, ordered by descending number of misses.
     pub causes: Vec<Cause>,
 }
 
-/// What an operation can meet.
+/// One occurrence of a fault or of planned work, extended until the system recovered.
 struct Event {
-    /// Which events are told as one: the line of a fault plan, or a name.
+    /// Index of the cause to report the event under: one per fault in the plan, or per name of planned work.
     group: usize,
     from: Time,
     until: Time,
 }
 
-/// The parts of an account. `None` if nobody asked anything.
+/// Breaks down the spent error budget by cause. Returns `None` if there were no operations.
 #[must_use]
 pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Planned]) -> Option<Account> {
     let budget = budget_over(record, goal, period)?;
     let missed: Vec<&Entry> = judged(record, goal).filter(|entry| misses(entry, goal)).collect_vec();
     let (events, names) = events(record, goal, planned);
-    // How far those reach that begin no later: behind that, nothing need be looked at.
+    // Running maximum of the events' end times, which lets the backward search stop early.
     let reach: Vec<Time> = events
         .iter()
         .scan(Time::ZERO, |reach, event| {
@@ -151,7 +151,7 @@ pub fn account(record: &Record, goal: &Goal, period: Option<Span>, planned: &[Pl
     Some(Account { budget, causes })
 }
 
-/// Faults and planned work by their beginning, and the names of their groups.
+/// Returns the faults and planned work sorted by start time, and the names of their groups.
 fn events(record: &Record, goal: &Goal, planned: &[Planned]) -> (Vec<Event>, Vec<String>) {
     let faults = record.effective_faults().map(|fault| fault.at);
     let first = faults.chain(planned.iter().map(|own| own.from)).min().unwrap_or(record.ended);
@@ -180,10 +180,10 @@ fn events(record: &Record, goal: &Goal, planned: &[Planned]) -> (Vec<Event>, Vec
     (events, names)
 }
 
-/// The most targets that are named.
+/// Maximum number of targets listed in the name of a cause.
 const NAMED: usize = 3;
 
-/// A line of the fault plan by its fault, with the targets if it always struck the same.
+/// Returns the name of a fault in the plan, with its targets if all injections had the same ones.
 fn name(record: &Record, line: usize) -> String {
     let mut own = record.effective_faults().filter(|fault| fault.line == line);
     let Some(first) = own.next() else { return String::new() };
@@ -192,21 +192,21 @@ fn name(record: &Record, line: usize) -> String {
     if is_one { format!("{} of {}", first.fault, targets.join(", ")) } else { first.fault.clone() }
 }
 
-/// Seconds in which operations met the objective as usual.
+/// An index of healthy time windows, in which the miss rate was at its normal level.
 struct Wells {
     width: u64,
-    /// For each second, when the first good one begins from it on.
+    /// For each window, the start of the first healthy window at or after it.
     next: Vec<Time>,
 }
 
-/// At most this many stretches: of a long run, each is longer than a second.
+/// Maximum number of windows. In a long run, each window is longer than a second.
 const STRETCHES_MAX: u64 = 100_000;
 
-/// The share of operations that may miss the objective in a good second, and how much more than usual.
+/// Thresholds of a healthy window: (absolute miss rate, multiple of the baseline miss rate). The larger applies.
 const GOOD: (f64, f64) = (0.1, 1.5);
 
 impl Wells {
-    /// What is usual shows before the first event.
+    /// Finds the healthy windows. The baseline miss rate comes from the operations before `first`.
     fn of(record: &Record, goal: &Goal, first: Time) -> Wells {
         let width = Span::secs(1).0.max(record.ended.0 / STRETCHES_MAX);
         let mut counts = vec![(0_u64, 0_u64); (record.ended.0 / width + 1) as usize];
@@ -231,16 +231,16 @@ impl Wells {
         Wells { width, next }
     }
 
-    /// Until when something matters that ends at an instant.
+    /// Returns the time at which the system was healthy again after an event that ended at `end`.
     fn after(&self, end: Time) -> Time {
         self.next.get((end.0 / self.width) as usize).copied().unwrap_or(end).max(end)
     }
 }
 
-/// What the nodes told while operations failed.
+/// Evidence for classifying misses: leaderless intervals, open breakers and load shedding.
 struct Reasons {
     leaderless: Vec<(Time, Time)>,
-    /// Ends of windows in which a breaker was open, or a service shed load.
+    /// End times of the metric windows in which a breaker was open or a service shed load.
     windows: Vec<(Time, Why)>,
     window: Span,
 }
@@ -281,7 +281,7 @@ impl Reasons {
         }
     }
 
-    /// Who refused calls in the window of an instant.
+    /// Returns the open breaker or shedding service in the metric window that contains `at`, if any.
     fn refused(&self, at: Time) -> Option<Why> {
         let next = self.windows.partition_point(|(end, _)| *end < at);
         self.windows.get(next).filter(|(end, _)| end.since(at) <= self.window).map(|(_, why)| why.clone())
@@ -304,7 +304,8 @@ mod tests {
 
     const GOAL: Goal = Goal { share: 0.9, within: Span::ms(100), full: false };
 
-    /// A hundred seconds with ten operations each; `end` says how one ends that begins so many milliseconds after the start.
+    /// Builds a 100 s record with ten operations per second. `end` maps an operation's start time in milliseconds to
+    /// its outcome.
     fn record(faults: &[(u64, u64)], end: impl Fn(u64) -> Outcome) -> Record {
         let mut record = Record { ended: at(100_000), ..Record::default() };
         record.nodes = vec![NodeInfo { name: "db0".into(), place: String::new() }];
@@ -379,7 +380,7 @@ mod tests {
         record.statuses = [(0, "leader"), (39_000, "follower"), (41_000, "leader")]
             .map(|(ms, role)| StatusChange { at: at(ms), node: Peer::node(0), role: role.into(), epoch: 1 })
             .to_vec();
-        // One is late.
+        // Make one operation slow.
         record.history.entries[500].completed = at(50_500);
         let found = account(&record, &GOAL, None, &[]).expect("operations");
         let mut why: Vec<String> = found.causes[0].why.iter().map(|(why, _)| why.words()).collect();

@@ -1,8 +1,8 @@
-//! Traces put together: the tree of a request's parts, and the path through it that decided how long it took.
+//! Critical-path analysis of request traces.
 //!
-//! The critical path is walked backwards from a part's end: the child that ended last is on it, then the child that
-//! had ended last before that one began, and so on (of two that end at one instant, the one that ended well: the other was
-//! given up because of it); what no child covers is the part's own time.
+//! The path is found backwards from a span's end. It takes the child that ended last, then the last child that ended
+//! before that child began, and so on. On a tie, the successful child wins, because its success cancelled the other.
+//! Time that no child covers is the span's self time.
 
 use std::collections::BTreeMap;
 
@@ -13,24 +13,24 @@ use sim_core::time::{Span, Time};
 
 use crate::metrics::about::{About, Metrics};
 
-/// What is measured here.
+/// Descriptors of the metrics that this module computes.
 pub(crate) const METRICS: &[About] = &[About::open(
     "critical_<part>_share",
     "share of traced request time that a part of the critical path takes by itself",
 )];
 
-/// One piece of a critical path: this part of the trace took this long by itself.
+/// One span on a critical path, with its self time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Piece {
-    /// The part's name.
+    /// The span's name.
     pub name: String,
-    /// Its number in the trace.
+    /// The span's id within the trace.
     pub span: u64,
-    /// How long, nothing below it counted.
+    /// The span's time on the critical path, excluding its children.
     pub own: Span,
 }
 
-/// The parts of every trace that has come back to its root, by trace.
+/// Returns the spans of every trace whose root span has finished, by trace id.
 #[must_use]
 pub fn traces(record: &Record) -> BTreeMap<u64, Vec<&TraceSpan>> {
     let mut traces: BTreeMap<u64, Vec<&TraceSpan>> = BTreeMap::new();
@@ -41,7 +41,7 @@ pub fn traces(record: &Record) -> BTreeMap<u64, Vec<&TraceSpan>> {
     traces
 }
 
-/// The critical path of one trace, from its end to its beginning.
+/// Returns the critical path of one trace, from its end to its beginning.
 #[must_use]
 pub fn path(spans: &[&TraceSpan]) -> Vec<Piece> {
     let mut children: BTreeMap<u64, Vec<&TraceSpan>> = BTreeMap::new();
@@ -57,7 +57,7 @@ pub fn path(spans: &[&TraceSpan]) -> Vec<Piece> {
     pieces
 }
 
-/// The part of a span's path before `until`.
+/// Appends the critical path through `span`, walking backwards from `until`.
 fn walk(
     span: &TraceSpan,
     until: Time,
@@ -66,7 +66,7 @@ fn walk(
     depth: usize,
 ) {
     let (mut at, mut own) = (until, Span::ZERO);
-    // A graph may call in circles; a trace is a tree, but a damaged one must not hang.
+    // Limit the depth, so that a malformed trace with a cycle cannot recurse forever.
     let below = if depth < 200 { children.get(&span.span).map_or(&[][..], Vec::as_slice) } else { &[] };
     for child in below {
         if child.end > at || child.begin < span.begin || child.span == span.span {
@@ -80,7 +80,7 @@ fn walk(
     pieces.push(Piece { name: span.name.clone(), span: span.span, own });
 }
 
-/// Which share of all traced time each name has on the critical paths.
+/// Computes each span name's share of the total time on critical paths.
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     let mut shares: IndexMap<String, f64> = IndexMap::new();
     let mut whole = 0.0;
@@ -137,7 +137,7 @@ mod tests {
 
     #[test]
     fn a_copy_that_lost_is_not_on_it() {
-        // The first copy would have ended later; it was given up when the second answered.
+        // The first attempt would have ended later, but was cancelled when the second replied.
         let spans = [span(1, 0, 0, 50), span(2, 1, 0, 50), span(3, 1, 20, 49), span(4, 2, 5, 80)];
         check(&spans, &[(2, 50), (1, 0)]);
     }

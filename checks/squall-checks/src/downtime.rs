@@ -1,9 +1,9 @@
-//! The longest outage that clients saw, with bounds that hold at any request rate.
+//! Measures the longest outage that clients saw, with bounds that are valid at any request rate.
 //!
-//! Operations sample the service. An outage lies in a gap between two successes: it begins when the first operation of the gap
-//! is invoked, and ends with the next success. Idle time after a failure belongs to it, and idle time after a success does not.
-//! If a fault began in that idle time and clients then noticed it, the outage begins with the fault. The wait for the first
-//! success of a run is start-up, unless a fault came first or nothing ever succeeded.
+//! Operations only sample the service. An outage lies in a gap between two successes: it begins with the gap's first
+//! invocation and ends with the next success. Idle time after a failure counts as outage; idle time after a success
+//! does not. If a fault began in that idle time and clients then noticed it, the outage begins with the fault. The wait
+//! for a run's first success counts as start-up, unless a fault came first or nothing ever succeeded.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -15,50 +15,51 @@ use sim_core::value::Call;
 
 use crate::in_flight::{InFlight, is_open};
 
-/// A silence of this many mean intervals between invocations is a pause of the workload. Poisson arrivals have one in 10⁹.
+/// A silence of this many mean inter-arrival times counts as a pause in the workload. Poisson arrivals produce such a
+/// gap once in 10⁹.
 const PAUSE_INTERVALS: u64 = 21;
 
-/// The longest outage of some operations.
+/// The longest outage seen by a set of operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Downtime {
-    /// Its length.
+    /// The estimated length of the outage.
     pub length: Span,
-    /// The success that ended it; `None` if it lasted as long as clients asked.
+    /// Time of the success that ended the outage; `None` if no later operation succeeded.
     pub recovered: Option<Time>,
-    /// The longest outage that operations prove.
+    /// Lower bound: the longest outage that the operations prove.
     pub min: Span,
-    /// The longest outage that operations cannot rule out.
+    /// Upper bound: the longest outage that the operations cannot rule out.
     pub max: Span,
 }
 
 impl Downtime {
-    /// The longest outage of all operations of a run.
+    /// Returns the longest outage across all operations of a run.
     #[must_use]
     pub fn of(record: &Record) -> Option<Downtime> {
         Timeline::new(record, record.ended, InFlight::of(record)).of_all()
     }
 
-    /// The largest possible error of `length`.
+    /// Returns the largest possible error of `length`.
     #[must_use]
     pub fn resolution(&self) -> Span {
         Span(self.max.0.saturating_sub(self.length.0).max(self.length.0.saturating_sub(self.min.0)))
     }
 
-    /// The longer of two outages, with bounds that cover both.
+    /// Returns the longer of two outages, with the larger of each bound.
     fn longer(self, other: Downtime) -> Downtime {
         let longer = if other.length > self.length { other } else { self };
         Downtime { min: self.min.max(other.min), max: self.max.max(other.max), ..longer }
     }
 }
 
-/// A run, with what the search for outages needs to know of it.
+/// A run's record with the fault timeline needed to find outages.
 pub(crate) struct Timeline<'r> {
     record: &'r Record,
-    /// The instant at which clients stop asking. Later waiting is no outage.
+    /// The time at which clients stop sending requests. Later waiting does not count as an outage.
     end: Time,
     in_flight: InFlight,
-    /// The start of each effective fault, in order, with the latest end of any fault so far.
+    /// The start of each effective fault, in order, with the running maximum of the faults' end times.
     faults: Vec<(Time, Time)>,
 }
 
@@ -73,12 +74,12 @@ impl<'r> Timeline<'r> {
         Timeline { record, end: stop_at.min(record.ended), in_flight, faults }
     }
 
-    /// The longest outage of all operations together.
+    /// Returns the longest outage across all operations.
     pub(crate) fn of_all(&self) -> Option<Downtime> {
         self.longest(1, |_| Some(0)).map(Sweep::finish).next()
     }
 
-    /// The longest outage of one client's reads, or of its updates.
+    /// Returns the longest outage of any single client, with its reads and updates counted separately.
     pub(crate) fn of_a_client(&self) -> Option<Downtime> {
         let clients = self.record.clients.len();
         let class = |entry: &Entry| {
@@ -88,7 +89,8 @@ impl<'r> Timeline<'r> {
         self.longest(2 * clients, class).map(Sweep::finish).reduce(Downtime::longer)
     }
 
-    /// The longest outage of writes. Each method of a service counts by itself, because each may need another database.
+    /// Returns the longest outage of writes. Each service method counts separately, because each may use a different
+    /// database.
     pub(crate) fn of_writes(&self) -> Option<Downtime> {
         let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
         let class = |entry: &Entry| match entry.operation.call {
@@ -102,7 +104,7 @@ impl<'r> Timeline<'r> {
         sweeps.map(Sweep::finish).reduce(Downtime::longer)
     }
 
-    /// Sweeps each class of operations that the run has.
+    /// Runs one sweep for each class of operations that occurs in the run.
     fn longest(
         &self,
         classes: usize,
@@ -119,13 +121,13 @@ impl<'r> Timeline<'r> {
         sweeps.into_iter().filter(|sweep| sweep.invocations > 0)
     }
 
-    /// The start of the first fault in this interval.
+    /// Returns the start of the first fault that begins in the interval.
     fn first_fault(&self, from: Time, until: Time) -> Option<Time> {
         let next = self.faults.partition_point(|(at, _)| *at < from);
         self.faults.get(next).map(|(at, _)| *at).filter(|at| *at <= until)
     }
 
-    /// Whether a fault was in force at any time of this interval.
+    /// Returns whether a fault was active at any time in the interval.
     fn is_faulty(&self, from: Time, until: Time) -> bool {
         let begun = self.faults.partition_point(|(at, _)| *at <= until);
         self.faults[..begun].last().is_some_and(|(_, reach)| *reach >= from)
@@ -143,21 +145,21 @@ struct Success {
 /// The operations invoked since the latest success.
 #[derive(Clone, Copy, Default)]
 struct Gap {
-    /// The latest success; `None` before the first.
+    /// Time of the latest success; `None` before the first.
     since: Option<Time>,
     first: Option<Time>,
-    /// The last two invocations, the latest first.
+    /// Times of the last two invocations, latest first.
     last: [Option<Time>; 2],
-    /// The latest instant at which one of them is known to have waited in vain.
+    /// Invocation time of the gap's latest operation that is known not to have succeeded.
     failed: Option<Time>,
-    /// Whether one of them was still open at the end of the run.
+    /// Whether an operation of the gap was still pending at the end of the run.
     is_open: bool,
 }
 
-/// One pass over operations in the order of their invocation.
+/// A scan over operations in invocation order that tracks the longest outage.
 struct Sweep<'t> {
     timeline: &'t Timeline<'t>,
-    /// Successes that lie ahead, the earliest first.
+    /// Successful operations whose completion the scan has not reached, earliest first.
     ahead: BinaryHeap<Reverse<Success>>,
     gap: Gap,
     start: Time,
@@ -195,13 +197,13 @@ impl<'t> Sweep<'t> {
         }
     }
 
-    /// Closes a gap at each success up to this instant.
+    /// Closes a gap at each success up to `until`.
     fn advance(&mut self, until: Time) {
         while let Some(&Reverse(success)) = self.ahead.peek().filter(|next| next.0.completed <= until) {
             self.ahead.pop();
             let end = success.completed.min(self.timeline.end);
             let gap = std::mem::replace(&mut self.gap, Gap { since: Some(end), ..Gap::default() });
-            // No outage is longer than its gap, so most gaps need no closer look.
+            // An outage cannot be longer than its gap, so most gaps can be skipped.
             if gap.since.is_none_or(|since| end.since(since) > self.longest.min) {
                 self.close(&gap, success, end);
             }
@@ -215,7 +217,7 @@ impl<'t> Sweep<'t> {
             return;
         };
         let waits = waits.max(since).min(end);
-        // The service may have been back for a while when the successful attempt was sent.
+        // The service may have recovered up to one retry interval before the successful attempt.
         let retry_interval = end.since(success.invoked).0.checked_div(u64::from(success.attempts.max(1)) - 1);
         let own_wait = end.since(success.invoked.max(since)).0.saturating_sub(retry_interval.unwrap_or(0));
         let other = if gap.last[0] == Some(success.invoked) { gap.last[1] } else { gap.last[0] };
@@ -229,13 +231,13 @@ impl<'t> Sweep<'t> {
         self.keep(gap, [since, waits, until, end], min, Some(success.completed));
     }
 
-    /// Keeps the outage of the gap from `since` to `end`, in which clients were not served from `waits` to `until`.
+    /// Records the outage within the gap from `since` to `end`. Clients were not served from `waits` to `until`.
     fn keep(&mut self, gap: &Gap, [since, waits, until, end]: [Time; 4], min: Span, recovered: Option<Time>) {
         let timeline = self.timeline;
         let is_noticed = |fault: &Time| gap.failed.is_some() || until.since(waits) >= waits.since(*fault);
         let from = timeline.first_fault(since, waits).filter(is_noticed).unwrap_or(waits);
         let length = until.since(from);
-        // In a run with faults, only a gap with a fault or a failure is suspected of hiding an outage.
+        // In a run with faults, only a gap that has a fault or a failure may hide a longer outage.
         let is_suspect = gap.failed.is_some()
             || timeline.is_faulty(since, end)
             || timeline.faults.is_empty() && recovered.is_some();

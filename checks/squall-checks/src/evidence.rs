@@ -1,7 +1,7 @@
-//! Whether a history gives a check anything to judge. The decision procedures say that a history in which no read was answered is
-//! consistent, which is true and says nothing of the system: such a check has not passed.
+//! Detects vacuous passes: histories that give a check nothing to verify.
 //!
-//! One pass over the history for each question. Checks that look for late reads know by themselves that there were none.
+//! A history without a successful read is trivially consistent, which says nothing about the system. Such a check
+//! reports unknown instead of pass. Checks that look for late reads detect the absence of such reads themselves.
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::value::{Call, Micro, Value};
@@ -11,7 +11,7 @@ use crate::transactions::{End, Log};
 use crate::verdict::Verdict;
 use crate::weak::sessions::Guarantee;
 
-/// A verdict, unless it is a pass for want of evidence: then unknown, with what was missing.
+/// Turns a pass into an unknown verdict if `missing` reports missing evidence. Returns other verdicts unchanged.
 #[must_use]
 pub fn grounded(verdict: Verdict, missing: impl FnOnce() -> Option<&'static str>) -> Verdict {
     match verdict {
@@ -22,8 +22,10 @@ pub fn grounded(verdict: Verdict, missing: impl FnOnce() -> Option<&'static str>
     }
 }
 
-/// What linearizability needs: a reply that reveals the state, such as a read or the result of a compare-and-set. Plain
-/// writes alone are linearizable whatever the system does with them.
+/// Returns why a linearizability check would be vacuous, or `None` if it is not.
+///
+/// The check needs a reply that reveals the state, such as a read or a compare-and-set result. Plain writes alone are
+/// always linearizable.
 #[must_use]
 pub fn of_answers(history: &History) -> Option<&'static str> {
     let asks = |entry: &Entry| match &entry.operation.call {
@@ -48,8 +50,7 @@ pub fn of_answers(history: &History) -> Option<&'static str> {
     }
 }
 
-/// Which keys somebody wrote, by their numbers in the log. All reads of the others show the initial state, whatever the system
-/// does.
+/// Returns, by key index, whether the key may have been written. Reads of other keys always return the initial state.
 fn written(log: &Log<'_>) -> Vec<bool> {
     let mut written = vec![false; log.keys.len()];
     for (i, _) in log.numbered().filter(|(_, txn)| txn.end != End::Failed) {
@@ -60,12 +61,12 @@ fn written(log: &Log<'_>) -> Vec<bool> {
     written
 }
 
-/// What a session guarantee needs.
+/// Returns why the check of a session guarantee would be vacuous, or `None` if it is not.
 #[must_use]
 pub fn of_sessions(history: &History, guarantee: Guarantee) -> Option<&'static str> {
     let log = Log::new(history);
     let written = written(&log);
-    // Whether a session has written, and read: a key that somebody wrote, and any such key.
+    // [has written, has read] flags, per (session, key) and per session. Reads of never-written keys do not count.
     let mut keys: Table<(u32, u32), [bool; 2]> = Table::default();
     let mut sessions: Table<u32, [bool; 2]> = Table::default();
     let (mut met, mut any_read) = (false, false);
@@ -95,7 +96,7 @@ pub fn of_sessions(history: &History, guarantee: Guarantee) -> Option<&'static s
     })
 }
 
-/// What freshness needs: a read that could have missed a write.
+/// Returns why a freshness check would be vacuous, or `None` if some read began after a completed write of its key.
 #[must_use]
 pub fn of_freshness(history: &History) -> Option<&'static str> {
     let log = Log::new(history);
@@ -121,7 +122,8 @@ mod tests {
     use sim_core::time::Time;
     use sim_core::value::{Call, Key, Operation, Value};
 
-    /// Operations one after another: `0w` writes and `1r` reads, by their process; `!` before one that fails.
+    /// Parses a sequential history. `0w` is a write by process 0, `1r` a read by process 1, and a leading `!` marks a
+    /// failure.
     fn history(text: &str) -> History {
         let mut history = History::default();
         for (line, at) in text.split_whitespace().zip((0..).step_by(2)) {
@@ -148,7 +150,7 @@ mod tests {
 
     #[test]
     fn each_check_needs_its_own_evidence() {
-        // Answers, the four guarantees, freshness.
+        // Expected evidence, in order: replies, the four session guarantees, freshness.
         for (text, expected) in [
             ("", [false; 6]),
             ("!0w", [false; 6]),

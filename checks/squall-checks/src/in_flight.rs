@@ -6,48 +6,48 @@ use sim_core::time::{Span, Time};
 
 /// The operations that the end of a run cut off while a reply was still likely.
 ///
-/// An open operation is in flight until it has waited twice as long as the slowest successful one. After that it counts as
-/// unanswered, so that a long timeout cannot hide an outage at the end of a run.
+/// A pending operation is in flight until it has waited twice as long as the slowest successful one. After that it
+/// counts as unanswered, so that a long timeout cannot hide an outage at the end of a run.
 #[derive(Clone, Copy, Debug)]
 pub struct InFlight {
-    /// Open operations invoked from this instant on are in flight.
+    /// Pending operations invoked at or after this time count as in flight.
     since: Time,
 }
 
 impl InFlight {
-    /// Finds them in a run.
+    /// Determines which operations of a run were in flight at its end.
     #[must_use]
     pub fn of(record: &Record) -> InFlight {
         let succeeded = record.history.entries.iter().filter(|entry| entry.is_ok());
         InFlight::with_slowest(record, succeeded.map(|entry| entry.completed.since(entry.invoked)).max())
     }
 
-    /// Finds them, given the latency of the slowest successful operation.
+    /// Like `of`, but takes the precomputed latency of the slowest successful operation.
     pub(crate) fn with_slowest(record: &Record, slowest: Option<Span>) -> InFlight {
         let since = |slowest: Span| Time(record.ended.0.saturating_sub(slowest.0.saturating_mul(2)));
         InFlight { since: slowest.map_or(Time::NEVER, since) }
     }
 
-    /// Whether this operation was in flight.
+    /// Returns whether the operation was in flight at the end of the run.
     #[must_use]
     pub fn contains(self, entry: &Entry) -> bool {
         entry.invoked >= self.since && is_open(entry)
     }
 
-    /// The operations in flight, oldest first.
+    /// Iterates over the operations in flight, oldest first.
     pub fn entries(self, record: &Record) -> impl Iterator<Item = &Entry> {
         let entries = &record.history.entries;
         let first = entries.partition_point(|entry| entry.invoked < self.since);
         entries[first..].iter().filter(|entry| is_open(entry))
     }
 
-    /// All other operations, in the order of their invocation.
+    /// Iterates over the operations that were not in flight, in invocation order.
     pub fn others(self, record: &Record) -> impl Iterator<Item = &Entry> + Clone {
         record.history.entries.iter().filter(move |entry| !self.contains(entry))
     }
 }
 
-/// The numbers of successful, failed and unknown operations, without those in flight.
+/// Returns the numbers of successful, failed and unknown operations, excluding those in flight.
 #[must_use]
 pub fn outcomes(record: &Record) -> (u64, u64, u64) {
     let (ok, mut failed, mut unknown) = record.history.counts();
@@ -57,7 +57,7 @@ pub fn outcomes(record: &Record) -> (u64, u64, u64) {
     (ok, failed, unknown)
 }
 
-/// Whether the client still waited for this operation when the run ended.
+/// Returns whether the client was still waiting for this operation when the run ended.
 pub(crate) fn is_open(entry: &Entry) -> bool {
     matches!(entry.outcome, Outcome::Failed(Reason::EndOfRun) | Outcome::Unknown(Reason::EndOfRun))
 }

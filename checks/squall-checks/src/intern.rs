@@ -1,6 +1,6 @@
-//! A hasher that is fast, fixed, and the same on every machine, and the tables built on it.
+//! A fast, deterministic hasher, and the hash table and key interner that the checkers use.
 //!
-//! Not covered: resistance to chosen keys; histories are not adversaries, and a table only gets slower.
+//! The hash does not resist collision attacks. Histories are not adversarial, and collisions only slow a table down.
 
 use std::hash::{BuildHasherDefault, Hasher};
 
@@ -8,26 +8,26 @@ use indexmap::IndexMap;
 use sim_core::places::Places;
 use sim_core::value::Key;
 
-/// A map whose order is that of insertion and whose hash never varies.
+/// An insertion-ordered map with a deterministic hasher.
 pub(crate) type Table<K, V> = IndexMap<K, V, BuildHasherDefault<Mix>>;
 
-/// Numbers keys from 0 in the order in which they are first seen.
+/// Assigns dense indexes to keys, from 0 in order of first appearance.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Keys {
     places: Places,
-    /// The number of no key: of the only object.
+    /// The index assigned to operations that have no key.
     keyless: Option<u32>,
     count: u32,
 }
 
 impl Keys {
-    /// How many have been seen.
+    /// Returns the number of distinct keys seen.
     #[inline]
     pub(crate) fn len(&self) -> usize {
         self.count as usize
     }
 
-    /// The number of a key.
+    /// Returns the index of a key, assigning the next one on first use.
     #[inline]
     pub(crate) fn number(&mut self, key: Option<Key>) -> usize {
         let number = match key {
@@ -39,7 +39,7 @@ impl Keys {
     }
 }
 
-/// Multiply and fold, a word at a time.
+/// A multiply-and-fold hasher that processes one word at a time.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Mix(u64);
 

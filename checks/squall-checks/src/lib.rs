@@ -1,6 +1,6 @@
-//! Judges of a finished or running record: consistency checkers, properties and metrics.
+//! Consistency checkers, property checks and metrics for simulated runs and external histories.
 //!
-//! They know histories and records, never a protocol's insides.
+//! They depend only on histories and run records, never on a protocol's internals.
 
 pub mod anomalies;
 pub mod bounds;

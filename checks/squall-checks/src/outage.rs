@@ -1,4 +1,5 @@
-//! The longest time in which almost no operation succeeds, though clients ask: a partition, or a collapse that outlasts its cause.
+//! Finds the longest period in which clients send requests but almost none succeed, such as a partition or a collapse
+//! that outlasts its cause.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -7,28 +8,28 @@ use sim_core::time::{Span, Time};
 
 use crate::in_flight::is_open;
 
-/// Into how many parts a run is divided.
+/// Number of equal time buckets into which a run is divided.
 const PARTS: usize = 100;
-/// How many of them in a row make an outage.
+/// Minimum number of consecutive failing buckets that count as an outage.
 const PARTS_MIN: usize = 5;
-/// At most this share of what began in each of them succeeds.
+/// A bucket is failing if at most this share of the operations invoked in it succeed.
 const SHARE_MAX: f64 = 0.05;
 
-/// A time in which almost nothing succeeds.
+/// A period in which almost no operation succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outage {
-    /// When the first operation began that failed in it.
+    /// Invocation time of the first failed operation in the outage.
     pub from: Time,
-    /// How long operations went on failing.
+    /// Time from the first to the last failed invocation.
     pub lasts: Span,
-    /// Whether it lasts to the end of the run.
+    /// True if the outage lasts until the end of the run.
     pub is_open: bool,
 }
 
-/// The longest outage of a run, by the operations that began in it.
+/// Returns the longest outage of a run. Operations count at their invocation time.
 #[must_use]
 pub fn longest(record: &Record) -> Option<Outage> {
-    // What was open when the run ended tells nothing.
+    // Ignore operations that were still open when the run ended.
     let is_known = |entry: &&Entry| !is_open(entry);
     let asked: Vec<&Entry> = record.history.entries.iter().filter(is_known).collect_vec();
     let part = |at: Time| {
@@ -44,7 +45,7 @@ pub fn longest(record: &Record) -> Option<Outage> {
     let (mut best, mut since) = (0..0, None);
     for (place, (all, ok)) in counts.iter().enumerate().take(last + 1) {
         let is_down = *all > 0 && f64::from(*ok) <= SHARE_MAX * f64::from(*all);
-        // Where nobody asks, an outage goes on.
+        // A bucket without requests does not end an outage.
         since = if is_down || *all == 0 { since.or(is_down.then_some(place)) } else { None };
         if let Some(from) = since.filter(|from| is_down && place + 1 - from > best.len()) {
             best = from..place + 1;
@@ -59,7 +60,7 @@ pub fn longest(record: &Record) -> Option<Outage> {
     Some(Outage { from: first.invoked, lasts, is_open: best.end == last + 1 })
 }
 
-/// How long each client of a run waited for any success after it had asked for something, at the longest.
+/// Returns, for each client, the longest time from one of its invocations to its next success.
 #[must_use]
 pub fn of_clients(record: &Record) -> Vec<Span> {
     let mut asked: Vec<(Vec<Time>, Vec<Time>)> = vec![Default::default(); record.clients.len()];
@@ -85,7 +86,8 @@ mod tests {
 
     use super::{longest, of_clients};
 
-    /// A run of ten seconds with an operation every 10 ms, which fails in these hundredths of the run.
+    /// Builds a 10 s record with an operation every 10 ms. Operations fail in each 100 ms slot for which `down` returns
+    /// true.
     fn record(down: impl Fn(u64) -> bool) -> Record {
         let mut record = Record { ended: Time(10_000_000_000), ..Record::default() };
         for number in 0..1000 {

@@ -1,6 +1,6 @@
-//! Properties of a finished run that are no consistency model: availability, liveness, recovery, latency, marks.
+//! Checks on a finished run other than consistency: availability, liveness, recovery, latency and marks.
 //!
-//! Each answers with a verdict and one line that gives the figure it stands on.
+//! Each check returns a verdict and a one-line explanation with the measured value.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -15,12 +15,12 @@ use crate::verdict::{Verdict, fail, unknown};
 
 pub use crate::verdict::Judged;
 
-/// A share in per cent, with as many decimals as tell it from 100%.
+/// Formats a share as a percentage with up to four decimals.
 fn percent(share: f64) -> String {
     percent_trimmed(share, 4)
 }
 
-/// A few operations that did not end ok, where most of them follow each other, as positions in the history.
+/// Returns the history indexes of up to 10 unsuccessful operations, starting at the second with the most failures.
 fn densest_not_ok(record: &Record, among: impl Fn(&Entry) -> bool) -> Vec<usize> {
     const STRETCH: Span = Span::secs(1);
     let (entries, in_flight) = (record.history.entries.iter().enumerate(), InFlight::of(record));
@@ -58,7 +58,8 @@ fn at_least(
     }
 }
 
-/// A hint for a run in which operations failed only before the system first served any, and before any fault.
+/// Returns a hint to start the clients later if all failures precede the first success and the first fault. Otherwise
+/// returns an empty string.
 fn start_up_hint(record: &Record) -> String {
     let entries = || InFlight::of(record).others(record);
     let Some(ready) = entries().filter(|entry| entry.is_ok()).map(|entry| entry.completed).min() else {
@@ -75,8 +76,8 @@ fn start_up_hint(record: &Record) -> String {
     )
 }
 
-/// The verdict on a share that suffices without the operations in flight. If those have waited for more than a twentieth of
-/// the run and could tip the verdict, the system does not keep up and the run does not tell.
+/// Returns the verdict for a success rate that passes if in-flight operations are ignored. It is unknown if those could
+/// change the result and have waited for over 5% of the run, which means that the system is falling behind.
 fn with_in_flight(record: &Record, line: String, least: f64, among: impl Fn(&Entry) -> bool) -> Judged {
     let in_flight: Vec<&Entry> = InFlight::of(record).entries(record).filter(|entry| among(entry)).collect();
     let Some(oldest) = in_flight.first() else { return (Verdict::Pass, line) };
@@ -89,13 +90,13 @@ fn with_in_flight(record: &Record, line: String, least: f64, among: impl Fn(&Ent
     (Verdict::Pass, line)
 }
 
-/// At least this share of all operations ended ok, by the run's metrics.
+/// Checks that at least the given share of all operations succeeded.
 #[must_use]
 pub fn available(record: &Record, metrics: &Metrics, least: f64) -> Judged {
     at_least(record, metrics.get("availability").copied(), least, ("unavailable", ""), |_| true)
 }
 
-/// At least this share of the operations asked in the calm part ended ok, by the run's metrics.
+/// Checks that at least the given share of the operations invoked in the quiet period succeeded.
 #[must_use]
 pub fn live(record: &Record, metrics: &Metrics, phases: &Phases, least: f64) -> Judged {
     let in_calm = |entry: &Entry| (phases.calm_from..phases.stop_at).contains(&entry.invoked);
@@ -105,14 +106,14 @@ pub fn live(record: &Record, metrics: &Metrics, phases: &Phases, least: f64) -> 
     };
     let hanging = densest_not_ok(record, hangs);
     if share.is_none() && !hanging.is_empty() {
-        // Clients that wait for an answer ask nothing else.
-        let headline = "no operation succeeded, because clients still wait for answers to earlier ones";
+        // A client that is waiting for a reply sends no new requests.
+        let headline = "no operation succeeded, because clients are still waiting for replies to earlier requests";
         return fail("not live", headline.to_string(), hanging);
     }
     at_least(record, share, least, ("not live", " in the quiet period"), in_calm)
 }
 
-/// After the end of all faults, the service is back for good within this time.
+/// Checks that the service recovers permanently at most `within` after the last fault ends.
 #[must_use]
 pub fn recovers(record: &Record, phases: &Phases, within: Span) -> Judged {
     match sustained_recovery(record, phases) {
@@ -136,7 +137,7 @@ pub fn recovers(record: &Record, phases: &Phases, within: Span) -> Judged {
     }
 }
 
-/// This share of the operations that ended ok took no longer than this.
+/// Checks that the fraction `share` of successful operations took at most `bound`.
 #[must_use]
 pub fn latency(record: &Record, share: f64, bound: Span) -> Judged {
     let ok = record.history.entries.iter().filter(|entry| entry.is_ok());
@@ -160,7 +161,7 @@ pub fn latency(record: &Record, share: f64, bound: Span) -> Judged {
     }
 }
 
-/// A leader or primary is elected at most this often.
+/// Checks that the number of elections won does not exceed the limit.
 #[must_use]
 pub fn steady(record: &Record, most: u32) -> Judged {
     let won = elections_won(record);
@@ -171,7 +172,7 @@ pub fn steady(record: &Record, most: u32) -> Judged {
     if won <= u64::from(most) { (Verdict::Pass, detail) } else { fail("unsteady", detail, Vec::new()) }
 }
 
-/// The mark is made at least once in this run.
+/// Checks that `mark` occurred at least once in this run.
 #[must_use]
 pub fn reaches(record: &Record, mark: &str) -> Judged {
     match record.marks.get(mark) {
@@ -180,7 +181,7 @@ pub fn reaches(record: &Record, mark: &str) -> Judged {
     }
 }
 
-/// The mark is made in some run. One run without it is no violation; it only proved little.
+/// Checks that `mark` occurs in some run. For a run without the mark, the verdict is unknown rather than a violation.
 #[must_use]
 pub fn sometimes(record: &Record, mark: &str) -> Judged {
     match reaches(record, mark) {

@@ -1,8 +1,8 @@
-//! Whether a run came to a steady state, and from when on: the warm-up is cut off where what is left varies least (MSER-5), and batch
-//! means give the interval of the mean.
+//! Detects whether and when a run's latency reached a steady state. MSER-5 truncates the warm-up, and batch means give
+//! the confidence interval of the mean.
 //!
-//! Sources: White, "An effective truncation heuristic for bias reduction in simulation output", Simulation 69(6), 1997; Law,
-//! "Simulation Modeling and Analysis", §9.5.
+//! Sources: White, "An effective truncation heuristic for bias reduction in simulation output", Simulation 69(6), 1997;
+//! Law, "Simulation Modeling and Analysis", §9.5.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
@@ -10,30 +10,30 @@ use sim_core::time::Time;
 
 use crate::statistics::{half_width, mean_variance};
 
-/// Observations whose mean is one value of the series.
+/// Number of latencies averaged into one value of the series (the 5 in MSER-5).
 const GROUP: usize = 5;
-/// The fewest values that say anything.
+/// Minimum length of the series for the analysis.
 const VALUES_MIN: usize = 200;
-/// Batches, whose means are nearly independent.
+/// Number of batches for the method of batch means.
 const BATCHES: usize = 20;
 
-/// What the latencies of a run came to.
+/// The result of the steady-state analysis of a run's latency.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Course {
-    /// They vary around a mean from some instant on.
+    /// Latency varies around a stable mean after the warm-up.
     Steady {
         /// The end of the warm-up.
         from: Time,
-        /// The mean latency after it, in milliseconds.
+        /// Mean latency after the warm-up, in milliseconds.
         mean_ms: f64,
-        /// Half the width of its 95% interval.
+        /// Half-width of the mean's 95% confidence interval.
         half_width_ms: f64,
     },
-    /// They still change in the second half of the run: no mean describes them.
+    /// Latency still drifts in the second half of the run, so a mean would mislead.
     Drifting,
 }
 
-/// The course of a run without faults; `None` of one that is too short, or that faults disturbed.
+/// Analyzes a run's latency for a steady state. Returns `None` if the run is too short or had faults.
 #[must_use]
 pub fn course(record: &Record) -> Option<Course> {
     if record.effective_faults().next().is_some() {
@@ -64,10 +64,10 @@ pub fn course(record: &Record) -> Option<Course> {
     })
 }
 
-/// How many values to leave out so that the standard error of the mean of the rest is least.
+/// Returns the number of leading values to drop to minimize the standard error of the remaining mean.
 fn truncation(values: &[f64]) -> usize {
     let (mut sum, mut squares, mut best) = (0.0, 0.0, (f64::INFINITY, 0));
-    // A few values at the end may be alike by chance.
+    // Require at least `GROUP` remaining values, because a very short tail may have low variance by chance.
     for (place, value) in values.iter().enumerate().rev() {
         (sum, squares) = (sum + value, squares + value * value);
         let count = (values.len() - place) as f64;
@@ -89,7 +89,7 @@ mod tests {
 
     use super::{Course, course};
 
-    /// A run with an operation each 10 ms.
+    /// Builds a record with one operation every 10 ms.
     fn run(latency_ms: impl Fn(usize) -> f64) -> Record {
         let mut record = Record::default();
         let mut rng = Rng::from_key(3);

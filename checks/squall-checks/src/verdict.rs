@@ -1,44 +1,44 @@
-//! What a checker says: that a property holds, that it does not and why, or that it could not tell.
+//! The result of a check (pass, fail or unknown), and the witness that explains a failure.
 
 use serde::{Deserialize, Serialize};
 
-/// A checker's answer.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Verdict {
-    /// The property holds of this history or record.
+    /// The property holds.
     Pass,
-    /// It is violated; the witness shows how. Boxed, because passing is the common case.
+    /// The property is violated. The witness is boxed because passing is the common case.
     Fail(Box<Witness>),
-    /// The checker gave up, or the history holds too little to tell; the reason in words.
+    /// The checker gave up, or the history has too little information. Contains the reason.
     Unknown(String),
 }
 
-/// The smallest evidence of a violation that convinces a sceptic, in words and ready to be drawn.
+/// A small piece of evidence for a violation, as text and as a graph of operations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Witness {
-    /// The field's name for what happened: `stale read`, `G-single`, `lost update` …
+    /// The standard name of the anomaly, such as `stale read`, `G-single` or `lost update`.
     pub anomaly: String,
-    /// One sentence: what happened.
+    /// A one-sentence summary of the violation.
     pub headline: String,
-    /// The argument, a step a line: each names the operations it speaks of and what it concludes.
+    /// The explanation, with one step of the argument per line.
     pub story: Vec<String>,
-    /// The operations involved, as positions in `History::entries`, in the order of the story.
+    /// The operations involved, as indexes into `History::entries`, in the order in which `story` mentions them.
     pub entries: Vec<usize>,
-    /// What must come before what, between positions in `History::entries`; a cycle where there is one.
+    /// Ordering constraints between the operations. For a cycle anomaly, they form the cycle.
     pub edges: Vec<WitnessEdge>,
 }
 
-/// A verdict with the figure it stands on, in a line.
+/// A verdict with a one-line explanation, usually the measured value.
 pub type Judged = (Verdict, String);
 
-/// The property holds; `detail` is the figure that shows it.
+/// Returns a passing verdict. `detail` states the measured value.
 #[must_use]
 pub fn pass(detail: impl Into<String>) -> Judged {
     (Verdict::Pass, detail.into())
 }
 
-/// The property is violated. `anomaly` names what happened, `headline` says it in a sentence, and `entries` are the operations
-/// involved, as positions in `History::entries`.
+/// Returns a failing verdict. `anomaly` names the violation, `headline` summarizes it in one sentence, and `entries`
+/// are the indexes of the involved operations in `History::entries`.
 #[must_use]
 pub fn fail(anomaly: &str, headline: impl Into<String>, entries: Vec<usize>) -> Judged {
     let headline = headline.into();
@@ -47,14 +47,14 @@ pub fn fail(anomaly: &str, headline: impl Into<String>, entries: Vec<usize>) -> 
     (Verdict::Fail(Box::new(witness)), headline)
 }
 
-/// The run does not tell; `why` is the reason.
+/// Returns an unknown verdict with the given reason.
 #[must_use]
 pub fn unknown(why: impl Into<String>) -> Judged {
     let why = why.into();
     (Verdict::Unknown(why.clone()), why)
 }
 
-/// A checker's answer with a line on it; `passed` is the line if the property holds.
+/// Adds a one-line explanation to a verdict. `passed` is the line for a pass.
 #[must_use]
 pub fn told(verdict: Verdict, passed: &str) -> Judged {
     let detail = match &verdict {
@@ -65,19 +65,19 @@ pub fn told(verdict: Verdict, passed: &str) -> Judged {
     (verdict, detail)
 }
 
-/// One arrow of a witness.
+/// An ordering constraint between two operations of a witness.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WitnessEdge {
-    /// The operation that must come first, a position in `History::entries`.
+    /// The operation that must come first, as an index into `History::entries`.
     pub from: usize,
-    /// The one that must follow it.
+    /// The operation that must come second.
     pub to: usize,
-    /// Why, in the field's word: `ww`, `wr`, `rw`, `realtime`, `process`, `saw`.
+    /// The kind of dependency, such as `ww`, `wr`, `rw`, `realtime`, `process` or `saw`.
     pub why: String,
 }
 
 impl Verdict {
-    /// `pass`, `fail` or `unknown`.
+    /// Returns `pass`, `fail` or `unknown`.
     #[must_use]
     pub fn word(&self) -> &'static str {
         match self {
@@ -86,7 +86,6 @@ impl Verdict {
             Verdict::Unknown(_) => "unknown",
         }
     }
-    /// Whether it is a violation.
     #[must_use]
     pub fn is_fail(&self) -> bool {
         matches!(self, Verdict::Fail(_))

@@ -1,5 +1,5 @@
-//! Histories as people bring them: what other tools, editors and scripts make of a file changes no verdict, and what does not fit
-//! is refused or said.
+//! Tests of user-supplied history files. Reformatting by other tools, editors or scripts must not change the verdict,
+//! and unsuitable input must be rejected or reported.
 
 use checks::foreign::{Question, Words};
 use checks::format::{Format, NilReads, ReadOptions, Reading, read_history};
@@ -8,7 +8,7 @@ pub(super) fn read(bytes: &[u8], options: &ReadOptions) -> Result<Reading, Strin
     read_history("test", bytes, options).map_err(|error| error.to_string())
 }
 
-/// The verdict's word, the answer in words, and what was assumed.
+/// Checks `text` against `model`. Returns the verdict and the printed result, including any assumptions.
 pub(super) fn ask(text: &str, model: &str, strict: bool) -> (String, String) {
     let nil_reads = if strict { NilReads::Absent } else { NilReads::AsTheFormat };
     let reading = read(text.as_bytes(), &ReadOptions { nil_reads, ..ReadOptions::default() }).expect(text);
@@ -19,7 +19,7 @@ pub(super) fn ask(text: &str, model: &str, strict: bool) -> (String, String) {
     (answer.verdict.word().to_owned(), told)
 }
 
-/// Events of EDN, in short: `0 invoke write 1`, then further fields.
+/// Converts shorthand events such as `0 invoke write 1` to EDN.
 pub(super) fn edn(events: &[&str]) -> String {
     let event = |event: &&str| {
         let mut words = event.splitn(4, ' ');
@@ -52,7 +52,8 @@ fn a_refused_compare_and_set_did_not_happen_whatever_the_format() {
     let reading = read(text.as_bytes(), &ReadOptions::default()).expect(&text);
     assert_eq!(reading.foreign.format, Format::JepsenText, "{text}");
     assert_eq!(ask(&text, "register", false).0, "pass");
-    // The same behind the prefix of a log, where one without an error saw another value.
+    // The same events with a log prefix. In this format, a failed compare-and-set without an error saw a different
+    // value.
     let refused = text.replace(":fail\t:cas\t[1 2]", ":fail\t:cas\t[1 2]\t:connection-refused");
     assert_ne!(refused, text);
     let log: String = refused.lines().map(|line| format!("INFO  jepsen.util - {line}\n")).collect();
@@ -92,7 +93,7 @@ fn one_convention_for_reads_of_nil_and_first_values() {
         Question::new(&Words { model: "register", initial, ..Words::default() }).expect("a question");
     let reading = read(cas.as_bytes(), &ReadOptions::default()).expect("a history");
     assert_eq!(question.ask(&reading.foreign).word(), "fail");
-    // Nobody starts at 7, and a 0 that somebody wrote before is no start.
+    // 7 is not a plausible initial value, and a 0 that was written earlier is not taken as the initial value.
     assert_eq!(ask(&edn(&["0 invoke read nil", "0 ok read 7"]), "register", false).0, "fail");
     let written = ["0 invoke write 0", "0 ok write 0", "1 invoke read nil", "1 ok read 0"];
     assert!(ask(&edn(&written), "register", false).1.starts_with("start nil"));
@@ -145,9 +146,9 @@ fn keys_are_not_taken_for_values() {
 #[test]
 fn an_end_belongs_to_an_invocation_of_its_own_kind() {
     for (events, expected) in [
-        (["0 invoke write 1", "0 ok read 1"], "another function than the write"),
-        (["0 invoke write 1", "0 fail read nil"], "another function than the write"),
-        (["0 invoke read [1 nil]", "0 ok read [2 5]"], "another key"),
+        (["0 invoke write 1", "0 ok read 1"], "different function than the write"),
+        (["0 invoke write 1", "0 fail read nil"], "different function than the write"),
+        (["0 invoke read [1 nil]", "0 ok read [2 5]"], "different key"),
     ] {
         let told = read(edn(&events).as_bytes(), &ReadOptions::default()).expect_err("no pair");
         assert!(told.contains("test:2: ") && told.contains(expected), "{told}");
@@ -179,7 +180,7 @@ fn events_are_taken_in_the_order_that_they_tell() {
     ]);
     let (verdict, told) = ask(&shuffled, "register", false);
     assert!(verdict == "pass" && told.contains("ordered by their index"), "{told}");
-    // Two histories in one file are not one, whatever tells their order.
+    // Two concatenated histories are rejected, whether they are ordered by time or by index.
     for field in ["time", "index"] {
         let one: String = ["0 invoke write 1", "0 ok write 1", "0 invoke read nil", "0 ok read 1"]
             .iter()
@@ -197,7 +198,7 @@ fn events_are_taken_in_the_order_that_they_tell() {
     assert!(ask(&impossible, "register", false).1.contains("times are not used"));
 }
 
-/// Logs of two clients, one file behind the other, whose clocks tell whole seconds.
+/// The input is two clients' logs, concatenated, with timestamps in whole seconds.
 #[test]
 fn events_at_one_instant_have_no_order() {
     let one = "{\"time\":2,\"type\":\"invoke\",\"f\":\"write\",\"value\":1,\"process\":0}\n\
@@ -216,7 +217,7 @@ fn what_a_spreadsheet_made_of_a_value_is_refused() {
     for value in ["1,5", "hello world", "\"[\"\"x\"\" 99]\"", "1 2"] {
         let text = format!("0\t:invoke\t:write\t{value}\n0\t:ok\t:write\t{value}\n");
         let told = read(text.as_bytes(), &ReadOptions::default()).expect_err(value);
-        assert!(told.contains("test:1: expected the end of the line behind the value"), "{value}: {told}");
+        assert!(told.contains("test:1: expected the end of the line after the value"), "{value}: {told}");
     }
     let upper = "0\t:INVOKE\t:write\t1\n0\t:OK\t:write\t1\n";
     assert!(
@@ -276,7 +277,7 @@ fn all_violated_keys_are_told() {
     }
 }
 
-/// One history in four formats.
+/// Returns the same history in four formats.
 fn formats() -> [(&'static str, String); 4] {
     let marked = "squall-history 1\n".to_owned()
         + &edn(&["0 invoke write \"é\"", "0 ok write \"é\"", "1 invoke read nil", "1 ok read \"é\""]);

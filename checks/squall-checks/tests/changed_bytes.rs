@@ -1,5 +1,5 @@
-//! Files of every format with bytes changed, cut, repeated and brought in: read or refused with file, line and reason,
-//! and judged by every checker without a panic.
+//! Fuzzes history files of every format by changing, deleting, repeating and inserting bytes. Each file must parse or
+//! be rejected with a file name, line and reason. No checker may panic.
 
 use std::io::Write;
 
@@ -49,7 +49,7 @@ const MODELS: [&str; 22] = [
     "effects",
 ];
 
-/// What may be put in.
+/// Byte strings that a mutation may insert.
 const PIECES: [&[u8]; 24] = [
     b"[",
     b"]",
@@ -77,7 +77,7 @@ const PIECES: [&[u8]; 24] = [
     b":type :ok ",
 ];
 
-/// The seeds, and those that can be read as files of our own.
+/// Returns the seed files: the samples, plus some of them rewritten by Squall's own writers.
 fn seeds() -> Vec<Vec<u8>> {
     let mut all: Vec<Vec<u8>> =
         [EDN, TXNS, QUEUE, ETCD, KV, SET].iter().map(|text| text.as_bytes().to_vec()).collect();
@@ -119,7 +119,7 @@ fn judge(foreign: &Foreign) {
     }
 }
 
-/// Reads and judges; a refusal names file, line and reason.
+/// Parses and checks `bytes`. A parse error must give the file name, line and reason.
 fn take(bytes: &[u8]) {
     match read_bytes("some.edn", bytes, &ReadOptions::default()) {
         Ok(foreign) => judge(&foreign),

@@ -1,5 +1,5 @@
-//! Effects of consumer groups: runs that must pass and must fail, and random ones against the definition, tried pair by
-//! pair.
+//! Tests of the consumer group effects check: hand-written runs, and random runs compared with a pairwise check of the
+//! definition.
 
 use checks::verdict::Verdict;
 use checks::workloads::consumed::{Promise, check_run};
@@ -10,8 +10,8 @@ use sim_core::record::{Measure, NodeInfo, Record};
 use sim_core::time::{Span, Time};
 use sim_core::value::{Call, Key, Operation, Value};
 
-/// A run of 100 ms. Each append is a value, its key, its beginning and its end, and `+`, `-` or `?` for its outcome. Each
-/// effect is a value and its time. The values are appended and handled in the order of their times.
+/// Builds a 100 ms run. An append is (value, key, start, end, outcome), where the outcome is `+`, `-` or `?`. An effect
+/// is (value, time). Values are appended and handled in time order.
 fn run(appends: &[(i64, u64, u64, u64, char)], effects: &[(i64, u64)]) -> Record {
     let mut record = Record { ended: Time(100), ..Record::default() };
     let nodes = ["billing0", "billing1"].map(|name| NodeInfo { name: name.into(), place: String::new() });
@@ -69,14 +69,14 @@ fn each_mistake_has_its_name() {
     let at_most_once = Promise { may_lose: true, ..ONCE };
     assert_eq!(anomaly(&run(&both, &[(2, 16)]), &at_most_once), "pass");
     assert_eq!(anomaly(&run(&[(1, 7, 0, 5, '-')], &[(1, 6)]), &ONCE), "aborted read");
-    // What ended unknown may have an effect or none, and the last records have no time for one.
+    // An append with an unknown outcome need not have an effect, nor does one too close to the end of the run.
     assert_eq!(anomaly(&run(&[(1, 7, 0, 5, '+'), (2, 7, 6, 0, '?')], &[(1, 6)]), &ONCE), "pass");
     assert_eq!(anomaly(&run(&[(1, 7, 0, 5, '+'), (2, 7, 80, 90, '+')], &[(1, 6)]), &ONCE), "pass");
     assert_eq!(anomaly(&run(&[(1, 7, 80, 90, '+')], &[(1, 95)]), &ONCE), "unknown");
     assert_eq!(anomaly(&run(&both, &[]), &ONCE), "unknown");
 }
 
-/// Whether nothing is wrong, by the definition.
+/// Returns whether the run is correct, by applying the definition directly.
 fn is_sound(appends: &[(i64, u64, u64, u64, char)], effects: &[(i64, u64)]) -> bool {
     let first = |value: i64| effects.iter().find(|(own, _)| *own == value).map(|(_, at)| *at);
     let count = |value: i64| effects.iter().filter(|(own, _)| *own == value).count();

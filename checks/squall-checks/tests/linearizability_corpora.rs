@@ -1,4 +1,5 @@
-//! Every verdict of the histories that lie beside the project; skipped, saying so, where they are absent.
+//! Checks the expected verdict of every history in the external corpora. Skipped with a message if the corpora are
+//! missing.
 
 use std::path::{Path, PathBuf};
 

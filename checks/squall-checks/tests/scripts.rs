@@ -1,12 +1,12 @@
-//! Histories that scripts and clients log in their own way: what they mean is judged, and what cannot be judged is said, never
-//! taken for a violation.
+//! Tests of histories that scripts and clients log in their own style. Input that cannot be checked must be reported as
+//! such, never as a violation.
 
 use checks::foreign::{Bounds, Question, Span, Words};
 use checks::format::{ReadOptions, operation_word, unread_fields};
 
 use super::brought::{ask, edn, read};
 
-/// Two are added, one is taken.
+/// Builds a history with two enqueues and one dequeue.
 fn queue(first: &str, second: &str, taken: &str) -> String {
     let events = [
         format!("0 invoke enqueue {first}"),
@@ -36,7 +36,7 @@ fn priorities_are_compared_as_numbers() {
             assert_eq!(ask(&queue(one, other, lesser), "priority-queue", false).0, "pass", "{one} {other}");
             assert_eq!(ask(&queue(one, other, greater), "priority-queue", false).0, "fail", "{one} {other}");
         }
-        // The same priority twice goes to the search.
+        // Duplicate priorities fall back to the general search.
         let twice = queue(lesser, greater, lesser) + &queue(greater, lesser, lesser);
         assert_eq!(ask(&twice, "priority-queue", false).0, "pass", "{greater} {lesser}");
         let wrong = queue(lesser, greater, lesser) + &queue(greater, lesser, greater);
@@ -107,11 +107,11 @@ fn what_was_answered_false_did_not_happen() {
         };
         let (verdict, told) = ask(&(text + &more), model, false);
         assert!(
-            verdict == "pass" && told.contains("1 operation answered false, taken for refused"),
+            verdict == "pass" && told.contains("1 operation returned false, counted as failed"),
             "{told}"
         );
     }
-    // A register of booleans, and a queue that says whether it had room.
+    // A register of booleans, and a queue whose enqueue returns whether it had capacity.
     let plain = ["0 invoke write false", "0 ok write false", "1 invoke read nil", "1 ok read false"];
     assert_eq!(ask(&edn(&plain), "register", false).0, "pass");
     let full = ["0 invoke enqueue 5", "0 ok enqueue true", "0 invoke enqueue 6", "0 ok enqueue false"];
@@ -133,7 +133,7 @@ fn an_operation_that_a_model_lacks_is_called_as_its_file_calls_it() {
     }
 }
 
-/// Events of EDN with further fields: `0 invoke write 1`, then `:time 5`.
+/// Converts shorthand events to EDN with extra fields, such as `0 invoke write 1` with `:time 5`.
 fn with(events: &[(&str, &str)]) -> String {
     events.iter().map(|(event, more)| edn(&[event]).replace('}', &format!(", {more}}}"))).collect()
 }
@@ -153,14 +153,14 @@ fn an_index_that_counts_by_client_is_no_order() {
         logged([":index 0 :time 1", ":index 1 :time 5", ":index 0 :time 2", ":index 1 :time 3"]);
     let (verdict, told) = ask(&overlapping, "register", false);
     assert!(verdict == "pass" && told.contains("ordered by their time"), "{told}");
-    // Logs of two clients, one behind the other, and nothing else.
+    // Two concatenated client logs, with nothing else to order them by.
     let told =
         read(logged([":index 0", ":index 1", ":index 0", ":index 1"]).as_bytes(), &ReadOptions::default());
     assert!(
         told.as_ref().is_err_and(|told| told.contains("test:3: this index is that of an earlier event")),
         "{told:?}"
     );
-    // An index that counts operations: both writes were under way at once.
+    // The index counts operations, not events, so the two writes are concurrent.
     let operations = with(&[
         ("0 invoke write 1", ":index 0"),
         ("1 invoke write 2", ":index 1"),
@@ -173,7 +173,7 @@ fn an_index_that_counts_by_client_is_no_order() {
     assert!(verdict == "pass" && told.contains("events are in the order of the lines"), "{told}");
 }
 
-/// The verdict and the answer at this age, and what the times count.
+/// Checks staleness with the bound `age`. Returns the verdict, and the detected time unit with the printed result.
 fn staleness(text: &str, age: Span) -> (String, String) {
     let bounds = Bounds { age: Some(age), ..Bounds::default() };
     let question =
@@ -208,7 +208,7 @@ fn an_age_is_judged_in_the_unit_of_the_times() {
             let (verdict, told) = staleness(&text, Span::secs(age));
             assert!(verdict == expected && told.starts_with(name), "{age} s: {told}");
         }
-        // Whole seconds leave one open.
+        // Timestamps in whole seconds leave one second of uncertainty.
         let expected = if unit == 1 { "pass" } else { "fail" };
         assert_eq!(staleness(&text, Span::ms(4_500)).0, expected, "{name}");
     }
@@ -230,8 +230,9 @@ fn clients_without_a_process_are_told_apart_by_their_nodes() {
         events.iter().chain(&reads).map(event).collect::<String>()
     };
     let (verdict, told) = ask(&logged("node", 1), "sequential", false);
-    assert!(verdict == "pass" && told.contains("no field `process`; `node` taken for it"), "{told}");
-    // An operation that ends at another node is nobody's, if nodes are clients; and a field may have any name.
+    assert!(verdict == "pass" && told.contains("no field `process`; using `node` instead"), "{told}");
+    // Nodes cannot stand for clients if an operation completes on a different node. An unknown field name does not
+    // identify clients either.
     for (field, third, others) in [("node", 0, ""), ("who", 1, ", whatever their `who`")] {
         let (verdict, told) = ask(&logged(field, third), "sequential", false);
         let note = format!("all count as one client{others};");

@@ -1,4 +1,4 @@
-//! Figures of a graph of services.
+//! Tests of the metrics of a service graph.
 
 use checks::services::service_of;
 use sim_core::peer::Peer;

@@ -1,4 +1,5 @@
-//! What is written for other tools: every event has what their readers ask for, and what they save reads back equal.
+//! Tests of exported histories. Events must have the fields that other tools require, and files re-saved by those tools
+//! must read back unchanged.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -8,7 +9,7 @@ use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;
 use sim_core::value::{Call, Operation, Value};
 
-/// A write, a write of unknown end, and a read that saw the second.
+/// Builds a history with a write, a write with an unknown outcome, and a read of the second value.
 fn history() -> History {
     let entry = |process: u32, call: Call, outcome: Outcome| {
         let begin = 2 * u64::from(process);
@@ -40,7 +41,7 @@ fn written() -> [String; 2] {
     [edn, json].map(|bytes| String::from_utf8(bytes).expect("text"))
 }
 
-/// `jepsen.history/history` takes a history for one with indices if its first event has one, and then finds every event by it.
+/// If the first event has an index, `jepsen.history/history` assumes that all events do and looks them up by index.
 #[test]
 fn every_event_has_an_index_and_a_time_of_its_own() {
     for text in written() {
@@ -66,7 +67,7 @@ fn the_mark_of_our_own_files_is_known_however_others_save_them() {
     let [edn, json] = written();
     let spaced = json.replace("\":", "\": ").replace(",\"", ", \"");
     let array = format!("[{}]", spaced.trim_end().replace('\n', ",\n "));
-    // As they were written before unknown ends had an index.
+    // The older format, in which unknown completions have no index.
     let old = edn.replace(":index 6, :time 4500, ", "");
     assert_ne!(old, edn);
     for text in
@@ -77,7 +78,8 @@ fn the_mark_of_our_own_files_is_known_however_others_save_them() {
     }
 }
 
-/// The reader of another project, from PyPI. The JVM's libraries for histories are in no registry that a build may ask.
+/// Uses an independent EDN parser from PyPI, because the JVM history libraries are in no registry available to the
+/// build.
 #[test]
 fn another_reader_of_edn_agrees() {
     const SCRIPT: &str = "import sys, edn_format\n\

@@ -1,4 +1,4 @@
-//! The invariant of two-phase commit, watched at every step.
+//! The atomicity invariant of two-phase commit, checked after every step.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

@@ -1,21 +1,21 @@
-//! Two-phase commit blocks: a participant that has voted can only wait for the coordinator. A check and a metric of this
-//! crate's own say how long, and how many transactions end in vain.
+//! A custom check for decision latency and a custom metric for aborts. Two-phase commit blocks: a participant that has
+//! voted can only wait for the coordinator.
 
 use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
-/// Participants learn each decision in time.
+/// Checks that participants learn each decision within a time limit.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Decided {
-    /// Longest time from the start of a transaction until a participant knows the decision.
+    /// Maximum time from the start of a transaction until a participant learns the decision.
     pub within: Span,
 }
 
 impl Check for Decided {
     const NAME: &'static str = "Decided";
     const SUMMARY: &'static str = "participants learn each decision in time";
-    // Faults may delay a decision for as long as they last.
+    // Not a safety property: a fault can delay a decision for as long as it lasts.
     const SAFETY: bool = false;
 
     fn judge(&self, run: &Finished<'_>) -> Judged {
@@ -28,7 +28,7 @@ impl Check for Decided {
     }
 }
 
-/// Metrics of transactions.
+/// The metric set that reports the share of aborted transactions.
 pub struct Aborts;
 
 impl MetricSet for Aborts {

@@ -1,5 +1,5 @@
-//! Two-phase commit. The coordinator (n0) asks all other nodes to prepare a write. It commits if all vote yes, and logs its
-//! decision before it announces it. A participant that hears no decision asks for it.
+//! Two-phase commit. The coordinator (n0) asks all other nodes to prepare a write. It commits if all vote yes, and logs
+//! its decision before announcing it. A participant that receives no decision queries the coordinator.
 
 mod atomicity;
 mod judges;
@@ -13,7 +13,7 @@ use squall::prelude::*;
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Commit {
-    /// Time after which the coordinator aborts, and a participant in doubt asks.
+    /// Timeout after which the coordinator aborts and an in-doubt participant queries the coordinator.
     pub timeout: Span,
     /// Deliberate bug: the coordinator announces its decision before it is on disk. Default: false.
     #[serde(default)]
@@ -34,7 +34,7 @@ pub enum Message {
     Ask(Txn),
 }
 
-/// A transaction, at the coordinator.
+/// The coordinator's state for an undecided transaction.
 struct Open {
     request: RequestId,
     votes: BTreeSet<Peer>,
@@ -46,9 +46,9 @@ pub struct Site {
     settings: (u32, Commit),
     open: BTreeMap<Txn, Open>,
     committed: BTreeSet<Txn>,
-    /// Keys that transactions hold at a participant.
+    /// The key that each prepared transaction has locked on this participant.
     prepared: BTreeMap<Txn, Option<Key>>,
-    /// The last decision that took effect here.
+    /// The last decision applied on this node: the transaction and whether it committed.
     pub decided: Option<(Txn, bool)>,
 }
 

@@ -1,4 +1,4 @@
-//! Two-phase commit through many crashes: `cargo test`.
+//! Tests two-phase commit through many crashes: `cargo test`.
 
 use commit::Commit;
 use squall::testing::check;

@@ -1,12 +1,13 @@
-//! A lock with a lease. A worker that adds 1 to a counter takes the lock, reads the counter, works, and writes it back. Its
-//! lease may end meanwhile. Each lease has a fencing token, and the storage refuses a token older than the last it saw.
+//! A lock with a lease. To increment a counter, a worker takes the lock, reads the counter, works and writes it back.
+//! The lease may expire meanwhile, so each lease has a fencing token. The storage node rejects tokens older than the
+//! latest it has seen.
 
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
-/// A lock service, a storage, and workers on all other nodes.
+/// A lock service, a storage node, and workers on all other nodes.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Lock {
@@ -83,7 +84,7 @@ impl LockService {
     }
 }
 
-/// Holds the counter.
+/// The node that stores the counter.
 pub struct Storage {
     unfenced: bool,
     token: u64,
@@ -117,7 +118,7 @@ impl Node for Storage {
     fn on_timer(&mut self, _: u64, _: &mut Ctx<'_>) {}
 }
 
-/// Adds 1 for a client, under the lock.
+/// A node that increments the counter for a client while holding the lock.
 pub struct Worker {
     work: Span,
     request: Option<RequestId>,
@@ -167,7 +168,7 @@ impl Node for Worker {
 squall::sim_core::node_kinds! {
     /// A node of any kind.
     pub enum Machine { LockService(LockService), Storage(Storage), Worker(Worker) }
-    /// Its settings.
+    /// The configuration of any kind of node.
     pub enum MachineConfig;
     messages Message, timers u64;
 }

@@ -1,4 +1,4 @@
-//! The lock with workers that pause: `cargo test`.
+//! Tests the lock with workers that pause: `cargo test`.
 
 use lock::Lock;
 use squall::testing::check;

@@ -1,13 +1,13 @@
-//! A register that every node holds. A node that takes a write replies at once, and then tells the others.
+//! A register replicated on every node. A node acknowledges a write immediately and replicates it afterwards.
 
 use serde::{Deserialize, Serialize};
 use squall::prelude::*;
 
-/// A register that every node copies.
+/// A register replicated asynchronously to every node.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Register {
-    /// Time between a write and its copies to the other nodes.
+    /// Delay before a write is sent to the other nodes.
     pub delay: Span,
 }
 

@@ -1,4 +1,4 @@
-//! The register under test: a read may miss a write that has already been acknowledged.
+//! Tests of the register, in which a read may miss an acknowledged write.
 
 #[test]
 #[should_panic(expected = "linearizable")]

@@ -12,11 +12,11 @@ use squall::prelude::*;
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Store {
-    /// Time for which a primary may serve clients after it asked the monitor.
+    /// Time for which a primary may serve clients after it pings the monitor.
     pub lease: Span,
-    /// Silence after which the monitor replaces a node. Longer than `lease`.
+    /// Time without a ping after which the monitor replaces a node. Should exceed `lease`.
     pub timeout: Span,
-    /// Deliberate bug: the lease starts with the monitor's reply, not with the question. Default: false.
+    /// Deliberate bug: the lease starts when the monitor's reply arrives, not when the ping was sent. Default: false.
     #[serde(default)]
     pub late_lease: bool,
 }
@@ -25,7 +25,7 @@ const MONITOR: Peer = Peer::node(0);
 const PING: Span = Span::ms(20);
 const REPLICAS: [Peer; 2] = [Peer::node(1), Peer::node(2)];
 
-/// The monitor's appointment.
+/// The primary and backup that the monitor appointed for an epoch.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
 pub struct View {
     epoch: u64,
@@ -40,15 +40,15 @@ type Version = (u64, u64);
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Data {
     values: Values,
-    /// The last write of each process, so that a retry does not take effect twice.
+    /// Each client process's last write, used to deduplicate retries.
     done: BTreeMap<u32, u32>,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub enum Message {
-    /// When it was sent, and the last epoch in which the backup had everything.
+    /// A heartbeat with its send time and the last epoch in which the backup was in sync.
     Ping(Time, u64),
-    /// When the question was sent.
+    /// The monitor's reply: the ping's send time and the current view.
     Pong(Time, View),
     Copy(Version, Data),
     Copied(Version),
@@ -60,9 +60,10 @@ pub struct Replica {
     lease_until: Time,
     version: Version,
     data: Data,
-    /// What reads see: values that the backup has too.
+    /// Values that the backup has acknowledged. Reads are served from these.
     settled: Values,
-    /// Writes that wait until the backup has this many; a retry writes nothing.
+    /// Writes awaiting the backup: the write count it must acknowledge, the request, and the update (`None` for a
+    /// retry).
     waiting: VecDeque<(u64, RequestId, Option<(Option<Key>, Value)>)>,
     synced: u64,
     /// When the monitor last heard from each node.
@@ -117,7 +118,7 @@ impl Node for Replica {
             }
             Message::Copy(version, data) if version >= self.version => {
                 (self.version, self.settled, self.data) = (version, data.values.clone(), data);
-                // Whoever is copied to is no primary, and its own replies are void.
+                // A node that receives a copy is not the primary, so it drops its pending replies.
                 self.waiting.clear();
                 ctx.send(from, Message::Copied(version));
             }
@@ -163,7 +164,7 @@ impl Replica {
         let View { epoch, primary, backup } = self.view;
         let (next, other) = match (primary.filter(alive), backup.filter(alive)) {
             (None, None) if primary.is_none() => (REPLICAS.into_iter().find(alive), None),
-            // A backup that lacks something must not take over.
+            // Only a backup that is in sync may take over.
             (None, Some(backup)) if self.synced == epoch => (Some(backup), None),
             (Some(own), None) => (primary, REPLICAS.into_iter().find(|peer| *peer != own && alive(peer))),
             _ => return,

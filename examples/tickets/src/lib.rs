@@ -1,4 +1,4 @@
-//! A machine that gives out the tickets 1, 2, 3 … Its backup copies the last number, and takes over when it hears nothing.
+//! A machine that issues the tickets 1, 2, 3 … Its backup replicates the last number and takes over after a timeout.
 
 mod numbered;
 
@@ -9,7 +9,7 @@ use squall::prelude::*;
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Tickets {
-    /// Silence after which the backup takes over.
+    /// Time without a heartbeat after which the backup takes over.
     pub patience: Span,
 }
 
@@ -60,7 +60,8 @@ impl Node for Machine {
 }
 
 impl Machine {
-    /// Tells the other node the last number, and does so again before that node loses its patience.
+    /// Sends the last ticket number to the other node and schedules the next heartbeat, well within that node's
+    /// timeout.
     fn tell(&self, ctx: &mut Ctx<'_>) {
         ctx.send(Peer::node(1 - ctx.me().index() as u32), self.last);
         ctx.arm((), self.patience.times(0.25));

@@ -1,15 +1,15 @@
-//! The check of this crate: clients find the machine that one client alone would find.
+//! A custom check that the ticket machine is linearizable.
 
 use serde::{Deserialize, Serialize};
 use squall::checks::linearizability::{Object, Options, check_object};
 use squall::prelude::*;
 
-/// Tickets have the numbers 1, 2, 3 … in the order in which they are given out.
+/// Checks that tickets are issued in the order 1, 2, 3 …
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 pub struct Numbered;
 
 impl Object for Numbered {
-    /// The last number.
+    /// The last ticket number issued.
     type State = i64;
 
     fn initial(&self) -> i64 {

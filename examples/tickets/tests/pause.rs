@@ -1,4 +1,4 @@
-//! A ticket machine that pauses: `cargo test`.
+//! Tests a ticket machine that pauses: `cargo test`.
 
 use squall::testing::check;
 use tickets::Tickets;

@@ -4,41 +4,39 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 
-/// A chain of servers. The head takes updates and each server passes them on to the next; the tail replies to the clients, and
-/// answers queries. The last node of the cluster is the master, which removes servers that fail and appends others at the
-/// tail. All other nodes are servers.
+/// Chain replication. The head accepts updates, and each server forwards them to the next. The tail replies to clients
+/// and serves reads. The last node of the cluster is the master, which removes failed servers and adds replacements at
+/// the tail. All other nodes are servers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Chain {
-    /// Number of servers in the chain, the paper's t. Further servers replace those that fail. Default: 3.
+    /// Number of servers in the chain (t in the paper). Any extra servers are spares that replace failed ones. Default: 3.
     #[describe(size)]
     pub length: u32,
-    /// Interval at which servers report to the master. A server repeats what its successor has not confirmed for as long.
-    /// Default: 100 ms.
+    /// Interval between a server's heartbeats to the master. Also the interval at which a server resends unacknowledged
+    /// updates. Default: 100 ms.
     pub heartbeat: Span,
-    /// Time without a report after which the master removes a server from the chain. Default: 1 s.
+    /// Time without a heartbeat after which the master removes a server from the chain. Default: 1 s.
     pub timeout: Span,
-    /// Time before the end of `timeout` from which the tail answers no more queries, for clocks that run at different
-    /// rates. Default: 100 ms.
+    /// Safety margin for clock drift: the tail stops serving reads this long before `timeout` expires. Default: 100 ms.
     #[serde(alias = "clock_margin")]
     #[describe(prefer_alias)]
     pub margin: Span,
-    /// Time that the tail takes for a query. Default: 0.
+    /// Time the tail needs to process a read. Default: 0.
     #[serde(alias = "read_time")]
     #[describe(prefer_alias)]
     pub query: Span,
-    /// Time that the head takes for an update. Default: 0.
+    /// Time the head needs to process an update. Default: 0.
     #[serde(alias = "write_time")]
     #[describe(prefer_alias)]
     pub update: Span,
-    /// Time that each other server takes for an update. Default: 0.
+    /// Time each server after the head needs to process a forwarded update. Default: 0.
     #[serde(alias = "forward_time")]
     #[describe(prefer_alias)]
     pub copy: Span,
 }
 
 impl Default for Chain {
-    /// The defaults that the fields document.
     fn default() -> Chain {
         Chain {
             length: 3,
@@ -52,19 +50,19 @@ impl Default for Chain {
     }
 }
 
-/// Minimum of the interval between reports, which bounds the number of messages.
+/// Minimum heartbeat interval, which bounds the number of messages.
 const SHORTEST: Span = Span::ms(10);
 
 impl Chain {
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, why: String| Err((field.to_string(), why));
         let servers = nodes.saturating_sub(1);
         if !(1..=servers).contains(&self.length) {
-            let why = format!("1 to {servers}, the nodes besides the master, found {}", self.length);
+            let why = format!("must be 1 to {servers} (the number of nodes without the master), found {}", self.length);
             return fail("length", why);
         }
         if self.heartbeat < SHORTEST {

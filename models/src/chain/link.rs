@@ -1,8 +1,9 @@
-//! Messages between neighbours: updates go to the successor, and acknowledgements to the predecessor (§3.1).
+//! Messages between neighbours in the chain: updates flow to the successor, and acknowledgements to the predecessor
+//! (§3.1).
 //!
-//! Each order of the chain begins with a comparison of logs. Within the chain, a server's log is the beginning of its
-//! predecessor's: the Update Propagation Invariant. A server that returns after its removal may have updates that nobody else
-//! has, and discards them.
+//! After each reconfiguration, neighbours first compare their logs. Within the chain, a server's log is a prefix of its
+//! predecessor's (the Update Propagation Invariant). A server that rejoins after its removal discards any updates that
+//! no other server has.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -12,26 +13,26 @@ use super::server::{Ctx, Server};
 use crate::kit::KvStore;
 use crate::kit::replicated_log::Position;
 
-/// Most updates of a message.
+/// Maximum number of updates per message.
 const BATCH: u64 = 256;
 
-/// What a server knows of its successor.
+/// Replication progress of a server's successor.
 #[derive(Debug)]
 pub(super) struct Next {
-    /// Number of updates that were sent to it.
+    /// Number of updates sent to the successor.
     sent: u64,
-    /// Number of updates that need not be sent again.
+    /// Number of updates that the successor is known to have, which need no retransmission.
     has: u64,
-    /// The same at the latest look.
+    /// The value of `has` at the previous retransmission check.
     had: u64,
-    /// Number of updates that a newcomer has on disk.
+    /// Number of updates that a joining successor has on disk.
     copied: u64,
-    /// Number of updates that a newcomer copies before the tail stops answering.
+    /// Number of updates that a joining successor must copy before the tail stops replying to clients.
     goal: u64,
 }
 
 impl Server {
-    /// Asks the predecessor for what this server lacks.
+    /// Sends the predecessor a summary of this server's log to request the missing updates, unless already connected.
     pub(super) fn connect(&mut self, ctx: &mut Ctx<'_>) {
         match self.order.predecessor(self.me) {
             Some(predecessor) if !self.is_connected => {
@@ -42,7 +43,7 @@ impl Server {
         }
     }
 
-    /// The successor says what it has.
+    /// Handles the successor's log summary: finds where the logs diverge, and streams updates from there.
     pub(super) fn on_connect(&mut self, from: Peer, history: &[Position], ctx: &mut Ctx<'_>) {
         if self.order.successor(self.me) != Some(from) {
             return;
@@ -53,7 +54,7 @@ impl Server {
         self.stream(ctx);
     }
 
-    /// The predecessor says up to where both logs are equal.
+    /// Handles the predecessor's reply that both logs match up to `index`, and discards any later entries.
     pub(super) fn on_connected(&mut self, index: u64, ctx: &mut Ctx<'_>) {
         if std::mem::replace(&mut self.is_connected, true) {
             return;
@@ -64,7 +65,7 @@ impl Server {
         self.on_forward(index, Vec::new(), ctx);
     }
 
-    /// Sends the successor what is on disk here and has not been sent to it.
+    /// Sends the successor all durable updates that have not been sent yet.
     pub(super) fn stream(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.applied <= self.log.end());
         let (Some(next), Some(to)) = (&mut self.next, self.order.successor(self.me)) else { return };
@@ -78,7 +79,7 @@ impl Server {
         }
     }
 
-    /// Updates arrive.
+    /// Handles updates from the predecessor. Buffers them if they arrive out of order.
     pub(super) fn on_forward(&mut self, after: u64, updates: Vec<Update>, ctx: &mut Ctx<'_>) {
         let end = self.log.end();
         let is_repeated = after + updates.len() as u64 <= end;
@@ -102,7 +103,7 @@ impl Server {
         }
     }
 
-    /// Removes everything behind an index.
+    /// Discards all log entries after index `to`, and rebuilds the state machine if any were applied.
     fn rewind(&mut self, to: u64, ctx: &mut Ctx<'_>) {
         assert!(to < self.log.end());
         ctx.mark("log rewound");
@@ -116,11 +117,12 @@ impl Server {
         }
     }
 
-    /// Tells the predecessor what the tail has processed; a newcomer tells what it has copied.
+    /// Acknowledges to the predecessor the updates that the tail has processed. A joining server acknowledges the
+    /// updates that it has copied.
     pub(super) fn confirm(&self, ctx: &mut Ctx<'_>) {
         let is_newcomer = self.order.newcomer == Some(self.me);
         if is_newcomer && !self.is_connected {
-            // Its log may end with updates that nobody else has.
+            // Until the logs are compared, this log may end with updates that no other server has.
             return;
         }
         if let Some(predecessor) = self.order.predecessor(self.me) {
@@ -129,7 +131,7 @@ impl Server {
         }
     }
 
-    /// The tail has processed the updates up to an index.
+    /// Records that the tail has processed all updates up to `index`, and passes the acknowledgement upstream.
     pub(super) fn process(&mut self, index: u64, ctx: &mut Ctx<'_>) {
         if index > self.processed {
             self.processed = index;
@@ -138,7 +140,7 @@ impl Server {
         }
     }
 
-    /// The successor has updates on disk.
+    /// Handles the successor's acknowledgement of all updates up to `index`.
     pub(super) fn on_ack(&mut self, from: Peer, index: u64, ctx: &mut Ctx<'_>) {
         if self.order.successor(self.me) != Some(from) {
             return;
@@ -159,13 +161,14 @@ impl Server {
         }
     }
 
-    /// Whether the newcomer has every update that clients were told of, so that it can be the tail.
+    /// Returns whether the joining server has every update acknowledged to clients, so that it can become the tail.
     pub(super) fn is_copied(&self) -> bool {
         let copied = self.next.as_ref().map_or(0, |next| next.copied);
         self.handed.is_some_and(|needed| copied >= needed)
     }
 
-    /// Repeats what neighbours have not answered since the last time.
+    /// Resends the connection request if it is unanswered, and resends updates if the successor has made no progress
+    /// since the last call.
     pub(super) fn repeat(&mut self, ctx: &mut Ctx<'_>) {
         self.connect(ctx);
         if let Some(next) = &mut self.next {

@@ -1,8 +1,9 @@
-//! The master: it removes servers that do not report from the chain, and appends others at the tail (§3.1).
+//! The master of chain replication: it removes servers that stop sending heartbeats, and adds replacements at the tail
+//! (§3.1).
 //!
-//! It is one node that stands for a group under consensus, and keeps the order on disk. The paper assumes servers that stop
-//! when they fail. A server that only seems to have failed answers no queries by the time at which the master removes it,
-//! because a report allows it to for less than `timeout`.
+//! One node stands in for a consensus group and stores the chain configuration on disk. The paper assumes fail-stop
+//! servers. Here, each heartbeat grants a read lease shorter than `timeout`, so a falsely suspected server stops
+//! serving reads before the master removes it.
 
 use std::sync::Arc;
 
@@ -17,18 +18,18 @@ use super::message::{Message, Order, Timer};
 use super::server::Shared;
 use crate::wal::Journal;
 
-/// The master.
+/// The node that monitors the servers and reconfigures the chain.
 #[derive(Debug)]
 pub struct Master {
     shared: Arc<Shared>,
     order: Arc<Order>,
-    /// Messages that wait until the order is on disk.
+    /// Log of chain configurations, with the messages that wait for a configuration to be durable.
     journal: Journal<(Peer, Message)>,
     booted: Time,
     seen: SortedMap<Peer, Seen>,
 }
 
-/// The latest report of a server.
+/// The boot count and arrival time of a server's latest heartbeat.
 #[derive(Clone, Copy, Debug)]
 struct Seen {
     life: u32,
@@ -56,7 +57,7 @@ impl Node for Master {
             booted: ctx.now(),
             seen: SortedMap::new(),
         };
-        // It does not know whether servers restarted meanwhile, so they all begin anew.
+        // Servers may have restarted while the master was down, so start a new epoch.
         master.set(order.servers, None, ctx);
         ctx.arm(Timer::Heartbeat, shared.settings.heartbeat);
         master
@@ -72,7 +73,7 @@ impl Node for Master {
         self.seen.insert(from, now);
         let newcomer = self.order.newcomer;
         if life > before.life && self.order.line().any(|server| server == from) {
-            // What it had promised is gone with its memory.
+            // The server restarted and lost its in-memory state, so start a new epoch.
             self.set(self.order.servers.clone(), newcomer, ctx);
         } else if is_copied && epoch == self.order.epoch && newcomer.is_some() {
             ctx.mark("server added");
@@ -89,7 +90,8 @@ impl Node for Master {
         let order = &self.order;
         let up: Vec<Peer> = order.servers.iter().copied().filter(|own| is_new || reports(own)).collect_vec();
         if up.is_empty() {
-            // Any of them has everything that clients were told of, so the first to return goes on alone.
+            // Keep the chain as it is. Every member has all acknowledged updates, so the first to return can continue
+            // alone.
             return;
         }
         let is_short = up.len() < self.shared.settings.length as usize;
@@ -117,13 +119,13 @@ impl Node for Master {
 }
 
 impl Master {
-    /// The order of the chain.
+    /// Returns the current chain configuration.
     #[must_use]
     pub fn order(&self) -> &Order {
         &self.order
     }
 
-    /// Gives a new order, and tells all servers that have reported.
+    /// Installs a new chain configuration, and sends it to every server that has sent a heartbeat.
     fn set(&mut self, servers: Vec<Peer>, newcomer: Option<Peer>, ctx: &mut Ctx<'_>) {
         let order = Order { epoch: self.order.epoch + 1, servers, newcomer };
         self.journal.append(ctx, |out| order.write(out));
@@ -134,7 +136,7 @@ impl Master {
         }
     }
 
-    /// Tells a server the order once that is on disk.
+    /// Sends the chain configuration to a server as soon as the configuration is durable.
     fn tell(&mut self, server: Peer, sent: Option<Time>, ctx: &mut Ctx<'_>) {
         let Some(seen) = self.seen.get(&server) else { return };
         let message = Message::Order { order: self.order.clone(), life: seen.life, sent };

@@ -1,4 +1,4 @@
-//! The order of the chain, messages and timers.
+//! Chain configuration, messages and timers of chain replication.
 
 use std::fmt::{self, Debug, Formatter};
 use std::sync::Arc;
@@ -12,48 +12,48 @@ use sim_core::time::Time;
 use crate::kit::replicated_log::{Entry, Position};
 use crate::wal::bytes::{Reader, Writer};
 
-/// The chain as the master sets it.
+/// The chain's membership and server order, as decided by the master.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Order {
-    /// Number of the order, from 1 up.
+    /// Configuration number, starting at 1.
     pub epoch: u64,
     /// Servers from the head to the tail.
     pub servers: Vec<Peer>,
-    /// Server that copies the state of the tail, to become the next tail.
+    /// The joining server, which copies the tail's state to become the next tail.
     pub newcomer: Option<Peer>,
 }
 
 impl Order {
-    /// The server that takes updates.
+    /// Returns the first server, which accepts updates.
     #[must_use]
     pub fn head(&self) -> Option<Peer> {
         self.servers.first().copied()
     }
 
-    /// The server that answers.
+    /// Returns the last server, which serves reads and replies to clients.
     #[must_use]
     pub fn tail(&self) -> Option<Peer> {
         self.servers.last().copied()
     }
 
-    /// All servers in turn, the newcomer behind the tail.
+    /// Iterates over the servers from head to tail, followed by the joining server.
     pub fn line(&self) -> impl Iterator<Item = Peer> {
         self.servers.iter().copied().chain(self.newcomer)
     }
 
-    /// The server from which this one gets updates.
+    /// Returns the server from which `server` receives updates.
     #[must_use]
     pub fn predecessor(&self, server: Peer) -> Option<Peer> {
         self.line().zip(self.line().skip(1)).find(|(_, next)| *next == server).map(|(own, _)| own)
     }
 
-    /// The server to which this one sends updates.
+    /// Returns the server to which `server` forwards updates.
     #[must_use]
     pub fn successor(&self, server: Peer) -> Option<Peer> {
         self.line().skip_while(|own| *own != server).nth(1)
     }
 
-    /// The place of a server in the chain, in a word.
+    /// Returns a server's role in the chain, such as `head`, `tail` or `spare`.
     #[must_use]
     pub fn role(&self, server: Peer) -> &'static str {
         match self.servers.iter().position(|own| *own == server) {
@@ -66,16 +66,17 @@ impl Order {
         }
     }
 
-    /// Writes the record of this order.
+    /// Encodes this configuration as a disk record.
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // No entry of a log has this index.
+        // Index 0 marks a configuration record, because no log entry uses it.
         writer.number(0);
         writer.number(self.epoch);
         self.servers.iter().for_each(|server| writer.number(server.index() as u64));
     }
 
-    /// The order of a record on disk, without its newcomer; `None` if it is something else.
+    /// Decodes a configuration from a disk record, or returns `None` for any other record. The joining server is not
+    /// stored.
     pub(super) fn read(record: &[u8]) -> Option<Order> {
         let mut reader = Reader(record);
         reader.number().filter(|index| *index == 0)?;
@@ -87,85 +88,85 @@ impl Order {
     }
 }
 
-/// An update on its way along the chain.
+/// An update that is being forwarded along the chain.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Update {
-    /// What each server writes to its log.
+    /// The entry that each server appends to its log.
     pub entry: Arc<Entry>,
-    /// The request that the tail answers, unless that has been done.
+    /// The client request to which the tail must reply; `None` if the tail has already replied.
     pub id: Option<RequestId>,
 }
 
-/// Messages of a chain.
+/// Messages of chain replication.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// A server reports to the master.
+    /// A server's heartbeat to the master.
     Report {
-        /// Life of the server, from 1 up.
+        /// The server's boot count, starting at 1.
         life: u32,
-        /// Epoch of the order that it follows.
+        /// Epoch of the server's current chain configuration.
         epoch: u64,
-        /// Time on its clock.
+        /// Send time on the server's clock.
         sent: Time,
-        /// As the tail: the newcomer has everything, and this server answers no more.
+        /// Set by the tail when the joining server has caught up and the tail has stopped replying to clients.
         is_copied: bool,
     },
-    /// The master tells a server the order.
+    /// The master sends a server the chain configuration.
     Order {
-        /// The order.
+        /// The current chain configuration.
         order: Arc<Order>,
-        /// Life of the server that it is for.
+        /// Boot count of the receiving server. A server that has restarted since ignores the message.
         life: u32,
-        /// Time in the report that this one answers.
+        /// Send time of the heartbeat to which this message replies. The read lease starts at this time.
         sent: Option<Time>,
     },
-    /// A server asks its predecessor for everything that it lacks.
+    /// A server requests its missing updates from its predecessor.
     Connect {
-        /// Epoch of the order.
+        /// Epoch of the sender's chain configuration.
         epoch: u64,
-        /// Last position of each epoch in its log.
+        /// Last position of each epoch in the sender's log.
         history: Vec<Position>,
     },
-    /// The logs of a server and its predecessor are equal up to here. Updates follow.
+    /// Reply to `Connect`: both logs match up to `index`. The missing updates follow.
     Connected {
-        /// Epoch of the order.
+        /// Epoch of the sender's chain configuration.
         epoch: u64,
-        /// Number of entries.
+        /// Length of the common log prefix.
         index: u64,
     },
     /// Updates for the successor.
     Forward {
-        /// Epoch of the order.
+        /// Epoch of the sender's chain configuration.
         epoch: u64,
-        /// Number of entries before the first of them.
+        /// Log index that precedes the first update.
         after: u64,
-        /// The updates.
+        /// Consecutive updates, in log order.
         updates: Vec<Update>,
     },
-    /// The tail has processed the updates up to here; from a newcomer: it has copied them.
+    /// Acknowledges that the tail has processed all updates up to `index`, or that a joining server has copied them.
     Ack {
-        /// Epoch of the order.
+        /// Epoch of the sender's chain configuration.
         epoch: u64,
-        /// Number of entries.
+        /// Highest acknowledged log index.
         index: u64,
     },
 }
 
-/// Timers of a chain.
+/// Timers of chain replication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The next report is due, or the master's next look at the servers.
+    /// A server sends its next heartbeat, or the master checks for failed servers.
     Heartbeat,
-    /// A server has finished a piece of work.
+    /// The processing time of a server's current task has elapsed.
     Work,
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// Names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] =
         &["report", "order", "connect", "connected", "forward", "ack"];
 
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -178,7 +179,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value in this message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         if let Message::Forward { updates, .. } = self {
             let commands = updates.iter().filter_map(|update| update.entry.command.as_ref());
@@ -186,7 +187,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         32 + match self {
@@ -199,7 +200,7 @@ impl Message {
 }
 
 impl Debug for Message {
-    /// One line: `forward e2 after 7 [write x1 235]`.
+    /// Formats the message on one line: `forward e2 after 7 [write x1 235]`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let list = |servers: &[Peer]| servers.iter().map(Peer::to_string).collect_vec().join(" → ");
         match self {

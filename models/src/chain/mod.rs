@@ -1,15 +1,15 @@
 //! Chain replication (van Renesse and Schneider, "Chain Replication for Supporting High Throughput and Availability",
 //! OSDI'04).
 //!
-//! | section | in |
+//! | section of the paper | module |
 //! |---|---|
 //! | §3: updates at the head, queries at the tail | `server` |
-//! | §3.1: the Update Propagation Invariant, failures of the tail and others, extending a chain | `link` |
+//! | §3.1: the Update Propagation Invariant, server failures, extending a chain | `link` |
 //! | §3.1: the master | `master` |
-//! | §5: the times of the simulation | [`config`] |
+//! | §5: processing times in the paper's simulation | [`config`] |
 //!
-//! The paper's links lose nothing and keep the order of messages. Here, servers repeat updates and put them in order
-//! themselves. Servers keep their log on disk and copy all of it to a newcomer; the log is never cut at its front.
+//! The paper assumes reliable FIFO links. Here, servers retransmit and reorder updates themselves. Each server stores
+//! its log on disk and copies the whole log to a joining server. The log is never compacted.
 
 pub mod config;
 mod link;
@@ -33,14 +33,14 @@ pub use self::server::{Server, Shared};
 use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 
 sim_core::node_kinds! {
-    /// A node of the cluster.
+    /// A node of the cluster: a chain server or the master.
     pub enum Member {
-        /// A server.
+        /// A chain member or a spare.
         Server(Server),
-        /// The master.
+        /// The node that reconfigures the chain.
         Master(Master),
     }
-    /// Its configuration.
+    /// Boot configuration for each kind of node.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }

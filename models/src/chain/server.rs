@@ -1,6 +1,6 @@
-//! A server of the chain: its state, its work, and the clients' requests (§3).
+//! A chain server: its state, its task queue, and its handling of client requests (§3).
 //!
-//! `link` has the messages between neighbours.
+//! The messages between neighbours are in `link`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,55 +19,56 @@ use crate::kit::replicated_log::{Entry, Log};
 use crate::kit::{Command, KvStore};
 use crate::wal::Journal;
 
-/// What every node is booted with.
+/// Boot configuration shared by all nodes.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
+    /// The model's settings from the scenario.
     pub settings: Chain,
     /// Number of servers, which are the first nodes of the cluster. The master follows them.
     pub count: u32,
 }
 
 impl Shared {
-    /// All servers.
+    /// Iterates over all servers, including spares.
     pub(super) fn servers(&self) -> impl Iterator<Item = Peer> + use<> {
         (0..self.count).map(Peer::node)
     }
 }
 
-/// A server.
+/// A chain member or a spare.
 #[derive(Debug)]
 pub struct Server {
     pub(super) shared: Arc<Shared>,
     pub(super) me: Peer,
-    /// Its disk. Ends of the log wait for their entries to be durable.
+    /// The on-disk log. Each waiting item is a log index to apply once it is durable.
     pub(super) journal: Journal<u64>,
-    /// The updates of the objects, the paper's Hist.
+    /// All updates in order (Hist in the paper).
     pub(super) log: Log,
     pub(super) machine: KvStore,
-    /// Number of updates that are on disk, and so in the machine.
+    /// Number of updates that are durable and applied to the state machine.
     pub(super) applied: u64,
     pub(super) order: Arc<Order>,
-    /// Time on its clock from which it answers no queries as the tail.
+    /// Expiry of the read lease, on the local clock. After this time the tail serves no reads.
     pub(super) until: Time,
-    /// Its log is the beginning of its predecessor's.
+    /// Whether this log is known to be a prefix of the predecessor's log.
     pub(super) is_connected: bool,
-    /// Updates that overtook others on their way, by the index before them.
+    /// Batches of updates that arrived out of order, keyed by the log index that precedes them.
     pub(super) early: SortedMap<u64, Vec<Update>>,
     pub(super) next: Option<Next>,
-    /// As the tail: number of updates that the newcomer needs. This server answers no more.
+    /// Set once the tail begins its handover: the number of updates that the joining server needs. From then on, this
+    /// server does not reply to clients.
     pub(super) handed: Option<u64>,
-    /// Number of updates that the tail has processed, as far as this server knows. Those behind them are the paper's Sent.
+    /// Number of updates that the tail is known to have processed. Later updates form the paper's Sent list.
     pub(super) processed: u64,
-    /// Requests of updates that the tail has not processed, by index.
+    /// Client requests for updates that the tail has not processed yet, by log index.
     pub(super) asked: SortedMap<u64, RequestId>,
-    /// Queries that wait for the next order.
+    /// Reads deferred during a tail handover, until the next configuration arrives.
     held: Vec<Request>,
     work: VecDeque<Task>,
     is_busy: bool,
 }
 
-/// Work that takes time.
+/// A unit of work with a simulated processing time.
 #[derive(Debug)]
 enum Task {
     Query(Request),
@@ -194,7 +195,7 @@ impl Node for Server {
 }
 
 impl Server {
-    /// The master has given a new order.
+    /// Adopts a new chain configuration from the master.
     fn follow(&mut self, order: Arc<Order>, ctx: &mut Ctx<'_>) {
         assert!(order.epoch > self.order.epoch);
         ctx.status(order.role(self.me), order.epoch);
@@ -203,7 +204,8 @@ impl Server {
         self.early.clear();
         (self.next, self.handed) = (None, None);
         if !self.order.servers.contains(&self.me) {
-            // Others have taken over; some of these updates may be lost.
+            // This server was removed from the chain. Some of its pending updates may be lost, so it must not reply to
+            // them.
             self.asked.clear();
         }
         self.connect(ctx);
@@ -213,7 +215,7 @@ impl Server {
         }
     }
 
-    /// Tells the master that this server is alive.
+    /// Sends a heartbeat to the master.
     pub(super) fn report(&self, ctx: &mut Ctx<'_>) {
         let (life, sent) = (ctx.life(), ctx.now());
         let report = Message::Report { life, epoch: self.order.epoch, sent, is_copied: self.is_copied() };
@@ -225,7 +227,7 @@ impl Server {
         self.go_on(ctx);
     }
 
-    /// Does what takes no time, and begins with what does.
+    /// Runs queued tasks that take no time, then starts the timer for the first task that does.
     fn go_on(&mut self, ctx: &mut Ctx<'_>) {
         while !self.is_busy
             && let Some(task) = self.work.front()
@@ -266,7 +268,8 @@ impl Server {
         }
     }
 
-    /// The tail answers a query from its own state.
+    /// Serves a read from the tail's state. Redirects it if this server is not the tail or has no lease, and defers it
+    /// during a handover.
     fn query(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         if self.order.tail() != Some(self.me) {
             ctx.reply(request.id, Reply::Redirect(self.order.tail()));
@@ -275,12 +278,12 @@ impl Server {
         } else if ctx.now() < self.until {
             ctx.reply(request.id, Reply::Done(self.machine.read(&request.operation)));
         } else {
-            // There may be another tail.
+            // The read lease has expired, so another server may be the tail.
             ctx.reply(request.id, Reply::Redirect(None));
         }
     }
 
-    /// The head puts updates into their order.
+    /// Appends a client's update to the head's log, or redirects the client to the head.
     fn update(&mut self, Request { id, operation, .. }: Request, ctx: &mut Ctx<'_>) {
         if self.order.head() != Some(self.me) {
             return ctx.reply(id, Reply::Redirect(self.order.head()));
@@ -291,7 +294,7 @@ impl Server {
         self.journal.wait(self.log.end(), ctx);
     }
 
-    /// Writes an update at the end of the log, and to disk.
+    /// Appends an update to the in-memory log and the on-disk log.
     pub(super) fn append(&mut self, Update { entry, id }: Update, ctx: &mut Ctx<'_>) {
         let index = self.log.end() + 1;
         self.journal.append(ctx, |out| entry.write(index, out));
@@ -301,7 +304,7 @@ impl Server {
         }
     }
 
-    /// Applies the log up to an index.
+    /// Applies log entries to the state machine up to index `to`.
     pub(super) fn apply(&mut self, to: u64) {
         assert!(to <= self.log.end());
         while self.applied < to {
@@ -311,19 +314,19 @@ impl Server {
         }
     }
 
-    /// Whether it is the tail, and clients get their replies from it.
+    /// Returns whether this server is the tail and still replies to clients.
     fn answers(&self) -> bool {
         self.order.tail() == Some(self.me) && self.handed.is_none()
     }
 
-    /// The tail answers the clients of the updates that it has, and confirms these to the servers before it.
+    /// At the tail, replies to the clients of all applied updates and acknowledges the updates to the predecessor.
     fn settle(&mut self, ctx: &mut Ctx<'_>) {
         if !self.answers() {
             return;
         }
         while let Some(first) = self.asked.first_entry().filter(|first| *first.key() <= self.applied) {
             let id = first.remove();
-            // A client that has gone on to another update waits no more.
+            // There is no stored reply if the client has already moved on to a later update.
             if let Some(answer) = self.machine.answered(id.process, id.serial) {
                 ctx.reply(id, Reply::Done(answer));
             }

@@ -1,4 +1,4 @@
-//! Servers and the master as people and programs see them.
+//! Text and JSON views of the chain's servers and master.
 
 use std::fmt::Write as _;
 
@@ -17,7 +17,7 @@ use crate::kit::replicated_log::Log;
 use crate::model::{Held, Stored};
 use crate::wal::peek;
 
-/// A chain in words: `n0 → n1 → n2, n3 copies`.
+/// Formats a chain configuration: `n0 → n1 → n2, n3 copies`.
 fn chain(order: &Order) -> String {
     let mut text = order.servers.iter().map(Peer::to_string).collect_vec().join(" → ");
     if let Some(newcomer) = order.newcomer {
@@ -33,7 +33,7 @@ fn order(node: &Member) -> &Order {
     }
 }
 
-/// A node in a few lines.
+/// Describes a node's state in a few lines of text.
 pub(super) fn text(node: &Member) -> String {
     let order = order(node);
     let text = format!("  order {}: {}", order.epoch, chain(order));
@@ -46,7 +46,7 @@ pub(super) fn text(node: &Member) -> String {
     )
 }
 
-/// The same for programs.
+/// Describes a node's state as JSON.
 pub(super) fn object(node: &Member) -> Value {
     let order = order(node);
     let mut view = json!({
@@ -63,7 +63,7 @@ pub(super) fn object(node: &Member) -> Value {
     view
 }
 
-/// What a node shows after each of its steps.
+/// Fills in the state snapshot that is recorded after each of a node's steps.
 pub(super) fn glance(node: &Member, glance: &mut Glance) {
     let order = order(node);
     let Member::Server(server) = node else {
@@ -81,7 +81,7 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
     }
 }
 
-/// What a node that is down would boot from.
+/// Describes the disk contents from which a crashed node would recover.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let (mut log, mut latest) = (Log::default(), None);
     let is_sound = peek(disk, |record| match Order::read(record) {
@@ -100,7 +100,7 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
     Stored { text: format!("  on its disk: log up to {index}"), json: json!({ "last_index": index }) }
 }
 
-/// The objects of the tail in the latest order.
+/// Returns the objects stored at the tail of the latest configuration.
 pub(super) fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Held> {
     let nodes: Vec<&Member> = nodes.map(|(_, node)| node).collect_vec();
     let latest = nodes.iter().map(|node| order(node)).max_by_key(|order| order.epoch)?;

@@ -28,17 +28,17 @@ pub struct Contention {
 /// Messages between a writer and the row.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// Reads the version.
+    /// Requests the row's version.
     Read,
-    /// Returns the version.
+    /// Reply to `Read`: the row's version.
     Version(u64),
-    /// Writes the row, if it still has this version.
+    /// Writes the row if it still has this version.
     Write(u64),
-    /// Returns whether the write was accepted.
+    /// Reply to `Write`: whether the row accepted the write.
     Written(bool),
 }
 
-/// The row, or one of its writers.
+/// A node that either stores the row (node 0) or competes to write it.
 pub struct ContentionNode {
     backoff: Backoff,
     version: u64,
@@ -76,7 +76,7 @@ impl Node for ContentionNode {
             }
             Message::Written(true) => {
                 ctx.mark("accepted");
-                // The experiment ends with the last write, not when its writer hears of it.
+                // The measure for the last accepted write gives the experiment's completion time.
                 ctx.measure("done us", (ctx.now().0 / 1_000) as i64);
             }
             Message::Written(false) => {
@@ -107,7 +107,7 @@ impl Model for Contention {
 
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
         if cluster.nodes < 2 {
-            return Err(("cluster.nodes".into(), "a row and at least one who writes it".into()));
+            return Err(("cluster.nodes".into(), "must be at least 2: one node for the row and one writer".into()));
         }
         crate::policy::retry::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
             .validate()

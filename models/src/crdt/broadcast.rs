@@ -1,9 +1,9 @@
-//! Objects along a broadcast tree: a replica is a node of [`crate::gossip::plumtree`] besides, and each of its deltas a
-//! payload. The tree names payloads and says who is sent one; what they hold is kept here.
+//! Dissemination of CRDT deltas over a broadcast tree. Each replica is also a [`crate::gossip::plumtree`] node, and
+//! each delta is a payload. Plumtree routes payload IDs, and this module stores their contents.
 //!
-//! The tree sends a payload once. Who is cut off or down meanwhile misses it, and so does whoever asks for one that is kept
-//! no longer: comparisons ([`super::gossip`]) bring what is missing. Not modelled: passing on along the tree what a
-//! comparison brought.
+//! The tree sends each payload once. A replica misses it if it is partitioned or down, or requests it after its
+//! eviction. Anti-entropy ([`super::gossip`]) repairs these gaps. Not modelled: rebroadcasting updates learned through
+//! anti-entropy.
 
 use std::collections::VecDeque;
 
@@ -21,17 +21,18 @@ use crate::gossip::plumtree::message::Timer as Reminder;
 use crate::gossip::plumtree::node::PlumtreeNode;
 use crate::gossip::plumtree::port::Port;
 
-/// A node of the tree with what its payloads hold.
+/// A Plumtree node and the contents of its recent payloads.
 #[derive(Debug)]
 pub(super) struct Broadcast {
     node: PlumtreeNode,
     kept: SortedMap<u64, Objects>,
-    /// The names of what is kept, in the order in which it came.
+    /// IDs of the stored payloads, oldest first.
     order: VecDeque<u64>,
     keep: usize,
 }
 
-/// The tree's surroundings: its timers are the replica's, and what it sends is held back until it can be filled.
+/// The transport that a replica gives Plumtree. It forwards timers to the replica, and buffers outgoing messages so
+/// that the replica can attach their contents.
 struct Through<'a, 'c> {
     ctx: &'a mut Ctx<'c>,
     out: Vec<(Peer, Told)>,
@@ -77,7 +78,7 @@ impl Broadcast {
 }
 
 impl CrdtNode {
-    /// Becomes a node of the tree, if the settings say so.
+    /// Joins the broadcast tree if the settings select Plumtree.
     pub(super) fn join_tree(&mut self, crdt: &Crdt, ctx: &mut Ctx<'_>) {
         let Via::Plumtree { tree, .. } = crdt.via else { return };
         let mut port = Through { ctx, out: Vec::new() };
@@ -96,7 +97,8 @@ impl CrdtNode {
         self.fill(out, ctx);
     }
 
-    /// Sends what the tree wants sent. Payloads, and announcements of them, wait until they are durable.
+    /// Attaches contents to Plumtree's outgoing messages and sends them. Payloads and their announcements wait until
+    /// the log is durable.
     fn fill(&mut self, out: Vec<(Peer, Told)>, ctx: &mut Ctx<'_>) {
         for (to, message) in out {
             let kept = |name: &u64| self.tree.as_ref().and_then(|tree| tree.kept.get(name)).cloned();
@@ -111,7 +113,7 @@ impl CrdtNode {
         }
     }
 
-    /// A delta of its own goes along the tree.
+    /// Broadcasts a local delta over the tree.
     pub(super) fn broadcast(&mut self, delta: Objects, ctx: &mut Ctx<'_>) {
         if let Some(tree) = &mut self.tree {
             tree.keep(tree.node.name_next(), delta);
@@ -119,7 +121,7 @@ impl CrdtNode {
         self.in_tree(ctx, |node, port| node.broadcast(port));
     }
 
-    /// A message of the tree, with what a payload holds.
+    /// Handles a Plumtree message, and merges its payload if it is new.
     pub(super) fn hear_tree(
         &mut self,
         from: Peer,
@@ -138,7 +140,7 @@ impl CrdtNode {
         self.in_tree(ctx, |node, port| node.receive(from, message, port));
     }
 
-    /// The tree is reminded.
+    /// Handles a Plumtree timer.
     pub(super) fn remind_tree(&mut self, timer: Reminder, ctx: &mut Ctx<'_>) {
         self.in_tree(ctx, |node, port| node.remind(timer, port));
     }

@@ -1,6 +1,6 @@
-//! Replicated states as bytes: for the log on the disk, and for the size of messages.
+//! Binary encoding of CRDT states, used for the on-disk log and to compute message sizes.
 //!
-//! Not covered: versions of the format; a log lives as long as its run.
+//! The format has no versions, because a log never outlives its run.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -8,15 +8,15 @@ use sim_core::value::{Key, Value};
 
 use crate::wal::bytes::{Reader, Writer};
 
-/// Something that is written to the disk and read again.
+/// A type that can be encoded to bytes and decoded again.
 pub trait Stored: Sized {
-    /// Writes it.
+    /// Encodes this value.
     fn put(&self, out: &mut Writer<'_>);
-    /// Reads it; `None` if that is not what is there.
+    /// Decodes a value, or returns `None` if the input is malformed.
     fn take(from: &mut Reader<'_>) -> Option<Self>;
 }
 
-/// Writes a structure field by field.
+/// Implements the codec for a struct, field by field.
 macro_rules! stored {
     ($name:ident { $($field:ident),* }) => {
         impl $crate::crdt::bytes::Stored for $name {

@@ -1,4 +1,4 @@
-//! Settings of replicated data types in scenario files.
+//! Scenario settings of the CRDT model.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
@@ -8,30 +8,30 @@ use crate::gossip::anti_entropy::Compare;
 use crate::gossip::plumtree::Tree;
 use crate::gossip::rumor::Interest;
 
-/// Conflict-free replicated data types (CRDTs) under keys, with a full copy at every node. A node replies to clients
-/// from its own copy, and gossip carries the changes to the others. A node applies a retried update once. Another node
-/// cannot recognise the retry, so an addition or insertion that reaches two nodes counts twice.
+/// A key-value store of conflict-free replicated data types (CRDTs), with a full copy at every node. A node serves
+/// clients from its own copy, and gossip spreads the changes. Each node deduplicates retries only locally, so an
+/// addition or insertion that a client retries at another node counts twice.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Crdt {
-    /// Type of every object.
+    /// Data type of every object.
     pub kind: Kind,
-    /// Content of the messages between nodes.
+    /// Whether nodes send whole states or deltas.
     #[serde(alias = "mode")]
     #[describe(prefer_alias)]
     pub sends: Sends,
-    /// Route by which updates spread. Default: `Push`.
+    /// Protocol that spreads updates. Default: `Push`.
     #[serde(default, alias = "dissemination")]
     #[describe(prefer_alias)]
     pub via: Via,
-    /// Interval at which each node sends to others.
+    /// Interval between a node's gossip rounds.
     #[serde(alias = "interval")]
     #[describe(prefer_alias)]
     pub every: Span,
-    /// Number of random nodes that receive each message, drawn anew each time. Default: 1.
+    /// Number of random peers that a node contacts in each round. Default: 1.
     #[serde(default = "one")]
     pub fanout: u32,
-    /// Number of deltas that a node keeps for nodes that lack them. A node that is further behind receives the whole
+    /// Number of recent deltas that a node buffers for lagging peers. A peer that is further behind receives the whole
     /// state. Default: 1024.
     #[serde(default = "kept", alias = "delta_buffer")]
     #[describe(prefer_alias)]
@@ -48,13 +48,13 @@ pub enum Kind {
     PnCounter,
     /// Grow-only set.
     GSet,
-    /// Two-phase set: a removed element never returns.
+    /// Two-phase set: a removed element can never be added again.
     TwoPhaseSet,
-    /// Observed-remove set: an insertion wins over a removal that did not know of it.
+    /// Observed-remove set: an insertion wins over a concurrent removal.
     OrSet,
     /// Last-write-wins register: the write with the latest wall-clock time survives.
     LwwRegister,
-    /// Multi-value register: concurrent writes are all kept.
+    /// Multi-value register: stores the values of all concurrent writes.
     MvRegister,
     /// Replicated list (RGA).
     Rga,
@@ -70,31 +70,31 @@ pub enum Sends {
     Deltas,
 }
 
-/// Route by which updates spread.
+/// Protocol that spreads updates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Via {
     /// Each node sends to random nodes until they have acknowledged the update.
     #[default]
     Push,
-    /// Each delta spreads as a rumor, until a node has told it too often to nodes that knew it. Rumors can die out
-    /// before all nodes know them, so nodes also compare their states from time to time.
+    /// Each delta spreads as a rumor, until a node has sent it to too many peers that already had it. Rumors can die
+    /// out early, so nodes also compare their states periodically.
     Rumor {
         /// Condition under which a node stops spreading a rumor.
         #[serde(alias = "stop_rule")]
         #[describe(prefer_alias)]
         interest: Interest,
-        /// Number of intervals between comparisons with another node. 0: never.
+        /// Number of rounds between state comparisons with another node. 0: never.
         compare_every: u32,
     },
     /// Nodes compare their states with random nodes, and exchange the objects that differ.
     AntiEntropy(Compare),
     /// Each delta travels once along a broadcast tree. Nodes that are down or disconnected miss it, so nodes also
-    /// compare their states from time to time.
+    /// compare their states periodically.
     Plumtree {
-        /// Broadcast tree.
+        /// Settings of the broadcast tree.
         tree: Tree,
-        /// Number of intervals between comparisons with another node. 0: never.
+        /// Number of rounds between state comparisons with another node. 0: never.
         compare_every: u32,
     },
 }
@@ -108,14 +108,14 @@ fn kept() -> u32 {
 }
 
 impl Crdt {
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, why: String| Err((field.to_string(), why));
         if self.every == Span::ZERO {
-            return fail("every", "a length above 0".into());
+            return fail("every", "must be longer than 0".into());
         }
         if self.fanout == 0 || (self.fanout >= nodes && nodes > 1) {
             return fail(

@@ -1,5 +1,8 @@
-//! Dots, the names of updates, and sets of them: the causal context of sets and registers that remove (Almeida, Shoker &
-//! Baquero, JPDC 2018, §7; the compact form is from Bieniusa et al., "An Optimized Conflict-free Replicated Set", 2012).
+//! Dots (unique update IDs) and sets of dots, which form the causal context of the observed-remove set and the
+//! multi-value register.
+//!
+//! See Almeida, Shoker & Baquero, JPDC 2018, §7. The compact form is from Bieniusa et al., "An Optimized Conflict-free
+//! Replicated Set", 2012.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -7,18 +10,19 @@ use sim_core::sorted::{SortedMap, SortedSet};
 use super::bytes::stored;
 use super::lattice::Lattice;
 
-/// The name of one update: its replica, and a number that rises there from 1.
+/// The unique ID of an update: the replica that made it, and that replica's counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Dot {
-    /// The replica.
+    /// The replica that made the update.
     pub node: Peer,
-    /// The replica's number.
+    /// The replica's update counter, starting at 1.
     pub count: u64,
 }
 
 stored!(Dot { node, count });
 
-/// A set of dots: for each replica all up to a number, and those beyond a gap one by one. Equal sets have one form.
+/// A set of dots, stored as a version vector plus the individual dots that follow a gap. Equal sets have the same
+/// representation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Dots {
     upto: SortedMap<Peer, u64>,
@@ -28,18 +32,18 @@ pub struct Dots {
 stored!(Dots { upto, beyond });
 
 impl Dots {
-    /// Whether a dot is among them.
+    /// Returns whether the set contains `dot`.
     #[must_use]
     pub fn has(&self, dot: Dot) -> bool {
         self.upto.get(&dot.node).is_some_and(|upto| *upto >= dot.count) || self.beyond.contains(&dot)
     }
 
-    /// The dots one by one, unless there are ranges among them.
+    /// Returns the individual dots if the version vector is empty, and `None` otherwise.
     pub(super) fn singles(&self) -> Option<&SortedSet<Dot>> {
         self.upto.is_empty().then_some(&self.beyond)
     }
 
-    /// Adds one; whether it is new.
+    /// Inserts a dot, and returns whether it was new.
     pub fn add(&mut self, dot: Dot) -> bool {
         if self.has(dot) {
             return false;
@@ -49,13 +53,13 @@ impl Dots {
         true
     }
 
-    /// The next dot of a replica that knows all of its own.
+    /// Returns the next unused dot of `node`. The set must contain all of that node's earlier dots.
     #[must_use]
     pub fn next(&self, node: Peer) -> Dot {
         Dot { node, count: self.upto.get(&node).copied().unwrap_or_default() + 1 }
     }
 
-    /// Takes what follows without a gap out of those beyond.
+    /// Moves the dots of `node` that have become contiguous from `beyond` into the version vector.
     fn compact(&mut self, node: Peer) {
         let mut upto = self.upto.get(&node).copied().unwrap_or_default();
         let before = upto;

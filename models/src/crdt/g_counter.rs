@@ -1,4 +1,5 @@
-//! The grow-only counter (Shapiro et al., INRIA RR-7506, 2011, §3.1.1): each replica's own sum; the value is their sum.
+//! The grow-only counter (Shapiro et al., INRIA RR-7506, 2011, §3.1.1). It stores one count per replica, and its value
+//! is their sum.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -7,7 +8,7 @@ use sim_core::value::{Call, Value};
 use super::bytes::stored;
 use super::lattice::{Author, Lattice, Replicated};
 
-/// A counter that only grows. It offers `Add` of numbers that are not negative, and `Read`.
+/// A counter that only grows. Supports `Read`, and `Add` of non-negative amounts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GCounter {
     sums: SortedMap<Peer, u64>,
@@ -16,7 +17,7 @@ pub struct GCounter {
 stored!(GCounter { sums });
 
 impl GCounter {
-    /// The sum of all replicas, which stops at the largest number there is.
+    /// Returns the sum over all replicas, saturating at `u64::MAX`.
     #[must_use]
     pub fn total(&self) -> u64 {
         self.sums.values().fold(0, |total, sum| total.saturating_add(*sum))
@@ -26,11 +27,11 @@ impl GCounter {
         self.sums.get(&node).copied().unwrap_or_default()
     }
 
-    /// The delta of adding.
+    /// Returns the delta for `node` adding `amount`.
     #[must_use]
     pub fn add(&self, amount: u64, node: Peer) -> GCounter {
         let sum = self.of(node).saturating_add(amount);
-        // A replica that added nothing has no entry, so that equal counters have one form.
+        // Omit zero entries, so that equal counters have the same representation.
         GCounter { sums: (sum > 0).then_some((node, sum)).into_iter().collect() }
     }
 }

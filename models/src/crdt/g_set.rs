@@ -1,4 +1,4 @@
-//! The grow-only set (INRIA RR-7506, §3.3.1): joining is the union.
+//! The grow-only set (INRIA RR-7506, §3.3.1). Its join is set union.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
@@ -7,7 +7,7 @@ use sim_core::value::{Call, Value};
 use super::bytes::stored;
 use super::lattice::{Author, Lattice, Replicated};
 
-/// A set that only grows. It offers `Insert` and `Read`.
+/// A set that only grows. Supports `Insert` and `Read`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GSet {
     elements: SortedSet<Value>,
@@ -16,19 +16,19 @@ pub struct GSet {
 stored!(GSet { elements });
 
 impl GSet {
-    /// The set of one element.
+    /// Creates a set with one element.
     #[must_use]
     pub fn of(element: &Value) -> GSet {
         GSet { elements: [element.clone()].into() }
     }
 
-    /// Whether the element is there.
+    /// Returns whether the set contains `element`.
     #[must_use]
     pub fn has(&self, element: &Value) -> bool {
         self.elements.contains(element)
     }
 
-    /// The elements in order.
+    /// Iterates over the elements in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Value> {
         self.elements.iter()
     }

@@ -1,6 +1,5 @@
-//! Objects over the dissemination that [`crate::gossip`] has: deltas as rumors, and comparisons that walk a tree of hashes
-//! down to the objects that differ. Interest, trees and their walk are gossip's own; what is told and exchanged are
-//! objects.
+//! Rumor mongering and Merkle tree anti-entropy for CRDT objects. The stop rules and the tree traversal come from
+//! [`crate::gossip`]. This module supplies the deltas and objects that nodes exchange.
 
 use sim_core::fingerprint::content;
 use sim_core::lists::CollectVec as _;
@@ -15,22 +14,22 @@ use super::state::Objects;
 use crate::gossip::anti_entropy::Compare;
 use crate::gossip::tree;
 
-/// The rumors that a node tells.
+/// The rumors that a node is still spreading.
 #[derive(Clone, Debug)]
 pub struct Rumors {
     next: u64,
-    /// Each with how often something counted against telling it on.
+    /// Active rumors by ID, each with its count towards the stop rule.
     hot: SortedMap<u64, (Objects, u16)>,
 }
 
 impl Rumors {
-    /// No rumor yet; numbers begin at `first`.
+    /// Creates an empty set whose rumor IDs start at `first`.
     #[must_use]
     pub fn new(first: u64) -> Rumors {
         Rumors { next: first, hot: SortedMap::new() }
     }
 
-    /// A delta becomes a rumor.
+    /// Starts spreading a delta as a rumor.
     pub fn begin(&mut self, delta: Objects) {
         self.hot.insert(self.next, (delta, 0));
         self.next += 1;
@@ -38,7 +37,7 @@ impl Rumors {
 }
 
 impl CrdtNode {
-    /// Tells another all its rumors.
+    /// Sends all active rumors to `other`.
     pub(super) fn gossip(&mut self, other: Peer, ctx: &mut Ctx<'_>) {
         let mut objects = Objects::default();
         for (delta, _) in self.rumors.hot.values() {
@@ -59,7 +58,7 @@ impl CrdtNode {
         self.leave(Out::Send(from, Message::Told { numbers, knew: !news }), ctx);
     }
 
-    /// Another heard some of its rumors.
+    /// Handles a peer's feedback on whether it already knew these rumors, and applies the stop rule.
     pub(super) fn told(&mut self, numbers: &[u64], knew: bool, ctx: &mut Ctx<'_>) {
         let Via::Rumor { interest, .. } = self.crdt.via else { return };
         for number in numbers {
@@ -73,12 +72,12 @@ impl CrdtNode {
         }
     }
 
-    /// How it compares: a single hash, where rumors only need a backup.
+    /// Returns the anti-entropy method. A single checksum suffices when anti-entropy only backs up another protocol.
     fn comparison(&self) -> Compare {
         if let Via::AntiEntropy(compare) = self.crdt.via { compare } else { Compare::Checksum }
     }
 
-    /// Place and hash of each object.
+    /// Returns each object's position in the Merkle tree and its hash.
     fn hashes(&self) -> Vec<(u64, u64)> {
         self.objects().states.iter().map(|object| (content(object.0), content(&object))).collect_vec()
     }
@@ -117,7 +116,8 @@ impl CrdtNode {
         }
     }
 
-    /// Takes another's objects in, and sends its own if they are asked for and say more.
+    /// Merges a peer's objects for the given leaves. Replies with the local objects if the peer requested them and
+    /// lacks any of their updates.
     pub(super) fn exchange(
         &mut self,
         from: Peer,

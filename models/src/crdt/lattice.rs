@@ -1,9 +1,9 @@
-//! What every replicated type here is: a join semilattice whose updates are deltas of the same type (Shapiro, Preguiça,
-//! Baquero & Zawirski, "Conflict-free Replicated Data Types", SSS'11; Almeida, Shoker & Baquero, "Delta State Replicated
-//! Data Types", JPDC 2018, §3).
+//! The traits that every CRDT implements: a join semilattice whose updates are deltas of the same type (Shapiro,
+//! Preguiça, Baquero & Zawirski, "Conflict-free Replicated Data Types", SSS'11; Almeida, Shoker & Baquero, "Delta State
+//! Replicated Data Types", JPDC 2018, §3).
 //!
-//! An update changes nothing itself: it answers a delta, and joining that is the update, at its own replica as at every
-//! other.
+//! An update does not mutate the state. It returns a delta, which every replica, including the origin, joins into its
+//! state.
 
 use sim_core::peer::Peer;
 use sim_core::value::{Call, Value};
@@ -12,23 +12,23 @@ use super::bytes::Stored;
 
 /// A join semilattice; `Default` is its least element.
 pub trait Lattice: Clone + Default + PartialEq {
-    /// The least upper bound of both, put in place of this one; whether that changed it.
+    /// Replaces `self` with the least upper bound of `self` and `other`. Returns whether `self` changed.
     fn join(&mut self, other: &Self) -> bool;
 }
 
-/// Who makes an update, and when.
+/// The origin and time of an update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Author {
-    /// The replica.
+    /// The replica that makes the update.
     pub node: Peer,
-    /// Its wall clock in nanoseconds.
+    /// The replica's wall-clock time in nanoseconds.
     pub wall: u64,
 }
 
 /// A replicated type: a lattice with updates and a value.
 pub trait Replicated: Lattice + Stored {
-    /// The delta of a call, to be joined; `None` for a call that the type does not offer.
+    /// Returns the delta that applies `call`, or `None` if this type does not support the call.
     fn delta(&self, call: &Call, author: Author) -> Option<Self>;
-    /// What a read answers.
+    /// Returns the value that a read sees.
     fn value(&self) -> Value;
 }

@@ -1,5 +1,5 @@
-//! The last-writer-wins register (INRIA RR-7506, §3.2.1): the value with the latest wall-clock time, then the highest
-//! replica. Clocks that differ lose writes.
+//! The last-writer-wins register (INRIA RR-7506, §3.2.1). The latest wall-clock time wins, and the highest replica ID
+//! breaks ties. Clock skew can lose writes.
 
 use sim_core::peer::Peer;
 use sim_core::value::{Call, Value};
@@ -7,18 +7,18 @@ use sim_core::value::{Call, Value};
 use super::bytes::stored;
 use super::lattice::{Author, Lattice, Replicated};
 
-/// When and where something was written.
+/// The timestamp of a write, with the replica as a tie-breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stamp {
-    /// The wall clock in nanoseconds.
+    /// Wall-clock time in nanoseconds.
     pub at: u64,
-    /// The replica.
+    /// The replica that made the write.
     pub node: Peer,
 }
 
 stored!(Stamp { at, node });
 
-/// A register. It offers `Write`, `Delete` and `Read`.
+/// A last-writer-wins register. Supports `Write`, `Delete` and `Read`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LwwRegister {
     written: Option<(Stamp, Value)>,
@@ -28,7 +28,8 @@ stored!(LwwRegister { written });
 
 impl Lattice for LwwRegister {
     fn join(&mut self, other: &LwwRegister) -> bool {
-        // Of two writes of one replica at one instant the greater value stays: any rule will do that all follow.
+        // If two writes have the same timestamp and replica, the greater value wins. Any rule works if all replicas use
+        // it.
         let newer = other.written > self.written;
         if newer {
             self.written.clone_from(&other.written);

@@ -1,4 +1,4 @@
-//! What nodes tell each other.
+//! Messages between CRDT replicas.
 
 use std::fmt;
 
@@ -8,66 +8,66 @@ use sim_core::words::in_words;
 use super::state::Objects;
 use crate::gossip::plumtree::message::Message as Told;
 
-/// What nodes tell each other.
+/// A message between CRDT replicas.
 #[derive(Clone, Hash)]
 pub enum Message {
-    /// Everything the sender has, to be joined. `upto` is acknowledged where deltas are sent.
+    /// The sender's whole state. In delta mode, the receiver acknowledges `upto`.
     State {
-        /// The objects.
+        /// All of the sender's objects.
         objects: Objects,
-        /// The number of the sender's next delta.
+        /// Sequence number of the sender's next delta; `None` unless in delta mode.
         upto: Option<u64>,
     },
-    /// What the receiver has not acknowledged.
+    /// The deltas that the receiver has not acknowledged.
     Delta {
-        /// The objects.
+        /// The join of the deltas.
         objects: Objects,
-        /// The number of the sender's next delta.
+        /// Sequence number of the sender's next delta.
         upto: u64,
     },
-    /// All of the receiver's deltas below this number are here, durably.
+    /// Acknowledges that the sender has durably stored all of the receiver's deltas below `upto`.
     Ack {
-        /// The number.
+        /// First sequence number that this acknowledgement does not cover.
         upto: u64,
     },
-    /// Deltas that the sender tells as rumors.
+    /// Deltas that the sender is spreading as rumors.
     Rumor {
-        /// The objects.
+        /// The join of the deltas.
         objects: Objects,
-        /// The sender's numbers of them.
+        /// The sender's IDs for these rumors.
         numbers: Vec<u64>,
     },
-    /// Whether these rumors were known.
+    /// Reply to `Rumor`: whether the rumors were already known.
     Told {
-        /// The numbers that they were told under.
+        /// The rumor IDs from the `Rumor` message.
         numbers: Vec<u64>,
-        /// Whether none of them was news.
+        /// Whether all of the rumors were already known.
         knew: bool,
     },
-    /// Hashes of subtrees: shall we compare? The number tells it from its copies.
+    /// Merkle subtree hashes for the receiver to compare. The first field is a message ID for detecting duplicates.
     Hashes(u64, Vec<(u32, u64)>),
-    /// The objects below some leaves in which both differ.
+    /// The objects in the Merkle leaves where two replicas differ.
     Leaves {
-        /// Tells it from its copies.
+        /// Message ID for detecting duplicates.
         number: u64,
-        /// The objects.
+        /// The sender's objects in these leaves.
         objects: Objects,
-        /// The leaves.
+        /// IDs of the leaves that differ.
         leaves: Vec<u32>,
-        /// Whether the other's are asked for.
+        /// Whether the receiver should reply with its own objects for these leaves.
         asks: bool,
     },
     /// A message of the broadcast tree.
     Tree {
-        /// The message.
+        /// The wrapped Plumtree message.
         message: Told,
-        /// What a payload holds.
+        /// The delta, if the message carries a payload.
         objects: Option<Objects>,
     },
 }
 
 impl Message {
-    /// The values of clients in it.
+    /// Passes each client value in this message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         let objects = match self {
             Message::State { objects, .. }
@@ -80,7 +80,7 @@ impl Message {
         objects.states.values().for_each(|state| tell(Carried::Value(&state.value())));
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         match self {
@@ -103,7 +103,7 @@ impl Message {
         }
     }
 
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -120,7 +120,7 @@ impl Message {
 }
 
 impl fmt::Debug for Message {
-    /// One line with the values: `delta x0: 35, x4: [3, 5]`.
+    /// Formats the message and its values on one line: `delta x0: 35, x4: [3, 5]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = self.kind();
         let objects = match self {

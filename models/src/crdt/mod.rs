@@ -1,18 +1,19 @@
-//! Conflict-free replicated data types under keys, every node with a copy of its own (Shapiro, Preguiça, Baquero &
-//! Zawirski, "Conflict-free Replicated Data Types", SSS'11): available on every side of a partition, and alike again after.
+//! A key-value store of conflict-free replicated data types, with a full copy at every node (Shapiro, Preguiça, Baquero
+//! & Zawirski, "Conflict-free Replicated Data Types", SSS'11). It stays available on all sides of a partition and
+//! converges afterwards.
 //!
-//! | file | owns |
+//! | module | contents |
 //! |---|---|
-//! | `config` | the settings |
-//! | `lattice` | what a replicated type is: joins, deltas, values |
-//! | `g_counter`, `pn_counter`, `g_set`, `two_phase_set`, `or_set`, `lww_register`, `mv_register`, `rga` | a type each |
-//! | `dots` | names of updates and sets of them |
-//! | `state` | an object of whichever type, and the map of all objects |
-//! | `spread` | which deltas whom to tell |
-//! | `gossip` | deltas as rumors, comparisons by trees of hashes |
-//! | `broadcast` | deltas along a broadcast tree |
-//! | `replicas` | whether all copies are alike, as the run's judge asks |
-//! | `node`, `message`, `bytes` | a replica, what it says, what it keeps on disk |
+//! | `config` | settings |
+//! | `lattice` | traits for joins, deltas and values |
+//! | `g_counter`, `pn_counter`, `g_set`, `two_phase_set`, `or_set`, `lww_register`, `mv_register`, `rga` | one data type each |
+//! | `dots` | update IDs and causal contexts |
+//! | `state` | an object of any type, and the map of all objects |
+//! | `spread` | the deltas that each peer still needs |
+//! | `gossip` | rumor mongering and Merkle tree anti-entropy |
+//! | `broadcast` | deltas over a broadcast tree |
+//! | `replicas` | the convergence check |
+//! | `node`, `message`, `bytes` | a replica, its messages and its disk format |
 //!
 //! Not modelled: operation-based types, which need exactly-once causal delivery; partial replication.
 
@@ -56,7 +57,7 @@ impl Model for Crdt {
     type Invariants = ();
 
     const NAME: &'static str = "Crdt";
-    const SUMMARY: &'static str = "conflict-free replicated objects: every node answers from its own copy, and copies are merged (SSS'11)";
+    const SUMMARY: &'static str = "conflict-free replicated objects: every node serves clients from its local copy, and copies merge (SSS'11)";
 
     const WORDS: Option<Words> = Some(Words {
         roles: &[],
@@ -87,7 +88,7 @@ impl Model for Crdt {
         call.is_read_only() || state::State::new(self.kind).delta(call, nobody).is_some()
     }
 
-    /// A log, a file and the state of an object each.
+    /// Estimates 4 KiB per node, for its log, a file and an object's state.
     fn memory(&self, cluster: &Cluster) -> u64 {
         u64::from(cluster.nodes) * 4096
     }

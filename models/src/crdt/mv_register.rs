@@ -1,5 +1,5 @@
-//! The multi-value register (INRIA RR-7506, §3.2.2; its deltas: Almeida, Shoker & Baquero, JPDC 2018, §7.3): writes that
-//! did not know of each other are all kept, until one that knows of them is made.
+//! The multi-value register (INRIA RR-7506, §3.2.2; for its deltas, Almeida, Shoker & Baquero, JPDC 2018, §7.3). It
+//! stores all concurrent writes until a later write that has observed them replaces them.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::sorted::SortedMap;
@@ -9,13 +9,13 @@ use super::bytes::stored;
 use super::dots::{Dot, Dots};
 use super::lattice::{Author, Lattice, Replicated};
 
-/// A register. It offers `Write` and `Read`, which answers a list where there are several values. A write replaces what
-/// its replica holds.
+/// A multi-value register. Supports `Write` and `Read`. A read returns a list if there are concurrent values, and a
+/// write replaces all values that its replica has seen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct MvRegister {
-    /// The writes that no other replaced.
+    /// The writes that have not been overwritten.
     values: SortedMap<Dot, Value>,
-    /// All writes known here.
+    /// Causal context: all writes that this replica has seen.
     seen: Dots,
 }
 

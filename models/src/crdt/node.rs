@@ -1,11 +1,12 @@
-//! A replica: it answers from what it has, and tells others.
+//! A CRDT replica, which serves clients from its local state and gossips changes to its peers.
 //!
-//! Every delta is appended to a write-ahead log, and nothing leaves the node, neither an answer nor a message, before
-//! what it tells is durable: an update that was told and forgotten would give its dot to another. Recovery joins the log.
+//! The replica appends every delta to a write-ahead log, and sends no reply or message about it until it is durable.
+//! Otherwise a crash could lose a published update, and another update would reuse its dot. Recovery joins all deltas
+//! in the log.
 //!
-//! A replica that is asked again for an update it has made answers, and makes none. Another replica cannot know of it: an
-//! addition that a client tries at two replicas counts twice. A record is a delta, and after it the name of the client's update,
-//! or the replica's new name, or nothing. Not modelled: compaction of the log.
+//! A replica deduplicates retries of updates that it applied itself. An addition that a client retries at another
+//! replica counts twice. A log record is a delta, optionally followed by the client's request ID or by the replica's
+//! new author ID. Not modelled: log compaction.
 
 use std::hash::{Hash, Hasher};
 
@@ -32,39 +33,39 @@ use crate::life::{Heard, first_number};
 use crate::wal::bytes::{Reader, Writer};
 use crate::wal::{Recovery, Wal};
 
-/// What a node is given.
+/// Boot configuration of a replica.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CrdtConfig {
     pub(super) crdt: Crdt,
     pub(super) nodes: u32,
 }
 
-/// Something that leaves the node once it is durable.
+/// An outgoing message or reply that waits until the log is durable.
 #[derive(Debug)]
 pub(super) enum Out {
     Send(Peer, Message),
     Reply(RequestId, Reply),
 }
 
-/// A replica.
+/// A replica with a full copy of all objects.
 #[derive(Debug)]
 pub struct CrdtNode {
     pub(super) crdt: Crdt,
     nodes: u32,
-    /// Its name in what it updates: its own, or another after its disk was lost, for the names of updates that others still
-    /// have must not be given anew.
+    /// The replica ID that this node puts in its updates. A node that loses its disk takes a new ID, so that it never
+    /// reuses dots that peers still have.
     author: Peer,
     objects: Objects,
     spread: Spread,
     pub(super) rumors: Rumors,
-    /// Its place in the broadcast tree, if there is one.
+    /// Plumtree state, if the settings select a broadcast tree.
     pub(super) tree: Option<Broadcast>,
-    /// The latest update of each process of clients that was made here, by its number there.
+    /// Serial number of the latest update applied here for each client process. Used to deduplicate retries.
     updated: SortedMap<u32, u32>,
-    /// The latest messages by which copies were compared, and the last number given to one.
+    /// IDs of recently received anti-entropy messages, and the last ID that this node assigned.
     compared: Heard,
     number: u64,
-    /// How often it has turned to others.
+    /// Number of gossip rounds so far.
     turns: u32,
     wal: Wal,
     waiting: SyncQueue<Out>,
@@ -72,17 +73,17 @@ pub struct CrdtNode {
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// What a node is reminded of.
+/// Timers of a CRDT replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Timer {
-    /// To turn to others.
+    /// Starts the next gossip round.
     Turn,
-    /// Whatever the broadcast tree asked for.
+    /// A Plumtree timer.
     Tree(Reminder),
 }
 
 impl Hash for Timer {
-    /// A turn adds nothing: it is the only reminder there is without a tree.
+    /// Hashes only Plumtree timers. `Turn` needs no data, because it is the only other timer.
     fn hash<H: Hasher>(&self, state: &mut H) {
         if let Timer::Tree(reminder) = self {
             reminder.hash(state);
@@ -144,7 +145,7 @@ impl Node for CrdtNode {
         }
         let crdt = config.crdt.clone();
         let first = first_number(ctx.rng());
-        // Nodes that start together do not go on together.
+        // A random phase keeps nodes that boot together from gossiping in lockstep.
         let phase = ctx.rng().unit();
         ctx.arm(Timer::Turn, crdt.every.times(phase));
         let spread = Spread::new(first, crdt.keep);
@@ -267,7 +268,7 @@ impl Node for CrdtNode {
     }
 }
 
-/// The name of a replica whose disk is empty at the start of a later life.
+/// Returns a new replica ID for a node that restarts with an empty disk.
 fn renamed(me: Peer, nodes: u32, life: u32) -> Peer {
     Peer::node(nodes.wrapping_mul(life - 1).wrapping_add(me.raw()) % (1 << 31))
 }
@@ -282,19 +283,19 @@ impl Out {
 }
 
 impl CrdtNode {
-    /// How many nodes have a copy.
+    /// Returns the number of replicas in the cluster.
     #[must_use]
     pub fn nodes(&self) -> u32 {
         self.nodes
     }
 
-    /// What it has.
+    /// Returns this replica's objects.
     #[must_use]
     pub fn objects(&self) -> &Objects {
         &self.objects
     }
 
-    /// The objects of interest as a read would answer.
+    /// Adds the watched keys to the snapshot, each with the value that a read would return.
     pub(super) fn glance(&self, glance: &mut Glance) {
         for key in glance.keys().to_vec() {
             match self.objects.states.get(&key) {
@@ -304,7 +305,7 @@ impl CrdtNode {
         }
     }
 
-    /// Lets something out once all that was written is durable.
+    /// Sends a message or reply once all log writes so far are durable.
     pub(super) fn leave(&mut self, out: Out, ctx: &mut Ctx<'_>) {
         if self.wal.ticket() > self.wal.durable() {
             self.waiting.push(self.wal.ticket(), out);
@@ -313,18 +314,20 @@ impl CrdtNode {
         }
     }
 
-    /// A number that no life of any node has given to a message of a comparison.
+    /// Allocates an anti-entropy message ID. IDs start at a random value on each boot, so they differ across nodes and
+    /// restarts.
     pub(super) fn number(&mut self) -> u64 {
         self.number += 1;
         self.number
     }
 
-    /// Joins a delta that came from another node; whether that changed anything.
+    /// Joins a delta from another node, and returns whether the state changed.
     pub(super) fn change(&mut self, delta: Objects, from: Option<Peer>, ctx: &mut Ctx<'_>) -> bool {
         self.change_by(delta, from, None, ctx)
     }
 
-    /// The same for an update of a client, in one record with its name: a crash leaves both or neither.
+    /// Joins a delta, and logs and spreads it if the state changed. The client's request ID in `update` goes into the
+    /// same record, so a crash preserves both or neither.
     fn change_by(
         &mut self,
         delta: Objects,
@@ -352,8 +355,8 @@ impl CrdtNode {
         changed
     }
 
-    /// Another node tells all that it has. If it lacks what it has acknowledged its disk was lost, and it is told everything
-    /// again.
+    /// Checks a peer's full state for data loss. A peer that lacks deltas it has acknowledged has lost its disk, and
+    /// will receive everything again.
     fn notice_loss(&mut self, from: Peer, theirs: &Objects) {
         let Some(mut all) = self.spread.unacknowledged(from) else { return };
         all.join(theirs);
@@ -371,11 +374,11 @@ impl CrdtNode {
         }
     }
 
-    /// Other nodes, drawn without repetition.
+    /// Picks up to `fanout` distinct random peers.
     fn others(&self, ctx: &mut Ctx<'_>) -> Vec<Peer> {
         let me = ctx.me().index() as u32;
         let others = self.nodes.saturating_sub(1);
-        // A shuffle of all others' beginning, of which only the places that were swapped are written down.
+        // A partial Fisher–Yates shuffle that stores only the swapped positions.
         let mut moved: SortedMap<u32, u32> = SortedMap::new();
         let at = |moved: &SortedMap<u32, u32>, place: u32| {
             moved.get(&place).copied().unwrap_or(if place < me { place } else { place + 1 })

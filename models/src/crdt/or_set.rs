@@ -1,8 +1,7 @@
-//! The observed-remove set (INRIA RR-7506, §3.3.5), with a causal context in place of tombstones (Bieniusa et al., 2012;
-//! its deltas: Almeida, Shoker & Baquero, JPDC 2018, §7.2).
+//! The observed-remove set (INRIA RR-7506, §3.3.5), with a causal context instead of tombstones (Bieniusa et al., 2012;
+//! for its deltas, Almeida, Shoker & Baquero, JPDC 2018, §7.2).
 //!
-//! A removal takes away the insertions that its replica had seen and no others: of an insertion and a removal that did
-//! not know of each other, the insertion wins.
+//! A removal deletes only the insertions that its replica has seen, so an insertion wins over a concurrent removal.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::{SortedMap, SortedSet};
@@ -12,12 +11,12 @@ use super::bytes::stored;
 use super::dots::{Dot, Dots};
 use super::lattice::{Author, Lattice, Replicated};
 
-/// A set. It offers `Insert`, `Remove` and `Read`. The removal of what is not there has no effect.
+/// An observed-remove set. Supports `Insert`, `Remove` and `Read`. Removing an absent element has no effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OrSet {
-    /// Each element with the insertions that are not removed; never none.
+    /// Each element with the dots of its live insertions. A dot set is never empty.
     elements: SortedMap<Value, SortedSet<Dot>>,
-    /// All insertions known here, removed ones included.
+    /// Causal context: all insertions that this replica has seen, including removed ones.
     seen: Dots,
 }
 
@@ -41,7 +40,7 @@ impl Lattice for OrSet {
             });
         };
         if let Some(seen) = other.seen.singles() {
-            // A delta has seen few insertions; those that it does not hold are removed.
+            // Fast path for a delta with a small context: remove the dots that it has seen but does not contain.
             let holds = |dot: &&Dot| other.elements.values().any(|theirs| theirs.contains(dot));
             let gone: Vec<&Dot> = seen.iter().filter(|dot| !holds(dot)).collect_vec();
             if !gone.is_empty() {

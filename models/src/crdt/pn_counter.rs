@@ -1,7 +1,6 @@
-//! The counter that goes both ways (INRIA RR-7506, §3.1.3): one grow-only counter for what was added, one for what was
-//! taken away.
+//! The PN-counter (INRIA RR-7506, §3.1.3): one grow-only counter for increments and another for decrements.
 //!
-//! Not modelled: a lower bound, which replicas that do not talk cannot keep.
+//! Not modelled: a lower bound, which replicas cannot enforce without coordination.
 
 use sim_core::value::{Call, Value};
 
@@ -9,7 +8,7 @@ use super::bytes::stored;
 use super::g_counter::GCounter;
 use super::lattice::{Author, Lattice, Replicated};
 
-/// A counter. It offers `Add` of any number, and `Read`.
+/// A counter that can increase and decrease. Supports `Read`, and `Add` of any amount.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct PnCounter {
     up: GCounter,

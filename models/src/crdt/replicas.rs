@@ -1,4 +1,4 @@
-//! Whether all copies are alike: the states themselves, compared from outside.
+//! Convergence check for CRDT replicas, which compares their states directly from outside the protocol.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -9,7 +9,7 @@ use super::node::CrdtNode;
 use super::state::State;
 use crate::model::{Held, ReplicaState, Replicas};
 
-/// Compares live nodes.
+/// Compares the states of the running nodes, and reports which keys have converged and which nodes lag.
 pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
     let mut found = Replicas::default();
     let all_up = nodes.first().is_some_and(|(_, node)| nodes.len() == node.nodes() as usize);
@@ -24,7 +24,7 @@ pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
         } else {
             found.unsettled += 1;
         }
-        // The join of all is worked out only where they differ.
+        // Compute the join of all replicas only for keys on which they differ.
         let all = (!alike).then(|| joined((0..nodes.len()).filter_map(own))).flatten();
         for (place, (_, state)) in found.states.iter_mut().enumerate() {
             state.versions = state.versions.max(own(place).map_or(0, |own| values(own).len() as u64));
@@ -34,7 +34,7 @@ pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
     found
 }
 
-/// What the replicas will converge to.
+/// Returns the values that the replicas will converge to: the join of their states for each key.
 pub(super) fn held(nodes: &[(Peer, &CrdtNode)]) -> Held {
     let keys: SortedSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
     let join = |key| joined(nodes.iter().filter_map(|(_, node)| node.objects().states.get(key)));
@@ -49,7 +49,7 @@ fn joined<'s>(mut states: impl Iterator<Item = &'s State>) -> Option<State> {
     Some(all)
 }
 
-/// One value; of a register that keeps several, each.
+/// Returns an object's values: all concurrent values of a multi-value register, or else its single value.
 fn values(state: &State) -> Vec<Value> {
     match (state, state.value()) {
         (State::MvRegister(_), Value::List(values)) => values,

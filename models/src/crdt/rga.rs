@@ -1,8 +1,9 @@
-//! The replicated growable array, a list (Roh et al., "Replicated abstract data types", JPDC 2011; as a tree of
-//! insertions: Attiya et al., "Specification and Complexity of Collaborative Text Editing", PODC'16, §4).
+//! The replicated growable array (RGA), a list CRDT (Roh et al., "Replicated abstract data types", JPDC 2011; as a tree
+//! of insertions: Attiya et al., "Specification and Complexity of Collaborative Text Editing", PODC'16, §4).
 //!
-//! Each element names the one it was put behind; of several put behind one, the latest comes first. Removed elements stay
-//! as tombstones, for others may be behind them. Not modelled: the removal of tombstones, which takes agreement.
+//! Each element refers to the element after which it was inserted. Among elements with the same predecessor, the newest
+//! comes first. Removed elements remain as tombstones, because other elements may refer to them. Not modelled: garbage
+//! collection of tombstones, which requires consensus.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -12,22 +13,22 @@ use sim_core::value::{Call, Value};
 use super::bytes::stored;
 use super::lattice::{Author, Lattice, Replicated};
 
-/// The name of an element: a Lamport clock, then the replica.
+/// The unique ID of an element, ordered by Lamport timestamp and then by replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Id {
-    /// Greater than that of every element its replica knew.
+    /// Lamport timestamp: greater than that of every element that the inserting replica had seen.
     pub count: u64,
-    /// The replica.
+    /// The replica that inserted the element.
     pub node: Peer,
 }
 
 stored!(Id { count, node });
 
-/// A list. It offers `Append` at the end, `Push` at the head, `InsertAt` and `RemoveAt` a place, `Remove` of the first
-/// element with a value, and `Read`.
+/// A replicated list. Supports `Append` (at the end), `Push` (at the front), `InsertAt`, `RemoveAt`, `Remove` (the
+/// first element with a value) and `Read`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Rga {
-    /// Each element with the one it is behind; `None` for the head.
+    /// Each element's predecessor and value. The predecessor is `None` for an insertion at the front.
     elements: SortedMap<Id, (Option<Id>, Value)>,
     removed: SortedSet<Id>,
 }
@@ -35,13 +36,13 @@ pub struct Rga {
 stored!(Rga { elements, removed });
 
 impl Rga {
-    /// The elements that are there, in order.
+    /// Returns the elements that are not removed, in list order.
     #[must_use]
     pub fn visible(&self) -> Vec<(Id, &Value)> {
-        // Places count from 1; the head has place 0, which also ends a chain.
+        // Positions start at 1. Position 0 is the list head, and also terminates a sibling chain.
         let all: Vec<(&Id, &(Option<Id>, Value))> = self.elements.iter().collect_vec();
         let place = |id: &Id| all.binary_search_by_key(&id, |(own, _)| own).ok().map(|at| at + 1);
-        // Of those behind each element the latest, and for each element the next older one behind the same.
+        // Build the insertion tree: `latest` holds each element's newest child, and `older` its next older sibling.
         let (mut latest, mut older) = (vec![0; all.len() + 1], vec![0; all.len() + 1]);
         for (at, (_, (previous, _))) in all.iter().enumerate() {
             if let Some(previous) = previous.as_ref().map_or(Some(0), place) {
@@ -61,7 +62,7 @@ impl Rga {
         list
     }
 
-    /// The delta of putting a value behind an element, or at the head.
+    /// Returns the delta that inserts `value` after `previous`, or at the front if `previous` is `None`.
     #[must_use]
     pub fn insert(&self, previous: Option<Id>, value: &Value, node: Peer) -> Rga {
         let last = self.elements.last_key_value().map_or(0, |(id, _)| id.count);
@@ -69,7 +70,7 @@ impl Rga {
         Rga { elements, removed: SortedSet::new() }
     }
 
-    /// The delta of removing an element.
+    /// Returns the delta that removes an element.
     #[must_use]
     pub fn remove(&self, id: Id) -> Rga {
         Rga { elements: SortedMap::new(), removed: [id].into() }

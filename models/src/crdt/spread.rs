@@ -1,9 +1,9 @@
-//! What a node still has to tell whom: the deltas it made or learned, numbered, and up to where each other node has
-//! acknowledged them (Almeida, Shoker & Baquero, JPDC 2018, algorithm 2, whose intervals keep causality).
+//! The delta buffer of a replica: the numbered deltas that it created or received, and how far each peer has
+//! acknowledged them (Almeida, Shoker & Baquero, JPDC 2018, algorithm 2, whose delta intervals preserve causality).
 //!
-//! A delta is not sent back to whom it came from (Enes, Almeida, Baquero & Leitão, "Efficient Synchronization of
-//! State-based CRDTs", ICDE'19, avoiding back-propagation). Not modelled: their other improvement, which takes out
-//! of a delta what was known already.
+//! A delta is never sent back to the peer it came from (Enes, Almeida, Baquero & Leitão, "Efficient Synchronization of
+//! State-based CRDTs", ICDE'19, avoiding back-propagation). Not modelled: that paper's other optimisation, which
+//! removes redundant state from received deltas.
 
 use std::collections::VecDeque;
 
@@ -13,39 +13,39 @@ use sim_core::sorted::SortedMap;
 use super::lattice::Lattice;
 use super::state::Objects;
 
-/// A delta, and who told of it.
+/// A buffered delta and the peer it came from (`None` for a local update).
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Told {
     from: Option<Peer>,
     delta: Objects,
 }
 
-/// What another node is to be told.
+/// The data that a peer needs next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Due {
-    /// Nothing.
+    /// The peer is up to date.
     Nothing,
-    /// These deltas, joined.
+    /// The join of the deltas that the peer lacks.
     Deltas(Objects),
-    /// The whole state: nobody knows what it has, or what it lacks is no longer kept.
+    /// The whole state, because the peer has acknowledged nothing or the deltas that it lacks were evicted.
     State,
 }
 
-/// The deltas of one life of a node. Their numbers are none that its earlier lives gave, so that a late acknowledgement
-/// means nothing.
+/// The deltas that a node has buffered since it booted. Sequence numbers differ from those of earlier boots, so stale
+/// acknowledgements are ignored.
 #[derive(Clone, Debug)]
 pub struct Spread {
-    /// The first number of this life, and that of the first delta that is kept.
+    /// The first sequence number since boot, and that of the oldest buffered delta.
     began: u64,
     first: u64,
     deltas: VecDeque<Told>,
-    /// Up to which number each other node has all.
+    /// For each peer, the sequence number below which it has acknowledged all deltas.
     acknowledged: SortedMap<Peer, u64>,
     keep: usize,
 }
 
 impl Spread {
-    /// Nothing to tell yet; numbers begin at `first`.
+    /// Creates an empty buffer that stores at most `keep` deltas, numbered from `first`.
     #[must_use]
     pub fn new(first: u64, keep: u32) -> Spread {
         Spread {
@@ -57,13 +57,13 @@ impl Spread {
         }
     }
 
-    /// The number that the next delta gets.
+    /// Returns the sequence number of the next delta.
     #[must_use]
     pub fn next(&self) -> u64 {
         self.first + self.deltas.len() as u64
     }
 
-    /// Keeps a delta: an own one, or what another node told and this one did not know.
+    /// Buffers a local delta or a new delta from a peer. Evicts the oldest delta if the buffer is full.
     pub fn add(&mut self, delta: Objects, from: Option<Peer>) {
         self.deltas.push_back(Told { from, delta });
         if self.deltas.len() > self.keep {
@@ -72,7 +72,7 @@ impl Spread {
         }
     }
 
-    /// What another node is to be told.
+    /// Returns the data that `other` needs next.
     #[must_use]
     pub fn due(&self, other: Peer) -> Due {
         let Some(&upto) = self.acknowledged.get(&other) else { return Due::State };
@@ -87,7 +87,8 @@ impl Spread {
         if joined.states.is_empty() { Due::Nothing } else { Due::Deltas(joined) }
     }
 
-    /// What another node has not acknowledged; `None` if it has acknowledged nothing.
+    /// Returns the join of the buffered deltas that `other` has not acknowledged, or `None` if it has never sent an
+    /// acknowledgement.
     #[must_use]
     pub fn unacknowledged(&self, other: Peer) -> Option<Objects> {
         let upto = *self.acknowledged.get(&other)?;
@@ -98,14 +99,15 @@ impl Spread {
         Some(joined)
     }
 
-    /// Another node has lost what it acknowledged.
+    /// Discards the acknowledgements of a peer that has lost its data.
     pub fn forget(&mut self, other: Peer) {
         self.acknowledged.remove(&other);
     }
 
-    /// Another node has all up to a number. Deltas that all of `others` have are forgotten.
+    /// Records that `other` has all deltas below `upto`. Drops the deltas that all peers have; `others` is the number
+    /// of peers.
     pub fn acknowledge(&mut self, other: Peer, upto: u64, others: usize) {
-        // A number from an earlier life says nothing of this one, nor one that has not been given yet.
+        // Ignore sequence numbers from an earlier boot, and numbers that have not been assigned yet.
         if upto < self.began || upto > self.next() {
             return;
         }

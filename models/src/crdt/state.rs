@@ -1,4 +1,4 @@
-//! An object of whatever replicated type the settings say, and the map of all objects, which is a lattice again.
+//! An enum over all CRDT types, and the map of all objects, which is itself a lattice.
 //!
 //! Not modelled: objects of different types in one system.
 
@@ -30,7 +30,7 @@ macro_rules! states {
         }
 
         impl State {
-            /// The least state of a type.
+            /// Returns the empty (bottom) state of the given type.
             #[must_use]
             pub fn new(kind: Kind) -> State {
                 match kind {
@@ -38,7 +38,7 @@ macro_rules! states {
                 }
             }
 
-            /// The delta of a call; `None` for a call that the type does not offer.
+            /// Returns the delta that applies `call`, or `None` if this type does not support the call.
             #[must_use]
             pub fn delta(&self, call: &Call, author: Author) -> Option<State> {
                 match self {
@@ -46,7 +46,7 @@ macro_rules! states {
                 }
             }
 
-            /// The join of both, put in place of this one; whether that changed it. One of another type is passed over.
+            /// Joins `other` into `self`, and returns whether `self` changed. A state of another type is ignored.
             pub fn join(&mut self, other: &State) -> bool {
                 match (self, other) {
                     $((State::$kind(own), State::$kind(other)) => own.join(other),)*
@@ -54,7 +54,7 @@ macro_rules! states {
                 }
             }
 
-            /// What a read answers.
+            /// Returns the value that a read sees.
             #[must_use]
             pub fn value(&self) -> Value {
                 match self {
@@ -93,10 +93,10 @@ states! {
     Rga = 7,
 }
 
-/// The objects that have been touched, or deltas of some of them.
+/// A map from keys to CRDT states: either all objects that were ever updated, or a delta for some of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Objects {
-    /// By key; `None` for the only one.
+    /// States by key. The key is `None` in a workload with a single object.
     pub states: SortedMap<Option<Key>, State>,
 }
 
@@ -119,7 +119,7 @@ impl Lattice for Objects {
 }
 
 impl Objects {
-    /// How many bytes it takes.
+    /// Returns the encoded size in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         let mut bytes = Vec::new();

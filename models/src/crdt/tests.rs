@@ -1,5 +1,5 @@
-//! The laws of joins, for every type at once, under random histories; and each type against the plain thing it stands
-//! for where nothing is concurrent.
+//! Property tests of all CRDT types: the join laws under random histories, and equivalence to the sequential type when
+//! nothing is concurrent.
 
 use std::collections::BTreeMap;
 
@@ -27,11 +27,11 @@ const KINDS: [Kind; 8] = [
 
 const REPLICAS: usize = 3;
 
-/// What happens at a replica.
+/// One action of a replica in a random history.
 #[derive(Clone, Debug)]
 enum Step {
     Update(usize, Call, u64),
-    /// The first joins the second's state.
+    /// The first replica merges the second replica's state.
     Join(usize, usize),
 }
 
@@ -68,7 +68,7 @@ fn joined(a: &State, b: &State) -> State {
     all
 }
 
-/// The replicas' states after a history, and every delta that was made.
+/// Applies `steps` and returns the replicas' final states and all deltas produced.
 fn play(kind: Kind, steps: &[Step]) -> (Vec<State>, Vec<State>) {
     let mut replicas = vec![State::new(kind); REPLICAS];
     let mut deltas = Vec::new();
@@ -127,7 +127,7 @@ proptest! {
             let Some(delta) = states[at].delta(&call, author(at, 9)) else { continue };
             let after = joined(&states[at], &delta);
             for other in &states {
-                // Where what the update had seen is known, the delta is all that is new.
+                // For a replica that has the update's causal history, joining the delta equals joining the full state.
                 let known = joined(other, &states[at]);
                 prop_assert_eq!(joined(&known, &delta), joined(other, &after), "{:?}", kind);
             }
@@ -195,7 +195,7 @@ proptest! {
     }
 }
 
-/// A counter, a set, a register and a list that nobody replicates.
+/// Unreplicated reference versions of the counter, set, register and list.
 #[derive(Default)]
 struct Plain {
     up: i64,

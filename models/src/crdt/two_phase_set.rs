@@ -1,7 +1,7 @@
-//! The two-phase set (INRIA RR-7506, §3.3.2): what was ever inserted, and what was ever removed.
+//! The two-phase set (INRIA RR-7506, §3.3.2): one grow-only set of inserted elements and another of removed elements.
 //!
-//! An element that was removed never comes back: a later insertion is acknowledged and has no effect, which is this
-//! type's price for needing no names of updates.
+//! A removed element never comes back: a later insertion is acknowledged but has no effect. In exchange, this type
+//! needs no update IDs.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Value};
@@ -10,7 +10,7 @@ use super::bytes::stored;
 use super::g_set::GSet;
 use super::lattice::{Author, Lattice, Replicated};
 
-/// A set. It offers `Insert`, `Remove` and `Read`. The removal of what is not there has no effect.
+/// A two-phase set. Supports `Insert`, `Remove` and `Read`. Removing an absent element has no effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct TwoPhaseSet {
     inserted: GSet,

@@ -1,9 +1,9 @@
-//! A model that measures failure detectors: nodes in a ring send heartbeats to the nodes after them, which watch the
-//! senders.
+//! A benchmark model for failure detectors. Nodes form a ring, and each node sends heartbeats to its successors, which
+//! monitor it.
 //!
-//! It measures the metrics of Chen, Toueg & Aguilera 2002, §2.2: the rate and the length of mistakes, the share of time
-//! in which the detector is right, and the time from a crash to the final suspicion. Each node of a run is an
-//! independent experiment.
+//! It measures the metrics of Chen, Toueg & Aguilera 2002, §2.2: the rate and duration of false suspicions, the
+//! fraction of time in which the detector is right, and the time from a crash to the final suspicion. Each node of a
+//! run is an independent experiment.
 
 use std::sync::Arc;
 
@@ -19,15 +19,15 @@ use sim_core::world::NodeGroup;
 use crate::detector::{Detector, Watch};
 use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
-/// A ring of heartbeats that measures failure detectors.
+/// A benchmark for failure detectors: nodes in a ring send heartbeats and monitor each other.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Detectors {
-    /// Interval between a node's heartbeats, which it sends at multiples of this on its own clock.
+    /// Interval between a node's heartbeats. A node sends at each multiple of the interval on its own clock.
     pub interval: Span,
     /// Failure detector to measure.
     pub detector: Detector,
-    /// Number of nodes that watch each node: the next ones in the ring. Default: 1.
+    /// Number of nodes that monitor each node: its successors in the ring. Default: 1.
     #[serde(default = "one")]
     pub watchers: u32,
 }
@@ -36,10 +36,10 @@ fn one() -> u32 {
     1
 }
 
-/// A heartbeat.
+/// A numbered heartbeat from a monitored node.
 #[derive(Clone, Debug, Hash)]
 pub struct Heartbeat {
-    /// Number of the heartbeat, from 1. The sender sends the n-th after n intervals on its clock.
+    /// Sequence number, starting at 1. Heartbeat n is sent after n intervals on the sender's clock.
     pub number: u64,
 }
 
@@ -48,7 +48,8 @@ pub struct Heartbeat {
 pub enum Timer {
     /// Time to send heartbeats.
     Beat,
-    /// Time to check whether a watched node has been silent for too long. The number is its distance back in the ring.
+    /// Time to check whether a monitored node has been silent for too long. Holds the node's index among the
+    /// predecessors, nearest first.
     Deadline(u32),
 }
 
@@ -59,10 +60,10 @@ pub struct Shared {
     nodes: u32,
 }
 
-/// A node, which sends heartbeats and watches others.
+/// A ring member that sends heartbeats and monitors its predecessors.
 pub struct DetectorNode {
     shared: Arc<Shared>,
-    /// The nodes before this one, nearest first: their heartbeats, and whether they are suspected.
+    /// For each monitored predecessor, nearest first: its failure detector, and whether it is suspected.
     watches: Vec<(Watch, bool)>,
 }
 
@@ -158,7 +159,7 @@ impl Model for Detectors {
 
     const NAME: &'static str = "Detectors";
     const SUMMARY: &'static str =
-        "a ring of heartbeats to measure failure detectors by: timeout, phi accrual, NFD-S, NFD-E";
+        "a heartbeat ring that benchmarks failure detectors: timeout, phi accrual, NFD-S, NFD-E";
 
     const WORDS: Option<Words> =
         Some(Words { roles: &[], marks: &["suspected", "trusted again"], messages: &["heartbeat"] });
@@ -170,7 +171,7 @@ impl Model for Detectors {
         let under = |(path, why): (String, String)| (format!("detector.{path}"), why);
         self.detector.validate(self.interval).map_err(under)?;
         if self.watchers == 0 || self.watchers >= cluster.nodes {
-            let message = format!("from 1 to the {} others there are", cluster.nodes.saturating_sub(1));
+            let message = format!("must be 1 to {} (the number of other nodes)", cluster.nodes.saturating_sub(1));
             return Err(("watchers".into(), message));
         }
         Ok(())

@@ -1,9 +1,9 @@
-//! Failure detectors as components: a [`Watch`] is what one node knows of another's heartbeats.
+//! Reusable failure detectors. A [`Watch`] tracks the heartbeats that one node receives from another.
 //!
-//! All are the same machine: given the heartbeats so far, each names the instant from which it suspects unless
-//! another comes ([`Watch::deadline`]). A model arms a timer for it and asks [`Watch::suspects`] when that fires.
-//! [`measured`] is a small model that measures them; [`crate::gossip::plumtree`] gives up its neighbours by one, and
-//! coordinators of [`crate::quorum`] turn to others by one.
+//! All detectors have the same interface: from the heartbeats so far, each computes the time at which it will suspect
+//! the peer ([`Watch::deadline`]). A model arms a timer for that time and calls [`Watch::suspects`] when the timer
+//! fires. [`measured`] benchmarks the detectors. [`crate::gossip::plumtree`] uses them to drop failed neighbours, and
+//! [`crate::quorum`] to avoid failed replicas.
 
 pub mod measured;
 pub mod phi;
@@ -18,43 +18,44 @@ use sim_core::time::{Span, Time};
 use self::phi::{Intervals, Phi};
 use self::products::{Akka, Cassandra};
 
-/// Which detector, and its settings.
+/// A failure detector and its settings.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Detector {
-    /// Suspects when this long has passed since the latest heartbeat.
+    /// Suspects a node after this much time without a heartbeat.
     Timeout(Span),
     /// Phi accrual (Hayashibara et al., SRDS'04).
     Phi(Phi),
-    /// Phi accrual as Akka has it: `Akka()` is what a cluster uses unless told otherwise.
+    /// Akka's phi accrual detector. `Akka()` uses the defaults of an Akka cluster.
     Akka(Akka),
-    /// Phi accrual as Cassandra has it: `Cassandra()`.
+    /// Cassandra's phi accrual detector. `Cassandra()` uses its defaults.
     Cassandra(Cassandra),
-    /// NFD-S (Chen, Toueg & Aguilera, IEEE ToC 2002, §3): clocks are synchronised, so that the i-th heartbeat is
-    /// known to be sent at i times the interval. From then plus `shift` on it, or a later one, must have come.
+    /// NFD-S (Chen, Toueg & Aguilera, IEEE ToC 2002, §3), for synchronised clocks. Heartbeat i is sent at i times
+    /// `interval`. The detector suspects a node if neither that heartbeat nor a later one has arrived `shift` after
+    /// that time.
     NfdS {
-        /// The time between heartbeats.
+        /// Interval between heartbeats.
         interval: Span,
-        /// How long after its sending a heartbeat is waited for (δ).
+        /// Time to wait for a heartbeat after its scheduled send time (δ).
         shift: Span,
     },
-    /// NFD-E (the same, §6): clocks are not synchronised; when the next heartbeat is due is estimated from those that
-    /// came, and it is waited for until `margin` after that.
+    /// NFD-E (Chen, Toueg & Aguilera, §6), for unsynchronised clocks. Estimates the next heartbeat's arrival time from
+    /// earlier arrivals, and suspects the node `margin` after that time.
     NfdE {
-        /// The time between heartbeats.
+        /// Interval between heartbeats.
         interval: Span,
-        /// How long after its expected arrival a heartbeat is waited for (α).
+        /// Time to wait for a heartbeat after its expected arrival (α).
         margin: Span,
-        /// From how many heartbeats the expected arrival is estimated.
+        /// Number of recent heartbeats used to estimate the next arrival.
         window: u32,
     },
 }
 
 impl Detector {
-    /// Whether every field makes sense for heartbeats that come at this interval.
+    /// Validates the settings for heartbeats sent at the interval `heartbeats`.
     ///
     /// # Errors
-    /// The first that does not, as a path, and what is wrong with it.
+    /// Returns the path of the first invalid field and the reason.
     pub fn validate(&self, heartbeats: Span) -> Result<(), (String, String)> {
         let fail = |path: &str, why: String| Err((path.to_string(), why));
         match self {
@@ -99,12 +100,12 @@ impl Detector {
     }
 }
 
-/// What one node knows of another's heartbeats. All instants are on the watcher's monotonic clock.
+/// A failure detector for one peer. All times are on the monitoring node's monotonic clock.
 #[derive(Clone, Debug)]
 pub struct Watch {
-    /// The greatest number among the heartbeats that came; they count from 1.
+    /// Highest heartbeat number received. Numbers start at 1.
     latest: u64,
-    /// When that one came; when the watch began if none has.
+    /// Arrival time of the latest heartbeat, or the time at which monitoring began if none has arrived.
     at: Time,
     kind: Kind,
 }
@@ -117,7 +118,8 @@ enum Kind {
         interval: Span,
         shift: Span,
     },
-    /// For each heartbeat in the window, its arrival less its number of intervals, which may be below zero.
+    /// `offsets` holds, for each heartbeat in the window, its arrival time minus (number × interval). An offset may be
+    /// negative.
     NfdE {
         interval: Span,
         margin: Span,
@@ -127,7 +129,7 @@ enum Kind {
 }
 
 impl Watch {
-    /// A watch that begins now, with trust: NFD-S takes what should have come before as if it had.
+    /// Starts monitoring at `now`, initially trusting the peer. NFD-S treats all earlier heartbeats as received.
     #[must_use]
     pub fn new(detector: &Detector, now: Time) -> Watch {
         let mut latest = 0;
@@ -150,7 +152,7 @@ impl Watch {
         Watch { latest, at: now, kind }
     }
 
-    /// The heartbeat with this number came. One that is older than the latest tells nothing new.
+    /// Records the arrival of a heartbeat. Duplicate and outdated heartbeats are ignored.
     pub fn heartbeat(&mut self, number: u64, now: Time) {
         if number <= self.latest {
             return;
@@ -173,7 +175,7 @@ impl Watch {
         self.at = now;
     }
 
-    /// From when on it suspects, unless another heartbeat comes.
+    /// Returns the time at which the peer becomes suspected, unless another heartbeat arrives first.
     #[must_use]
     pub fn deadline(&self) -> Time {
         match &self.kind {
@@ -192,13 +194,13 @@ impl Watch {
         }
     }
 
-    /// Whether it suspects.
+    /// Returns whether the peer is suspected at `now`.
     #[must_use]
     pub fn suspects(&self, now: Time) -> bool {
         now >= self.deadline()
     }
 
-    /// How strongly it suspects, on the scale of phi; `None` for detectors that only say yes or no.
+    /// Returns the suspicion level φ, or `None` if this is not a phi accrual detector.
     #[must_use]
     pub fn phi(&self, now: Time) -> Option<f64> {
         match &self.kind {
@@ -217,7 +219,8 @@ mod tests {
         Time(ms * 1_000_000)
     }
 
-    /// Heartbeats (number, arrival in ms) in; the deadlines after each out.
+    /// Feeds heartbeats (number, arrival in ms) to `detector`. Checks the initial deadline and the deadline after each
+    /// heartbeat.
     fn check(detector: &Detector, heartbeats: &[(u64, u64)], deadlines_ms: &[u64]) {
         let mut watch = Watch::new(detector, Time::ZERO);
         let mut seen = vec![watch.deadline().0 / 1_000_000];
@@ -235,7 +238,8 @@ mod tests {
         // Freshness points are fixed in advance: how late a heartbeat came does not move the next one.
         let nfd_s = Detector::NfdS { interval: second, shift: Span::ms(50) };
         check(&nfd_s, &[(1, 1040), (3, 3020), (2, 3030)], &[1050, 2050, 4050, 4050]);
-        // Offsets 20, 40 and 0 ms: their mean, the next number's interval and the margin.
+        // The arrival offsets are 20, 40 and 0 ms. The deadline is the next send time plus the mean offset plus the
+        // margin.
         let nfd_e = Detector::NfdE { interval: second, margin: Span::ms(100), window: 2 };
         check(&nfd_e, &[(1, 1020), (2, 2040), (3, 3000)], &[1100, 2120, 3130, 4120]);
     }

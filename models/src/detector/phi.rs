@@ -1,8 +1,8 @@
-//! Phi accrual: suspicion as a number that grows with the silence, φ(t) = −log10 P(a heartbeat comes later than t)
-//! (Hayashibara et al., SRDS'04, §4), the law of the gaps fitted to those seen.
+//! The phi accrual failure detector (Hayashibara et al., SRDS'04, §4). Suspicion grows with the time t since the last
+//! heartbeat: φ(t) = −log10 P(a heartbeat arrives later than t), under a distribution fitted to the observed intervals.
 //!
-//! For a fixed threshold the silence that reaches it is the mean plus a constant number of deviations, so the constant
-//! is solved for once and a deadline costs no logarithm.
+//! φ reaches a fixed threshold at the mean plus a constant number of standard deviations. That constant is computed
+//! once, so a deadline needs no logarithm.
 
 use std::collections::VecDeque;
 
@@ -12,55 +12,56 @@ use sim_core::time::Span;
 
 use super::products::{Akka, Cassandra};
 
-/// The settings.
+/// Settings of a phi accrual failure detector.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Phi {
-    /// The φ from which on it suspects: at 1 one suspicion in ten is wrong, at 3 one in a thousand, if the law holds.
+    /// Value of φ at which a node is suspected. If the distribution fits, one suspicion in ten is wrong at 1, and one
+    /// in a thousand at 3.
     pub threshold: f64,
-    /// How many gaps the fit is from.
+    /// Number of recent heartbeat intervals used to fit the distribution.
     pub window: u32,
-    /// The gap that is assumed before any was seen: as its mean, and a quarter of it as its deviation. It is forgotten once
-    /// there are twenty real ones.
+    /// Initial estimate of the mean heartbeat interval, with a quarter of it as the standard deviation. Discarded after
+    /// twenty real samples.
     #[serde(alias = "first_heartbeat_estimate")]
     #[describe(prefer_alias)]
     pub first: Span,
-    /// The fitted deviation is at least this.
+    /// Lower bound on the fitted standard deviation.
     #[serde(alias = "min_std_deviation")]
     #[describe(prefer_alias)]
     pub deviation_min: Span,
-    /// A silence that is tolerated on top of the fitted mean: a pause for garbage collection.
+    /// Extra time added to the fitted mean, for example to tolerate garbage collection pauses.
     #[serde(default, alias = "acceptable_pause")]
     #[describe(prefer_alias)]
     pub pause: Span,
-    /// Which law is fitted.
+    /// Distribution fitted to the heartbeat intervals.
     #[serde(alias = "distribution")]
     #[describe(prefer_alias)]
     pub law: Law,
-    /// Whether the gap that ends a suspicion is learnt from. If it is, the next crash after an outage is seen late. Default:
-    /// only with the law `Normal`, as in the paper; products leave it out.
+    /// Whether to sample intervals long enough to cause a suspicion. If so, the next crash after an outage is detected
+    /// late. Default: true only for `Normal`, as in the paper; real products exclude these intervals.
     #[serde(default, skip_serializing_if = "Option::is_none", alias = "learn_from_outages")]
     #[describe(prefer_alias)]
     pub outages: Option<bool>,
 }
 
-/// The law of the gaps between heartbeats.
+/// Assumed distribution of the intervals between heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Law {
     /// Normal, as in the paper.
     Normal,
-    /// The logistic approximation of the normal that Akka computes with.
+    /// Logistic approximation of the normal distribution, as in Akka.
     Logistic,
-    /// Exponential with the gaps' mean, as Cassandra has it.
+    /// Exponential with the observed mean, as in Cassandra.
     Exponential,
 }
 
 impl Phi {
-    /// Whether every field makes sense.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first that does not, and what is wrong with it.
+    /// Returns the name of the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
         if !(self.threshold > 0.0 && self.threshold <= 300.0) {
             return Err(("threshold", format!("above 0 and at most 300, found {}", self.threshold)));
@@ -75,37 +76,39 @@ impl Phi {
     }
 }
 
-/// From which gaps the law is fitted.
+/// Selects the heartbeat intervals that enter the sample window.
 #[derive(Clone, Copy, Debug)]
 enum Learns {
     All,
-    /// Not from those that ended a suspicion.
+    /// Only intervals too short to cause a suspicion.
     Trusted,
-    /// Not from longer ones.
+    /// Only intervals up to this length.
     UpTo(Span),
 }
 
-/// The gaps seen, and what follows from them.
+/// A sliding window of heartbeat intervals, and the distribution fitted to it.
 #[derive(Clone, Debug)]
 pub(crate) struct Intervals {
     law: Law,
     window: usize,
     deviation_min: f64,
     pause: f64,
-    /// How many deviations beyond the mean (means, if the law is exponential) φ reaches the threshold.
+    /// The point at which φ reaches the threshold, in standard deviations above the mean. For the exponential
+    /// distribution, in multiples of the mean.
     reach: f64,
     gaps: VecDeque<u64>,
     learns: Learns,
-    /// How many of the oldest gaps are assumed, not seen, if those are forgotten once there are enough real ones.
+    /// Number of initial estimates at the front of `gaps` that will be discarded once there are enough real samples.
     assumed: usize,
     sum: u128,
     squares: u128,
 }
 
-/// A longer gap counts as this one, a year: the sum of their squares then fits.
+/// Cap on an interval, about one year in nanoseconds, so that the sum of squares cannot overflow.
 const GAP_MAX: u64 = 1 << 55;
 
-/// With so many gaps seen, what was assumed before is forgotten: kept in a long window it would widen the fit for good.
+/// Number of real samples after which the initial estimates are discarded. In a long window they would otherwise keep
+/// inflating the variance.
 const SEEN: usize = 20;
 
 impl Intervals {
@@ -121,7 +124,7 @@ impl Intervals {
         intervals
     }
 
-    /// As Akka computes.
+    /// Creates a window that behaves like Akka's detector.
     pub(crate) fn akka(akka: &Akka) -> Intervals {
         let mut intervals = Intervals::empty(Law::Logistic, akka.threshold, akka.max_sample_size);
         intervals.deviation_min = akka.min_std_deviation.0 as f64;
@@ -131,7 +134,7 @@ impl Intervals {
         intervals
     }
 
-    /// As Cassandra computes.
+    /// Creates a window that behaves like Cassandra's detector.
     pub(crate) fn cassandra(cassandra: &Cassandra) -> Intervals {
         let mut intervals = Intervals::empty(Law::Exponential, cassandra.phi_convict_threshold, 1000);
         intervals.learns = Learns::UpTo(cassandra.fd_max_interval);
@@ -154,14 +157,14 @@ impl Intervals {
         }
     }
 
-    /// Two gaps with this mean, and a quarter of it as their deviation.
+    /// Seeds the window with two samples that have the given mean and a standard deviation of a quarter of it.
     fn assume(&mut self, mean: Span) {
         let quarter = mean.0 / 4;
         self.add(Span(mean.0 - quarter));
         self.add(mean.saturating_add(Span(quarter)));
     }
 
-    /// A heartbeat came after this gap.
+    /// Records the interval before a heartbeat, unless the sample filter rejects it.
     pub(crate) fn hear(&mut self, gap: Span) {
         let learns = match self.learns {
             Learns::All => true,
@@ -186,10 +189,11 @@ impl Intervals {
         self.squares += u128::from(gap) * u128::from(gap);
     }
 
-    /// The mean of the gaps with the tolerated pause, and their deviation, in nanoseconds.
+    /// Returns the mean interval plus the tolerated pause, and the standard deviation, in nanoseconds.
     fn fit(&self) -> (f64, f64) {
         let n = self.gaps.len() as u128;
-        // In whole numbers, so that nothing is lost when gaps leave the window; what does not fit is far above any rounding.
+        // Use integers, so that no rounding error builds up as samples leave the window. On overflow, the values are
+        // large enough for floats.
         let spread = n.checked_mul(self.squares).map_or_else(
             || (n as f64 * self.squares as f64 - self.sum as f64 * self.sum as f64).max(0.0),
             |product| (product - self.sum * self.sum) as f64,
@@ -198,7 +202,7 @@ impl Intervals {
         (self.sum as f64 / n as f64 + self.pause, deviation.max(self.deviation_min))
     }
 
-    /// The silence after which φ reaches the threshold.
+    /// Returns the time without a heartbeat after which φ reaches the threshold.
     pub(crate) fn patience(&self) -> Span {
         let (mean, deviation) = self.fit();
         Span::from_ns_f64(match self.law {
@@ -220,7 +224,8 @@ impl Intervals {
     }
 }
 
-/// φ at so many deviations beyond the mean, or so many means if the law is exponential.
+/// Returns φ at `y` standard deviations above the mean. For the exponential distribution, `y` is in multiples of the
+/// mean.
 #[must_use]
 pub fn phi_at(law: Law, y: f64) -> f64 {
     match law {
@@ -233,13 +238,13 @@ pub fn phi_at(law: Law, y: f64) -> f64 {
     }
 }
 
-/// Where φ reaches a threshold: the inverse of [`phi_at`], by halving.
+/// Returns the `y` at which φ reaches `threshold`. Inverts [`phi_at`] by bisection.
 #[must_use]
 pub fn reach(law: Law, threshold: f64) -> f64 {
     let (mut low, mut high) = (-40.0_f64, 1000.0_f64);
     for _ in 0..100 {
         let middle = (low + high) / 2.0;
-        // Beyond what floating point can tell from certainty, φ is infinite and so above any threshold.
+        // If the probability underflows to zero, φ is infinite and so exceeds any threshold.
         if phi_at(law, middle) < threshold { low = middle } else { high = middle }
     }
     (low + high) / 2.0
@@ -256,7 +261,7 @@ mod tests {
             let ours = reach(Law::Normal, phi);
             assert!((ours - z).abs() < 5e-5, "phi {phi}: ours {ours}, published {z}");
         }
-        // A silence of eight times ln 10 means, if the law is exponential.
+        // With an exponential distribution, φ reaches 8 after 8 × ln 10 mean intervals.
         assert!((reach(Law::Exponential, 8.0) - 18.4207).abs() < 1e-4);
         let (normal, logistic) = (reach(Law::Normal, 3.0), reach(Law::Logistic, 3.0));
         assert!((normal - logistic).abs() < 0.05, "{normal} {logistic}");

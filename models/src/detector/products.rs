@@ -1,26 +1,26 @@
-//! Phi accrual as two products ship it, with their own names for the settings and their defaults.
+//! Presets for the phi accrual detectors of Akka and Cassandra, with each product's setting names and defaults.
 //!
-//! Read in Akka's `PhiAccrualFailureDetector.scala` and the `failure-detector` section of its cluster's
-//! `reference.conf`, and in Cassandra's `FailureDetector.java`. Both leave the silence of an outage out of what they learn
-//! from, each by a rule of its own. A watch begins at a node's boot here, as if a first heartbeat had come then.
+//! Sources: Akka's `PhiAccrualFailureDetector.scala` and the `failure-detector` section of its cluster
+//! `reference.conf`, and Cassandra's `FailureDetector.java`. Both exclude outages from their samples, by different
+//! rules. In this model, monitoring starts when a node boots, as if a first heartbeat had arrived then.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 
-/// Akka's detector, which Pekko has too; the defaults are those of a cluster.
+/// The failure detector of Akka and Pekko, with the cluster defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Akka {
-    /// The φ from which on it suspects. Default: 8.
+    /// Value of φ at which a node is suspected. Default: 8.
     pub threshold: f64,
-    /// How many gaps the fit is from. Default: 1000.
+    /// Number of recent heartbeat intervals used to fit the distribution. Default: 1000.
     pub max_sample_size: u32,
-    /// The fitted deviation is at least this. Default: 100 ms.
+    /// Lower bound on the fitted standard deviation. Default: 100 ms.
     pub min_std_deviation: Span,
-    /// A silence that is tolerated on top of the fitted mean. Default: 3 s.
+    /// Extra time without a heartbeat that is tolerated beyond the fitted mean. Default: 3 s.
     pub acceptable_heartbeat_pause: Span,
-    /// The time between heartbeats, which is the first estimate of the gaps. Default: 1 s.
+    /// Interval between heartbeats, also used as the initial estimate. Default: 1 s.
     pub heartbeat_interval: Span,
 }
 
@@ -36,15 +36,15 @@ impl Default for Akka {
     }
 }
 
-/// Cassandra's detector, without its guard against pauses of the watcher itself.
+/// Cassandra's failure detector, without its protection against pauses of the monitoring node.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Cassandra {
-    /// The φ from which on it suspects. Default: 8.
+    /// Value of φ at which a node is suspected. Default: 8.
     pub phi_convict_threshold: f64,
-    /// The gap that is assumed before any was seen. Default: 2 s, twice the time between gossip rounds.
+    /// Initial estimate of the heartbeat interval. Default: 2 s, twice the time between gossip rounds.
     pub fd_initial_value: Span,
-    /// Longer gaps are not learnt from. Default: 2 s.
+    /// Longest heartbeat interval that is used as a sample. Default: 2 s.
     pub fd_max_interval: Span,
 }
 
@@ -64,7 +64,8 @@ mod tests {
     use crate::detector::{Detector, Watch};
     use sim_core::time::{Span, Time};
 
-    /// Gaps of a second with up to 50 ms of jitter, the 21st of 100 s and the 31st of 2.5 s.
+    /// Returns heartbeat intervals in ms: one second with up to 50 ms of jitter, except the 21st (100 s) and the 31st
+    /// (2.5 s).
     fn gaps() -> impl Iterator<Item = u64> {
         (0..40).map(|i| match i {
             20 => 100_000,
@@ -73,7 +74,7 @@ mod tests {
         })
     }
 
-    /// After these heartbeats of the trace, the silence in ms from which on the detector suspects.
+    /// Returns the detector's effective timeout in ms after each heartbeat listed in `after`.
     fn patience(detector: &Detector, after: &[u64]) -> Vec<u64> {
         let mut watch = Watch::new(detector, Time::ZERO);
         let (mut now, mut seen) = (1000, Vec::new());
@@ -88,7 +89,8 @@ mod tests {
         seen
     }
 
-    /// Recorded from the package phi-accrual-failure-detector 0.3.3, a port of Akka's class, with this trace for a clock.
+    /// The expected values were recorded by running this trace through phi-accrual-failure-detector 0.3.3, a port of
+    /// Akka's detector.
     #[test]
     fn akka_suspects_when_the_port_of_its_own_detector_does() {
         let check = |akka: Akka, recorded: [u64; 8]| {
@@ -104,7 +106,7 @@ mod tests {
         check(short, [2307, 2058, 1153, 1160, 1160, 1161, 1160, 1139]);
     }
 
-    /// φ is the silence over the mean gap, over ln 10; the mean is of 2 s and all gaps of at most 2 s.
+    /// φ = silence / mean interval / ln 10. The mean covers an initial 2 s sample and all intervals of at most 2 s.
     #[test]
     fn cassandra_learns_nothing_from_gaps_that_are_too_long() {
         let after = [0, 10, 20, 21, 31, 40];

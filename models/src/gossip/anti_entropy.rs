@@ -1,10 +1,10 @@
-//! Anti-entropy: nodes compare their databases with random others and reconcile the differences (Demers et al.,
-//! PODC'87, §1.3). They exchange the full databases, checksums first, or the hashes of a Merkle tree.
+//! Anti-entropy: nodes compare their databases with random peers and reconcile the differences (Demers et al., PODC'87,
+//! §1.3). They exchange full databases, checksums first, or the hashes of a Merkle tree.
 //!
-//! A database maps keys to versions; the greater version wins. Nodes write keys of their own at an interval, or clients
-//! write. A node acknowledges a client's write at once, and answers reads from its own data. A retried write is a
-//! separate write. There are no deletions (and so no death certificates) and no durability: a restarted node starts
-//! empty, and the others fill it.
+//! A database maps keys to versions, and the higher version wins. Writes come from clients, or from nodes that
+//! periodically write new keys. A node acknowledges a client's write immediately and serves reads locally. A retried
+//! write is a separate write. There are no deletions (and so no death certificates) and no durability: a restarted node
+//! starts empty and recovers from its peers.
 
 use std::sync::Arc;
 
@@ -26,22 +26,22 @@ use crate::gossip::{someone_else, tree};
 use crate::life::{Heard, first_number};
 use crate::model::{Cluster, Model, NodeState, StateView, Words};
 
-/// Anti-entropy: nodes reconcile their databases with random others.
+/// Anti-entropy: nodes reconcile their databases with random peers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct AntiEntropy {
-    /// Interval between a node's comparisons. The first comes at a random instant of the first interval.
+    /// Interval between a node's comparisons. The first happens at a random time within the first interval.
     pub interval: Span,
     /// Direction in which differences flow: from the caller, to it, or both. Checksums and Merkle trees require
     /// `PushPull`.
     pub exchange: Exchange,
     /// Method of comparison.
     pub compare: Compare,
-    /// Interval at which each writer writes a key of its own. Default: never.
+    /// Interval at which each writer node writes a new key. Default: never.
     #[serde(default, alias = "write_interval")]
     #[describe(prefer_alias)]
     pub writes: Option<Span>,
-    /// Number of writers, the first nodes by index. Default: 0.
+    /// Number of writer nodes, counted from node 0. Default: 0.
     #[serde(default)]
     pub writers: u32,
     /// Size of a key with its version and value, from 1 B to 16 MiB.
@@ -60,13 +60,13 @@ pub enum Compare {
     Checksum,
     /// A Merkle tree of hashes over key ranges, searched down to the leaves that differ (as in Dynamo, §4.7).
     Merkle {
-        /// Depth of the tree, from 1 to 20; it has 2^depth leaves.
+        /// Depth of the tree, from 1 to 20. The tree has 2^depth leaves.
         depth: u8,
     },
 }
 
 impl Compare {
-    /// Depth of the tree of hashes; 0 for a single hash.
+    /// Returns the depth of the Merkle tree, or 0 for the other methods.
     #[must_use]
     pub fn depth(self) -> u32 {
         match self {
@@ -75,10 +75,10 @@ impl Compare {
         }
     }
 
-    /// Checks the settings.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The reason why the depth is invalid.
+    /// Returns the reason why the depth is invalid.
     pub fn check(self) -> Result<(), String> {
         match self {
             Compare::Merkle { depth } if depth == 0 || depth > 20 => Err("from 1 to 20".to_string()),
@@ -87,7 +87,7 @@ impl Compare {
     }
 }
 
-/// A version as (count, writer), so that no two are equal.
+/// A version as (counter, writer). The writer breaks ties.
 type Version = (u64, u32);
 /// A key with its version and value.
 type Row = (u64, Version, i64);
@@ -95,16 +95,16 @@ type Row = (u64, Version, i64);
 /// Messages between nodes.
 #[derive(Clone, Debug, Hash)]
 pub enum Message {
-    /// Hashes of subtrees, by their number in the tree (1 is the root), as an offer to compare. The first number
-    /// identifies duplicates of the message.
+    /// Merkle subtree hashes for the receiver to compare, by subtree number (1 is the root). The first field is a
+    /// message ID for detecting duplicates.
     Hashes(u64, Vec<(u32, u64)>),
     /// Rows of some leaves, or of the root for the whole database.
     Rows {
-        /// Number that identifies duplicates of the message.
+        /// Message ID for detecting duplicates.
         number: u64,
-        /// Leaves whose rows are complete in this message.
+        /// The leaves for which this message contains all of the sender's rows.
         leaves: Vec<u32>,
-        /// Rows.
+        /// The sender's rows.
         rows: Vec<Row>,
         /// Whether the receiver should reply with its newer rows.
         asks: bool,
@@ -133,11 +133,12 @@ pub struct Shared {
 pub struct AntiEntropyNode {
     shared: Arc<Shared>,
     rows: SortedMap<u64, (Version, i64)>,
-    /// Hashes of the subtrees of the rows.
+    /// Merkle tree over the rows.
     hashes: tree::Sums,
-    /// Number of the latest key that the node wrote itself. Each life of a node uses other keys.
+    /// Counter from which the node derives the keys that it writes. It starts at a random value, so each boot uses
+    /// different keys.
     written: u32,
-    /// Latest comparison messages received, and the last number that this node gave to one.
+    /// IDs of recently received messages, and the last ID that this node assigned.
     compared: Heard,
     number: u64,
 }
@@ -182,7 +183,8 @@ impl Node for AntiEntropyNode {
                     }
                 }
                 if asks {
-                    // Only what the other lacks or has older; what came in just now is no news to it.
+                    // Reply only with rows that the peer lacks or has in an older version. This excludes the rows just
+                    // received.
                     let mut rows = self.rows_of(&leaves);
                     rows.retain(|(key, version, _)| theirs.get(key).is_none_or(|old| old < version));
                     if !rows.is_empty() {
@@ -249,19 +251,19 @@ impl Node for AntiEntropyNode {
 }
 
 impl AntiEntropyNode {
-    /// Number of keys.
+    /// Returns the number of keys.
     #[must_use]
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Whether the database is empty.
+    /// Returns whether the database is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// Hash of the whole database.
+    /// Returns the hash of the whole database.
     #[must_use]
     pub fn digest(&self) -> u64 {
         self.hash(1)
@@ -277,7 +279,7 @@ impl AntiEntropyNode {
         self.rows.iter().filter(|(key, _)| inside(key)).map(|(key, row)| (*key, row.0, row.1)).collect_vec()
     }
 
-    /// Hash of a subtree. The hash of a key determines its leaf.
+    /// Returns the hash of a Merkle subtree. A key's hash determines its leaf.
     fn hash(&self, subtree: u32) -> u64 {
         self.hashes.of(subtree)
     }
@@ -294,7 +296,8 @@ impl AntiEntropyNode {
         }
     }
 
-    /// Sends the rows of some subtrees. With `Pull`, only their versions matter, and the reply has the data.
+    /// Sends the rows of the given subtrees. With `Pull`, the receiver uses only their versions and replies with the
+    /// data.
     fn offer(&mut self, to: Peer, leaves: Vec<u32>, ctx: &mut Ctx<'_>) {
         let rows = self.rows_of(&leaves);
         let asks = self.shared.settings.exchange != Exchange::Push;
@@ -302,7 +305,7 @@ impl AntiEntropyNode {
     }
 
     fn send_rows(&mut self, to: Peer, leaves: Vec<u32>, rows: Vec<Row>, asks: bool, ctx: &mut Ctx<'_>) {
-        // A caller that only pulls needs to send no values, only what it has: sixteen bytes a row.
+        // A pull request carries only keys and versions, at 16 bytes per row.
         let pulls = asks && self.shared.settings.exchange == Exchange::Pull;
         let entry = if pulls { 16 } else { self.shared.settings.entry.0 as u32 };
         ctx.send(to, Message::Rows { number: self.take_number(), leaves, rows, asks, entry });
@@ -315,7 +318,7 @@ impl AntiEntropyNode {
             let old = self.rows.insert(key, row).map(|old| content(&(key, old)));
             self.hashes.put(content(&key), self.shared.settings.compare.depth(), old, content(&(key, row)));
             ctx.mark("applied");
-            // The version is part of what was applied: an overwritten key is another update.
+            // Include the version, so that overwriting a key counts as a separate update.
             ctx.measure("applied", (content(&(key, version)) >> 1) as i64);
         }
     }
@@ -361,7 +364,7 @@ impl Model for AntiEntropy {
         if self.compare != Compare::Full && self.exchange != Exchange::PushPull {
             return fail(
                 "exchange",
-                "hashes tell that there is a difference, not whose: PushPull, or compare: Full",
+                "hashes do not show which node is newer; set exchange: PushPull or compare: Full",
             );
         }
         self.compare.check().map_err(|why| ("compare.depth".to_string(), why))

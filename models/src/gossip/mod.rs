@@ -1,7 +1,7 @@
-//! Epidemic protocols: news that spreads by random calls.
+//! Gossip (epidemic) protocols, which spread updates through calls between random nodes.
 //!
-//! [`rumor`] is one rumor in all variants of Demers et al., [`anti_entropy`] a database that random comparisons keep
-//! equal, [`plumtree`] a broadcast tree over partial views, [`push_sum`] an average.
+//! [`rumor`] spreads one rumor, in all variants of Demers et al. [`anti_entropy`] reconciles replicated databases.
+//! [`plumtree`] broadcasts over a tree built on partial views. [`push_sum`] computes an average.
 
 pub mod anti_entropy;
 pub mod plumtree;
@@ -14,7 +14,7 @@ pub mod tree;
 use sim_core::node::Context;
 use sim_core::peer::Peer;
 
-/// Another node than this one, each equally likely. One draw.
+/// Picks another node uniformly at random, with one random draw.
 pub(crate) fn someone_else<M, T>(nodes: u32, ctx: &mut Context<'_, M, T>) -> Peer {
     let me = ctx.me().raw();
     let index = ctx.rng().below(u64::from(nodes) - 1) as u32;

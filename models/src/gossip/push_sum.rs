@@ -26,7 +26,7 @@ pub struct PushSum {
     pub round: Span,
     /// Initial values of the nodes.
     pub values: Values,
-    /// Relative error of the estimate below which a node counts as settled, above 0.
+    /// Maximum relative error at which a node's estimate counts as converged. Must be above 0.
     pub tolerance: f64,
     /// Number of rounds between a node's reports of its error. 0: never. Default: 1.
     #[serde(default = "every_round", alias = "report_every")]
@@ -69,7 +69,7 @@ pub struct Shared {
     average: f64,
 }
 
-/// A node.
+/// A push-sum node, with its current sum and weight.
 pub struct PushSumNode {
     shared: Arc<Shared>,
     sum: f64,
@@ -111,7 +111,7 @@ impl Node for PushSumNode {
         self.rounds += 1;
         let told = self.shared.settings.told;
         if told > 0 && self.rounds.is_multiple_of(told) {
-            // Beyond nine times the average an error is only "large".
+            // Cap the reported error at nine times the average.
             ctx.measure("error_ppb", (error * 1e9).min(9e9) as i64);
         }
         (self.sum, self.weight) = (self.sum / 2.0, self.weight / 2.0);
@@ -126,7 +126,7 @@ impl Node for PushSumNode {
 }
 
 impl PushSumNode {
-    /// Current estimate of the average.
+    /// Returns the current estimate of the average.
     #[must_use]
     pub fn estimate(&self) -> f64 {
         self.sum / self.weight

@@ -1,4 +1,4 @@
-//! Rumor mongering: semantics by hand.
+//! Hand-written unit tests of rumor mongering.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use super::rumor::node::{CallNumber, Message, RumorNode};
 use super::rumor::{Exchange, Feedback, Interest, Pace, Rumor};
 use crate::model::{Cluster, Model};
 
-/// Node n0 of five, which spreads the rumor from the second cycle on.
+/// Returns node n0 of five, set up to spread the rumor from the second cycle on.
 fn spreading(change: impl FnOnce(&mut Rumor)) -> Lone<RumorNode> {
     let mut settings = Rumor {
         exchange: Exchange::PushPull,

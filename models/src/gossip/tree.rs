@@ -1,31 +1,33 @@
-//! A tree of hashes over a database whose keys are spread by their places, and the walk down to the leaves in which two
-//! databases differ (Merkle; Demers et al., PODC'87, §1.3, whose checksum is the tree of depth 0).
+//! A Merkle tree over a database, and the descent to the leaves in which two databases differ. The checksum of Demers
+//! et al. (PODC'87, §1.3) is the tree of depth 0.
 //!
-//! Subtrees have numbers: 1 is the root, 2n and 2n + 1 are below n. Whoever exchanges rows, replicated objects or
-//! anything else walks here. Hashes are worked out anew, or kept in [`Sums`] by a database that grows.
+//! An item's position is the hash of its key. Subtrees are numbered: 1 is the root, and the children of n are 2n and 2n + 1.
+//! The code does not depend on the item type. Compute hashes on demand, or maintain them incrementally in [`Sums`].
 
 use sim_core::sorted::SortedMap;
 
-/// Whether a place lies below a subtree: one of level l is told by l leading bits.
+/// Returns whether a position lies in `subtree`. A subtree at level l covers the positions that share its l leading
+/// bits.
 #[must_use]
 pub fn below(place: u64, subtree: u32) -> bool {
     let level = subtree.ilog2();
     level == 0 || place >> (64 - level) == u64::from(subtree - (1 << level))
 }
 
-/// The hash of a subtree, of items given as (place, hash of the content): a sum, so that it does not hang on their order.
+/// Computes the hash of a subtree from items given as (position, content hash). The result is a sum, so the order of
+/// items does not matter.
 #[must_use]
 pub fn hash(items: impl Iterator<Item = (u64, u64)>, subtree: u32) -> u64 {
     let inside = items.filter(|(place, _)| below(*place, subtree));
     inside.fold(0, |sum: u64, (_, content)| sum.wrapping_add(content))
 }
 
-/// The hashes of all subtrees that have items, kept while items change. Equal to [`hash`] of all items.
+/// A Merkle tree that is updated incrementally. It stores the [`hash`] of every non-empty subtree.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sums(SortedMap<u32, u64>);
 
 impl Sums {
-    /// An item at a place has this content from now on, in a tree of this depth; `old` is the hash of what was there.
+    /// Replaces the content hash `old` with `new` for the item at the given position, in a tree of depth `depth`.
     pub fn put(&mut self, place: u64, depth: u32, old: Option<u64>, new: u64) {
         let change = new.wrapping_sub(old.unwrap_or_default());
         for level in 0..=depth {
@@ -35,23 +37,23 @@ impl Sums {
         }
     }
 
-    /// The hash of a subtree.
+    /// Returns the hash of a subtree, or 0 if it is empty.
     #[must_use]
     pub fn of(&self, subtree: u32) -> u64 {
         self.0.get(&subtree).copied().unwrap_or_default()
     }
 }
 
-/// What a comparison of hashes leads to.
+/// The result of one round of comparing Merkle hashes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Walk {
-    /// Subtrees one step down, with the own hashes: to be compared next.
+    /// Children of the subtrees that differ, with their local hashes, for the peer to compare next.
     pub deeper: Vec<(u32, u64)>,
     /// Leaves that differ.
     pub leaves: Vec<u32>,
 }
 
-/// Compares another's hashes with the own ones, in a tree of this depth.
+/// Compares a peer's subtree hashes with the local hashes, in a tree of depth `depth`.
 #[must_use]
 pub fn walk(theirs: &[(u32, u64)], depth: u32, own: impl Fn(u32) -> u64) -> Walk {
     let mut walk = Walk::default();

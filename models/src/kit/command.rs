@@ -5,19 +5,19 @@ use sim_core::value::Operation;
 
 use crate::wal::bytes::{Reader, Sink, Writer};
 
-/// A client's operation, and whose it is.
+/// A client's operation, with the session identifiers used to deduplicate it.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Command {
-    /// The client's logical process: one session each.
+    /// Client process; each process has one session.
     pub process: u32,
-    /// The operation's number within it.
+    /// Sequence number of the operation within its session.
     pub serial: u32,
-    /// What is asked.
+    /// Operation to apply to the state machine.
     pub operation: Operation,
 }
 
 impl Command {
-    /// Writes it as part of a record.
+    /// Encodes the command as part of a record.
     #[inline]
     pub fn write<S: Sink>(&self, writer: &mut Writer<'_, S>) {
         writer.number(u64::from(self.process));
@@ -25,14 +25,14 @@ impl Command {
         writer.operation(&self.operation);
     }
 
-    /// The value that it brings, if any.
+    /// Calls `tell` with the command's client value, if it has one.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         if let Some(value) = self.operation.call.value() {
             tell(Carried::Value(value));
         }
     }
 
-    /// Reads it back; `None` if the bytes are something else.
+    /// Decodes a command. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn read(reader: &mut Reader<'_>) -> Option<Command> {
         Some(Command {

@@ -12,14 +12,14 @@ use sim_core::value::{Call, Key, Micro, Operation, Value};
 use super::Command;
 use crate::wal::bytes::{Reader, Writer};
 
-/// A client process's latest write.
+/// Sequence number and result of a client process's latest write.
 #[derive(Clone, Debug, PartialEq)]
 struct Session {
     serial: u32,
     answer: Brief,
 }
 
-/// An answer; the common ones in a word and a half, which a function returns without going through memory.
+/// Compact form of an `Answer`, small enough for functions to return in registers.
 #[derive(Clone, Debug, PartialEq)]
 enum Brief {
     Nil,
@@ -54,13 +54,13 @@ impl Brief {
 /// A key-value store with client sessions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct KvStore {
-    /// The object of operations without a key.
+    /// Value used by operations that have no key.
     single: Value,
     map: Numbered<Value>,
     sessions: Numbered<Session>,
-    /// Whether sessions are kept.
+    /// Whether client sessions deduplicate retried writes.
     deduplicates: bool,
-    /// How many writes were asked for again and not applied again.
+    /// Number of duplicate writes that were skipped.
     repeated: u64,
 }
 
@@ -77,15 +77,15 @@ impl KvStore {
         !matches!(call, Call::Acquire | Call::Release | Call::Invoke { .. })
     }
 
-    /// The answer that a write has got already, if it is its process's latest.
+    /// Returns the cached result of a write if it is the latest write of `process`.
     #[must_use]
     pub fn answered(&self, process: u32, serial: u32) -> Option<Answer> {
         let session = self.sessions.get(u64::from(process));
         session.filter(|session| session.serial == serial).map(|session| session.answer.whole())
     }
 
-    /// Applies a command; answers what its client is to be told, if that is `asked` for here. `None` for a write older than
-    /// its session's latest, whose client waits no more.
+    /// Applies a command and returns its result if `asked` is set. Returns `None` for a write older than its session's
+    /// latest, because its client has moved on.
     pub fn apply(&mut self, command: &Command, asked: bool) -> Option<Answer> {
         let operation = &command.operation;
         if operation.call.is_read_only() {
@@ -110,7 +110,7 @@ impl KvStore {
         told
     }
 
-    /// The answer of an operation that only reads.
+    /// Returns the result of a read-only operation.
     #[must_use]
     pub fn read(&self, operation: &Operation) -> Answer {
         let value = self.get(operation.key);
@@ -129,13 +129,13 @@ impl KvStore {
         })
     }
 
-    /// All objects that were ever written.
+    /// Returns all stored objects with their values.
     pub fn objects(&self) -> impl Iterator<Item = (Option<Key>, &Value)> {
         let single = (self.single != Value::Nil).then_some((None, &self.single));
         single.into_iter().chain(self.map.iter().map(|(key, value)| (Some(Key(*key)), value)))
     }
 
-    /// Its first objects in a line: `x0 = 3, x1 = 5 and 12 more`.
+    /// Formats the first few objects on one line, such as `x0 = 3, x1 = 5 and 12 more`.
     #[must_use]
     pub fn told(&self) -> String {
         const SHOWN: usize = 8;
@@ -235,19 +235,19 @@ impl KvStore {
         Answer::Txn(told)
     }
 
-    /// How many writes were asked for again and not applied again.
+    /// Returns the number of duplicate writes that were skipped.
     #[must_use]
     pub fn repeated(&self) -> u64 {
         self.repeated
     }
 
-    /// How many keys hold something.
+    /// Returns the number of stored keys.
     #[must_use]
     pub fn keys(&self) -> usize {
         self.map.len()
     }
 
-    /// Writes the whole state, for a snapshot.
+    /// Serialises the whole state for a snapshot.
     pub fn save(&self, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
         writer.value(&self.single);
@@ -297,12 +297,12 @@ impl KvStore {
     }
 }
 
-/// The elements of a list; none of anything else.
+/// Returns the elements of a list, or an empty slice for any other value.
 fn items(value: &Value) -> &[Value] {
     if let Value::List(items) = value { items } else { &[] }
 }
 
-/// Adds at the end: text to text, an element to a list; what is neither becomes a list first.
+/// Appends text to text, or an element to a list. Any other existing value is first turned into a list.
 fn append(place: &mut Value, value: &Value) {
     match (&mut *place, value) {
         (Value::Text(text), Value::Text(more)) => *place = Value::Text(format!("{text}{more}").into()),

@@ -13,21 +13,22 @@ use crate::kit::Command;
 use crate::survivors::WriteId;
 use crate::wal::bytes::{Reader, Writer};
 
-/// A place in the log. The log whose last position is greater has everything that replicas confirmed.
+/// A position in the log, ordered by epoch and then index. Of two logs, the one with the greater last position has
+/// every confirmed write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
     /// Epoch of the entry: the token of its primary's lease. 0 before the first entry.
     pub epoch: u64,
-    /// Number of entries up to and with this one.
+    /// Index of the entry, starting at 1.
     pub index: u64,
 }
 
 /// An entry of the log.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Entry {
-    /// Epoch in which it was written.
+    /// Epoch in which the entry was written.
     pub epoch: u64,
-    /// The client's write; nothing in the entry that opens an epoch.
+    /// The client's write; `None` for the entry that starts an epoch.
     pub command: Option<Command>,
 }
 
@@ -53,13 +54,13 @@ impl fmt::Display for Entry {
 }
 
 impl Position {
-    /// The bytes that a client's session brings back with its next request.
+    /// Encodes the position as a session token, which the client sends with its next request.
     #[must_use]
     pub fn token(self) -> Token {
         [self.epoch.to_le_bytes(), self.index.to_le_bytes()].concat().into()
     }
 
-    /// The position in these bytes.
+    /// Decodes a session token. Returns `None` if it is malformed.
     #[must_use]
     pub fn from_token(token: &[u8]) -> Option<Position> {
         let (epoch, index) = token.split_first_chunk()?;
@@ -69,25 +70,25 @@ impl Position {
 }
 
 impl Log {
-    /// Number of entries.
+    /// Returns the number of entries, which is also the last index.
     #[must_use]
     pub fn end(&self) -> u64 {
         self.entries.len() as u64
     }
 
-    /// The last position.
+    /// Returns the position of the last entry.
     #[must_use]
     pub fn last(&self) -> Position {
         self.position(self.end()).unwrap_or_default()
     }
 
-    /// The entry at an index, from 1 up.
+    /// Returns the entry at `index`; indexes start at 1.
     #[must_use]
     pub fn get(&self, index: u64) -> Option<&Arc<Entry>> {
         self.entries.get(usize::try_from(index.checked_sub(1)?).ok()?)
     }
 
-    /// The position of an index; `None` beyond the end.
+    /// Returns the position at `index`, or `None` if it is beyond the end.
     #[must_use]
     pub fn position(&self, index: u64) -> Option<Position> {
         match index {
@@ -96,7 +97,7 @@ impl Log {
         }
     }
 
-    /// Entries behind an index, `most` at most.
+    /// Returns up to `most` entries after `index`.
     #[must_use]
     pub fn behind(&self, index: u64, most: usize) -> Vec<Arc<Entry>> {
         self.entries.iter().skip(index as usize).take(most).cloned().collect_vec()
@@ -107,19 +108,19 @@ impl Log {
         self.entries.push(entry);
     }
 
-    /// The clients' writes in it.
+    /// Returns the IDs of all client writes in the log.
     pub fn writes(&self) -> impl Iterator<Item = WriteId> {
         let commands = self.entries.iter().filter_map(|entry| entry.command.as_ref());
         commands.map(|command| (command.process, command.serial))
     }
 
-    /// Removes everything behind an index. Returns the number of clients' writes among it.
+    /// Removes all entries after `index`. Returns the number of client writes removed.
     pub fn truncate(&mut self, index: u64) -> u64 {
         let removed = self.entries.split_off((index as usize).min(self.entries.len()));
         removed.iter().filter(|entry| entry.command.is_some()).count() as u64
     }
 
-    /// The last position of each epoch, oldest first: what PostgreSQL keeps in its timeline history files.
+    /// Returns the last position of each epoch, oldest first, like PostgreSQL's timeline history files.
     #[must_use]
     pub fn history(&self) -> Vec<Position> {
         let mut history: Vec<Position> = Vec::new();
@@ -132,7 +133,7 @@ impl Log {
         history
     }
 
-    /// The last position that another log has too, given its history.
+    /// Returns the last position shared with another log, given that log's `history`.
     #[must_use]
     pub fn fork(&self, theirs: &[Position]) -> Position {
         let ours = self.history();
@@ -143,7 +144,7 @@ impl Log {
         theirs.iter().rev().find_map(common).unwrap_or_default()
     }
 
-    /// Takes in a record from disk. A record replaces the entry of its index and everything behind it.
+    /// Replays a record from disk. The record replaces the entry at its index and all later entries.
     pub(crate) fn restore(&mut self, record: &[u8]) {
         if let Some((index, entry)) = read(record)
             && (1..=self.end() + 1).contains(&index)
@@ -155,7 +156,7 @@ impl Log {
 }
 
 impl Entry {
-    /// Writes the record of this entry at an index.
+    /// Encodes this entry and its index as a disk record.
     pub(crate) fn write(&self, index: u64, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
         writer.number(index);
@@ -166,7 +167,7 @@ impl Entry {
         }
     }
 
-    /// Its size in a message.
+    /// Returns the entry's size in a message.
     pub(crate) fn bytes(&self) -> u32 {
         let mut bytes = Vec::new();
         self.write(0, &mut bytes);

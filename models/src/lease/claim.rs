@@ -1,10 +1,10 @@
-//! The lock from the point of view of a node that wants it, or has it.
+//! The client side of a leased lock: acquiring, refreshing, watching and releasing it.
 //!
-//! A lease counts from the moment at which the node asked for it, on the node's own clock. The service counts from the
-//! moment at which the question arrived, so the holder's lease ends first.
+//! The client measures a lease from the time it sent the request, on its own clock. The service measures from the time
+//! the request arrived, so the client's lease expires first.
 //!
-//! With several independent services, a node has the lock once a majority of them have granted it: Redlock, by Redis's
-//! documentation on distributed locks. They tell nobody of each other's grants, so such a node asks again and again.
+//! With several independent services, a client holds the lock once a majority has granted it (Redlock, from Redis's
+//! documentation on distributed locks). These services send no notifications, so the client polls.
 
 use sim_core::node::Context;
 use sim_core::peer::Peer;
@@ -13,59 +13,59 @@ use sim_core::time::{Span, Time};
 
 use super::{Lock, Message, Timer, Token};
 
-/// Lengths that both sides agree on.
+/// Lease timing that the client and the service agree on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Terms {
     /// Time to live of a lease.
     pub ttl: Span,
-    /// Interval between two refreshes. A question without an answer is repeated after a tenth of it.
+    /// Interval between refreshes. An unanswered request is retried after a tenth of this interval.
     pub refresh: Span,
-    /// End of the lease that its holder does not use, for clocks that run at different rates.
+    /// Safety margin for clock drift: the holder stops using the lease this long before it expires.
     pub margin: Span,
 }
 
 impl Terms {
-    /// Time after which a question without an answer is repeated.
+    /// Returns the time after which an unanswered request is retried.
     fn again(&self) -> Span {
         Span(self.refresh.0 / 10)
     }
 }
 
-/// What a message of the service changes.
+/// The effect of a message from the lock service on this client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum News {
-    /// Nothing that matters to this node.
+    /// No relevant change.
     Nothing,
-    /// The node holds the lock from now on.
+    /// This node has acquired the lock.
     Gained,
-    /// The node held the lock, and does no more.
+    /// This node has lost the lock.
     Lost,
-    /// The node may ask for the lock.
+    /// The lock is free, so this node may request it.
     Free,
 }
 
-/// The state of a node's claim to the lock.
+/// A node's client for the lock service.
 #[derive(Clone, Debug)]
 pub struct Claim {
     services: Vec<Peer>,
-    /// Services that have granted what the node asked for last, with that grant's number and time.
+    /// The latest grant's token and request time, and the services that have granted it.
     votes: (Token, Time, SortedSet<Peer>),
     terms: Terms,
     lock: Lock,
-    /// End of its lease, on its own clock, while it holds the lock.
+    /// Expiry of the lease on the local clock; `None` unless this node holds the lock.
     until: Option<Time>,
-    /// Time of the first question without an answer.
+    /// Send time of the oldest unanswered request.
     asked: Option<Time>,
 }
 
 impl Claim {
-    /// No claim yet.
+    /// Creates a client of a single lock service.
     #[must_use]
     pub fn new(service: Peer, terms: Terms) -> Claim {
         Claim::among(vec![service], terms, 0)
     }
 
-    /// No claim yet, to a lock that a majority of these services grant. The first grant follows the token.
+    /// Creates a client that needs grants from a majority of `services`. Its first grant has the token after `token`.
     #[must_use]
     pub fn among(services: Vec<Peer>, terms: Terms, token: Token) -> Claim {
         let lock = Lock { token, ..Lock::default() };
@@ -73,68 +73,68 @@ impl Claim {
         Claim { services, votes, terms, lock, until: None, asked: None }
     }
 
-    /// The lock, as far as this node knows.
+    /// Returns the last known state of the lock.
     #[must_use]
     pub fn lock(&self) -> Lock {
         self.lock
     }
 
-    /// Token of the latest grant that it knows.
+    /// Returns the token of the latest known grant.
     #[must_use]
     pub fn token(&self) -> Token {
         self.lock.token
     }
 
-    /// Takes over what others decided about the lock.
+    /// Replaces the known state of the lock with a state learned elsewhere.
     pub fn adopt(&mut self, lock: Lock) {
         self.lock = lock;
     }
 
-    /// Whether it has the lock as far as it knows, whatever the time.
+    /// Returns whether this node believes that it holds the lock, even if the lease has expired.
     #[must_use]
     pub fn is_holder(&self) -> bool {
         self.until.is_some()
     }
 
-    /// Whether it has the lock, and the lease has not ended by its own clock.
+    /// Returns whether this node holds the lock and the lease has not expired on the local clock.
     #[must_use]
     pub fn is_held(&self, now: Time) -> bool {
         self.until.is_some_and(|until| now < until)
     }
 
-    /// End of its lease, on its own clock.
+    /// Returns the expiry of the lease on the local clock.
     #[must_use]
     pub fn until(&self) -> Option<Time> {
         self.until
     }
 
-    /// Whether it waits for an answer.
+    /// Returns whether an acquire or refresh request is unanswered.
     #[must_use]
     pub fn is_asking(&self) -> bool {
         self.asked.is_some()
     }
 
-    /// Time since its first question without an answer.
+    /// Returns the time since the oldest unanswered request, or zero if there is none.
     #[must_use]
     pub fn silence(&self, now: Time) -> Span {
         self.asked.map_or(Span::ZERO, |asked| now.since(asked))
     }
 
-    /// Asks for the lock.
+    /// Requests the lock.
     pub fn acquire<M: From<Message>, T: From<Timer>>(&mut self, ctx: &mut Context<'_, M, T>) {
         let sent = ctx.now();
         self.asked = Some(sent);
         self.ask(Message::Acquire { after: self.lock.token, sent }, ctx);
     }
 
-    /// Refreshes the lease, and leaves a number with the service.
+    /// Refreshes the lease, and stores `report` at the service.
     pub fn refresh<M: From<Message>, T: From<Timer>>(&mut self, report: u64, ctx: &mut Context<'_, M, T>) {
         let sent = ctx.now();
         self.asked.get_or_insert(sent);
         self.ask(Message::Refresh { token: self.lock.token, sent, report }, ctx);
     }
 
-    /// Asks for the state of the lock. A question for the lock itself is taken to be lost.
+    /// Requests the state of the lock. Abandons any current lease or pending acquire request.
     pub fn watch<M: From<Message>, T: From<Timer>>(&mut self, ctx: &mut Context<'_, M, T>) {
         self.drop_lease();
         self.ask(Message::Watch, ctx);
@@ -145,7 +145,7 @@ impl Claim {
         ctx.arm(Timer::Tick.into(), self.terms.again());
     }
 
-    /// Gives the lock back.
+    /// Releases the lock.
     pub fn release<M: From<Message>, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         let message = Message::Release { token: self.lock.token };
         self.services.iter().for_each(|service| ctx.send(*service, message.clone().into()));
@@ -153,13 +153,14 @@ impl Claim {
         self.lock.holder = None;
     }
 
-    /// Gives back what a minority of the services has granted. The next question has another number.
+    /// Releases grants that did not reach a majority. The next request uses a new token.
     pub fn withdraw<M: From<Message>, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         self.lock.token += 1;
         self.release(ctx);
     }
 
-    /// Whether a message counts. Of several services, only the grant that completes a majority does.
+    /// Returns whether the caller should handle this message. With several services, only the grant that completes a
+    /// majority counts.
     pub fn is_decided(&mut self, from: Peer, message: &Message) -> bool {
         if self.services.len() == 1 {
             return true;
@@ -172,12 +173,12 @@ impl Claim {
         is_latest && self.votes.2.insert(from) && self.votes.2.len() == self.services.len() / 2 + 1
     }
 
-    /// Uses the lease no more, without a word to the service.
+    /// Stops using the lease without notifying the service.
     pub fn drop_lease(&mut self) {
         (self.until, self.asked) = (None, None);
     }
 
-    /// Takes in a message of the service.
+    /// Handles a message from the lock service, and returns its effect on this client.
     pub fn hear<M, T: From<Timer>>(&mut self, message: &Message, ctx: &mut Context<'_, M, T>) -> News {
         match *message {
             Message::Granted { token, sent } => {
@@ -212,7 +213,7 @@ impl Claim {
             self.asked = None;
         }
         let is_free = lock.is_free_for(ctx.me());
-        // The service tells its watchers when the lock is free. The next question is in case that message is lost.
+        // The service notifies watchers when the lock is free. Poll as well, in case that message is lost.
         ctx.arm(Timer::Tick.into(), if is_free { self.terms.again() } else { self.terms.refresh });
         if is_free && self.asked.is_none() { News::Free } else { News::Nothing }
     }
@@ -234,7 +235,7 @@ mod tests {
             let sent = Time::ZERO + Span::secs(sent);
             claim.is_decided(Peer::node(from), &Message::Granted { token, sent })
         };
-        // The service 1 repeats itself, and the service 3 is late with an earlier grant.
+        // Lock server 1 sends a duplicate grant, and server 3 sends a stale one.
         let found = [(0, 2, 5), (1, 2, 5), (1, 2, 5), (3, 1, 4), (2, 2, 5), (4, 2, 5), (0, 2, 6)];
         let found = found.map(|(from, token, sent)| grants(from, token, sent));
         assert_eq!(found, [false, false, false, false, true, false, false]);

@@ -1,12 +1,13 @@
-//! A lock that is held under a lease, as etcd, ZooKeeper and Chubby offer it, for models of whatever needs one leader.
-//! [`Service`] is the node that grants the lock, and [`Claim`] the part of a node that wants it.
+//! A leased lock, as in etcd, ZooKeeper and Chubby, for models that need a single leader. [`Service`] is the node that
+//! grants the lock, and [`Claim`] is its client.
 //!
-//! The lock is free again when its holder has not refreshed the lease for the time to live. Each grant has a number greater
-//! than all before it: the sequencer of Chubby (Burrows, OSDI'06, §2.4), or fencing token. Whatever the lock protects can
-//! refuse a holder whose token is older than the latest that it saw.
+//! The lock becomes free when its holder does not refresh the lease within the time to live. Each grant has a higher
+//! number than all earlier grants: a fencing token, or Chubby's sequencer (Burrows, OSDI'06, §2.4). The protected
+//! resource can reject a holder whose token is older than the newest it has seen.
 //!
-//! There is one lock. The service is one node that stands for a group under consensus: while it is down, no lease is
-//! refreshed. [`Rule`] has two others: independent servers, of which a node needs a majority (Redlock), and a plain put.
+//! There is one lock. The service is a single node that stands in for a consensus group, so no lease can be refreshed
+//! while it is down. [`Rule`] offers two alternatives: independent servers with majority grants (Redlock), and an
+//! unconditional put.
 
 mod claim;
 mod service;
@@ -20,10 +21,10 @@ pub use self::claim::{Claim, News, Terms};
 pub use self::service::Service;
 pub(crate) use self::service::stored;
 
-/// Number of a grant, from 1 up.
+/// A fencing token: the sequence number of a grant, starting at 1.
 pub type Token = u64;
 
-/// Settings of a service.
+/// Settings of a lock service.
 #[derive(Clone, Copy, Debug)]
 pub struct Grants {
     /// Time to live of a lease.
@@ -35,83 +36,86 @@ pub struct Grants {
 /// Condition under which a service grants the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
-    /// Nobody holds the lock, and the node knows the latest grant: a compare-and-set, as in a transaction of etcd.
+    /// The lock is free and the requester knows the latest token: a compare-and-set, as in an etcd transaction.
     Compare,
-    /// Nobody holds the lock at this server, which knows nothing of the others: Redis's `SET NX PX`. As in Redis, the wall
-    /// clock ends the lease.
+    /// The lock is free at this server, which ignores all other servers: Redis's `SET NX PX`. As in Redis, leases
+    /// expire by the wall clock.
     Independent,
-    /// None: a plain put, which replaces the name of the holder. The lease of the earlier holder lives on.
+    /// No condition: a plain put overwrites the holder. The previous holder's lease remains valid.
     Put,
 }
 
-/// The lock as its service knows it.
+/// The state of the lock at its service.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Lock {
     /// Token of the latest grant; 0 before the first.
     pub token: Token,
     /// Node that holds the lock.
     pub holder: Option<Peer>,
-    /// Number that the latest holder left with its last refresh, as Patroni's primary leaves its position.
+    /// A value that the latest holder stored with its last refresh. For example, Patroni's primary stores its log
+    /// position.
     pub report: u64,
 }
 
 impl Lock {
-    /// Whether a node may ask for the lock: nobody holds it, or an earlier life of the node does.
+    /// Returns whether `node` may request the lock: it is free, or `node` is still recorded as its holder, for example
+    /// after a restart.
     #[must_use]
     pub fn is_free_for(&self, node: Peer) -> bool {
         self.holder.is_none_or(|holder| holder == node)
     }
 
-    /// Order of a lock's states: each grant is held, and then no more.
+    /// Returns a key that orders the lock's states in time: by token, and held before released.
     fn age(&self) -> (Token, bool) {
         (self.token, self.holder.is_none())
     }
 }
 
-/// Messages between the service and the nodes that want the lock.
+/// Messages between the lock service and its clients.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// Asks for the lock, if no grant has followed this one.
+    /// Requests the lock, provided that `after` is still the latest token.
     Acquire {
         /// Latest token that the node knows.
         after: Token,
-        /// Time on the node's clock.
+        /// Send time on the client's clock.
         sent: Time,
     },
     /// Extends the lease.
     Refresh {
         /// Token of the lease.
         token: Token,
-        /// Time on the node's clock.
+        /// Send time on the client's clock.
         sent: Time,
-        /// See [`Lock::report`].
+        /// Value to store in [`Lock::report`].
         report: u64,
     },
-    /// Gives the lock back.
+    /// Releases the lock.
     Release {
         /// Token of the lease.
         token: Token,
     },
-    /// Asks for the state of the lock, and for each change from then on.
+    /// Requests the state of the lock, and a notification whenever it becomes free.
     Watch,
-    /// The lease lasts for the time to live from `sent` on.
+    /// Grants or extends a lease. It is valid for the time to live, counted from `sent`.
     Granted {
         /// Token of the lease.
         token: Token,
-        /// Time in the message that this one answers.
+        /// Send time of the request to which this message replies.
         sent: Time,
     },
-    /// The state of the lock.
+    /// The state of the lock, sent to watchers and in reply to rejected requests.
     State(Lock),
 }
 
 impl Message {
-    /// The name of all kinds, so that one partition cuts a node off from the service.
+    /// The message kind of all lease messages. With a single kind, one partition fault can cut a node off from the
+    /// service.
     pub const KIND: &'static str = "lease";
 }
 
 impl Debug for Message {
-    /// One line: `lease of n1, token 3`.
+    /// Formats the message on one line: `lease of n1, token 3`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             Message::Acquire { after, .. } => write!(f, "acquire lease after token {after}"),
@@ -128,11 +132,11 @@ impl Debug for Message {
     }
 }
 
-/// Timers of both sides.
+/// Timers of the lock service and its clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// At the service: the lease ends.
+    /// At the service: the lease expires.
     Expiry,
-    /// At a node that wants the lock: the next message to the service is due.
+    /// At a client: time to refresh, poll or retry.
     Tick,
 }

@@ -1,8 +1,8 @@
-//! The lock service: one node that grants the lock, and takes it back when its lease ends.
+//! The lock service: one node that grants the lock and frees it when the lease expires.
 //!
-//! Whatever the service says of the lock is on disk before. Otherwise nodes could know a newer token than the service does
-//! after a restart, and ignore it from then on. After a restart, the latest lease lasts for a whole time to live again, as
-//! etcd's leases do under a new leader.
+//! The service makes each state durable before it reports that state. Otherwise, after a restart, clients could know a
+//! newer token than the service and ignore it forever. A restart renews the current lease for a full time to live, as a
+//! new etcd leader does.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -18,27 +18,28 @@ use super::{Grants, Lock, Message, Rule, Timer, Token};
 use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
-/// The service, in a model with messages `M` and timers `T`. It redirects clients to the holder, or else to the first node.
+/// The lock service, for a model with messages `M` and timers `T`. It redirects client requests to the lock holder, or
+/// to node 0 if there is none.
 pub struct Service<M, T> {
     grants: Grants,
     lock: Lock,
-    /// End of the lease on the wall clock.
+    /// Expiry of the lease on the wall clock.
     until: Time,
-    /// Answers that wait for the disk.
+    /// The on-disk log, with the replies that wait for it to be durable.
     journal: Journal<(Peer, Message)>,
     watchers: SortedSet<Peer>,
     model: PhantomData<fn() -> (M, T)>,
 }
 
 impl<M, T> Service<M, T> {
-    /// The lock.
+    /// Returns the current state of the lock.
     #[must_use]
     pub fn lock(&self) -> Lock {
         self.lock
     }
 }
 
-/// The lock of a record on disk; `None` if it is something else.
+/// Decodes the lock from a disk record, or returns `None` for any other record.
 pub(crate) fn stored(record: &[u8]) -> Option<Lock> {
     let mut reader = Reader(record);
     let (token, holder) = (reader.number()?, reader.number()?);
@@ -74,7 +75,8 @@ where
         }
         match message {
             Message::Acquire { after, sent } if self.allows(from, after) => {
-                // The numbers of an independent server's grants are those of the nodes that ask.
+                // An independent server derives the token from the requester's token, instead of counting grants
+                // itself.
                 let latest = if rule == Rule::Independent { after } else { self.lock.token };
                 self.lock = Lock { token: latest + 1, holder: Some(from), ..self.lock };
                 self.record(ctx);
@@ -120,7 +122,7 @@ impl<M: From<Message>, T: From<Timer>> Service<M, T> {
     fn allows(&self, node: Peer, after: Token) -> bool {
         match self.grants.rule {
             Rule::Compare => self.lock.is_free_for(node) && after == self.lock.token,
-            // Not even to its holder again: an old message could then take the place of a newer one.
+            // Reject even the current holder: otherwise a delayed request could overwrite a newer grant.
             Rule::Independent => self.lock.holder.is_none(),
             Rule::Put => true,
         }
@@ -139,7 +141,7 @@ impl<M: From<Message>, T: From<Timer>> Service<M, T> {
         });
     }
 
-    /// Starts the time to live anew, and confirms it once the grant is on disk.
+    /// Restarts the lease's time to live, and sends `Granted` once the grant is durable.
     fn grant(&mut self, holder: Peer, sent: Time, ctx: &mut Context<'_, M, T>) {
         assert_eq!(self.lock.holder, Some(holder));
         ctx.arm(Timer::Expiry.into(), self.grants.ttl);

@@ -4,20 +4,20 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 
-/// Workers that share one lock, and a storage that it protects. A worker with the lock reads a record from the storage,
-/// changes it for a client, and writes it back. The last node of the cluster is the lock service, the one before it the
-/// storage, and all others are workers. With several lock servers, they are the last nodes.
+/// Workers that share one lock, which protects a storage node. The worker with the lock reads a record, changes it for
+/// a client, and writes it back. The lock servers are the last nodes of the cluster, the storage is the node before
+/// them, and all other nodes are workers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct LockService {
     /// Purpose of the lock. Default: `Leadership`.
     pub purpose: Purpose,
-    /// Number of lock servers. With more than one, they know nothing of each other, and a worker has the lock once a majority
-    /// has granted it: Redlock. Such grants have no common order, so `fencing` must be false. Default: 1.
+    /// Number of lock servers. Multiple servers are independent, and a worker needs grants from a majority (Redlock).
+    /// Their tokens have no common order, so `fencing` must be false. Default: 1.
     #[describe(size)]
     pub servers: u32,
-    /// Whether a worker takes the lock only if nobody has it: a compare-and-set. Without it, a worker that saw the lock free
-    /// writes its name over any other, which is a deliberate bug. Default: true.
+    /// Whether workers acquire the lock by compare-and-set. If false, a worker that saw the lock free overwrites any
+    /// newer holder, which is a deliberate bug. Default: true.
     #[serde(alias = "compare_and_set")]
     #[describe(prefer_alias)]
     pub compares: bool,
@@ -25,19 +25,18 @@ pub struct LockService {
     pub ttl: Span,
     /// Interval at which the holder refreshes its lease. Default: 10 s. etcd's clients use a third of `ttl`.
     pub refresh: Span,
-    /// End of the lease that its holder does not use, for clocks that run at different rates. Default: 1 s.
+    /// Safety margin for clock drift: the holder stops using its lease this long before it expires. Default: 1 s.
     #[serde(alias = "clock_margin")]
     #[describe(prefer_alias)]
     pub margin: Span,
-    /// Whether a worker stops at the end of its lease, by its own clock. Without it, a worker goes on until the lock service
-    /// says that the lock is lost, which is a deliberate bug. Default: true.
+    /// Whether a worker stops when its lease expires on its own clock. If false, it continues until the lock service
+    /// reports the loss, which is a deliberate bug. Default: true.
     #[serde(alias = "self_fence")]
     #[describe(prefer_alias)]
     pub steps_down: bool,
-    /// Whether the storage refuses workers whose fencing token is older than the latest that it saw. Default: true.
+    /// Whether the storage rejects requests whose fencing token is older than the newest it has seen. Default: true.
     pub fencing: bool,
-    /// Time between the read and the write of an operation. A worker looks at its lease before the read, not between the
-    /// two. Default: 10 ms.
+    /// Time between an operation's read and its write. A worker checks its lease only before the read. Default: 10 ms.
     pub work: Span,
 }
 
@@ -50,13 +49,12 @@ pub enum Purpose {
     Leadership,
     /// Mutual exclusion: each worker serves clients, and takes the lock for one operation at a time.
     EachOperation,
-    /// Mutual exclusion of clients: a worker takes the lock for a client (`Acquire`), and gives it back when that client says
-    /// so (`Release`). It refreshes the lease meanwhile. Nobody tells a client that its lease is lost.
+    /// Mutual exclusion between clients: a worker holds and refreshes the lock for a client from `Acquire` until
+    /// `Release`. The client is not notified if the lease is lost.
     Clients,
 }
 
 impl Default for LockService {
-    /// The defaults that the fields document.
     fn default() -> LockService {
         LockService {
             purpose: Purpose::Leadership,
@@ -72,14 +70,14 @@ impl Default for LockService {
     }
 }
 
-/// Minimum of the refresh interval, which bounds the number of messages.
+/// Minimum refresh interval, which bounds the number of messages.
 const SHORTEST: Span = Span::ms(10);
 
 impl LockService {
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, why: String| Err((field.to_string(), why));
         if nodes < 3 {
@@ -93,11 +91,11 @@ impl LockService {
             return fail("servers", why);
         }
         if self.servers > 1 && self.fencing {
-            let why = "false with several lock servers: their grants have no common order";
+            let why = "must be false with several lock servers: their grants have no common order";
             return fail("fencing", why.into());
         }
         if self.servers > 1 && !self.compares {
-            return fail("compares", "true with several lock servers".into());
+            return fail("compares", "must be true with several lock servers".into());
         }
         if self.refresh < SHORTEST {
             return fail("refresh", format!("{SHORTEST} at least, found {}", self.refresh));

@@ -1,4 +1,4 @@
-//! Messages between workers, the storage and the lock service; timers.
+//! Messages and timers of the workers, the storage and the lock service.
 
 use std::fmt::{self, Debug, Formatter};
 
@@ -8,62 +8,62 @@ use sim_core::value::Key;
 use super::record::Record;
 use crate::lease;
 
-/// Position of a message among those of its sender: the sender's life, and a number within it. The storage ignores messages
-/// that are overtaken, as a connection delivers in order.
+/// A worker's message sequence number, as (boot count, counter). The storage ignores out-of-order messages, to mimic an
+/// ordered connection.
 pub type Order = (u32, u64);
 
-/// Messages of a cluster with a lock.
+/// Messages of the lock service model.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// To and from the lock service.
+    /// A message to or from the lock service.
     Lock(lease::Message),
-    /// A worker asks the storage for a record.
+    /// A worker reads a record from the storage.
     Read {
         /// Fencing token of the worker.
         token: lease::Token,
-        /// Place among the worker's messages.
+        /// The worker's sequence number for this message.
         order: Order,
-        /// Name of the record.
+        /// Key of the record.
         key: Option<Key>,
     },
     /// A worker writes a record back.
     Write {
         /// Fencing token of the worker.
         token: lease::Token,
-        /// Place among the worker's messages.
+        /// The worker's sequence number for this message.
         order: Order,
-        /// Name of the record.
+        /// Key of the record.
         key: Option<Key>,
-        /// The record.
+        /// The new contents of the record.
         record: Record,
     },
     /// The storage returns a record.
     Found {
-        /// Place of the message that this one answers.
+        /// Sequence number of the `Read` to which this replies.
         order: Order,
-        /// The record.
+        /// The current contents of the record.
         record: Record,
     },
-    /// The storage has a record on disk.
+    /// The storage confirms that a write is durable.
     Written {
-        /// Place of the message that this one answers.
+        /// Sequence number of the `Write` to which this replies.
         order: Order,
     },
-    /// The storage has seen a newer fencing token.
+    /// The storage rejects a request because it has seen a newer fencing token.
     Refused {
-        /// Place of the message that this one answers.
+        /// Sequence number of the rejected request.
         order: Order,
     },
 }
 
-/// Timers of a cluster with a lock.
+/// Timers of the lock service model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Of the lock service, and of those who ask it.
+    /// A timer of the lock service or of its client.
     Lock(lease::Timer),
     /// The work between a read and a write is done.
     Work,
-    /// The storage has not answered.
+    /// A request to the storage has timed out.
     Silence,
 }
 
@@ -87,11 +87,11 @@ impl From<lease::Timer> for Timer {
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// Names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] =
         &[lease::Message::KIND, "read", "write", "found", "written", "refused"];
 
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -104,14 +104,14 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value in this message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         if let Message::Write { record, .. } | Message::Found { record, .. } = self {
             tell(Carried::Value(&record.value));
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         48 + match self {
@@ -122,7 +122,7 @@ impl Message {
 }
 
 impl Debug for Message {
-    /// One line: `write x1 = 235, token 3`.
+    /// Formats the message on one line: `write x1 = 235, token 3`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let name = |key: &Option<Key>| key.map_or_else(|| "record".to_string(), |key| format!("x{key}"));
         match self {

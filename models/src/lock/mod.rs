@@ -1,6 +1,7 @@
-//! A lock service with leases, workers that share the lock, and a storage with fencing tokens.
+//! A model of a lock service with leases, workers that share the lock, and a storage node that checks fencing tokens.
 //!
-//! [`config`] has the settings, `worker` the use of the lock, `storage` the check of tokens, and [`crate::lease`] the lock.
+//! [`config`] contains the settings, `worker` uses the lock, `storage` checks the tokens, and [`crate::lease`]
+//! implements the lock.
 //!
 //! Sources: Gray and Cheriton, "Leases", SOSP'89; Burrows, "The Chubby lock service", OSDI'06; Kleppmann, "How to do
 //! distributed locking", 2016; etcd's documentation on leases; Redis's documentation on distributed locks (Redlock).
@@ -31,21 +32,22 @@ use crate::model::{Cluster, Held, Model, NodeState, StateView, Stored, Words};
 use crate::wal::peek;
 
 sim_core::node_kinds! {
-    /// A node of the cluster.
+    /// A node of the cluster: a worker, the storage or a lock server.
     pub enum Member {
-        /// A worker.
+        /// A node that serves clients while it holds the lock.
         Worker(Worker),
-        /// The storage.
+        /// The node that stores the records that the lock protects.
         Storage(Storage),
-        /// The lock service.
+        /// A server that grants the lock.
         Locks(Service<Message, Timer>),
     }
-    /// Its configuration.
+    /// Boot configuration for each kind of node.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }
 
-/// Who holds the lock, by the name of the node: workers are the first group.
+/// Returns the display name of the lock holder. Workers are the first nodes, so the node index is also the worker
+/// number.
 fn name(holder: Option<Peer>) -> String {
     holder.map_or_else(|| "nobody".to_string(), |worker| format!("worker{}", worker.index()))
 }
@@ -54,7 +56,7 @@ fn lock(lock: Lock) -> String {
     format!("  lock held by {}, latest token {}", name(lock.holder), shown(lock.token))
 }
 
-/// A token for people. A worker's own numbers begin with its life, which says nothing.
+/// Returns the token for display, without the high bits in which a Redlock worker stores its boot count.
 fn shown(token: Token) -> Token {
     token & u64::from(u32::MAX)
 }
@@ -98,7 +100,7 @@ impl Model for LockService {
                 return Err((format!("clients[{i}].workload.operations"), why.into()));
             }
             if self.purpose == Purpose::Clients && client.mix.keys > 0 {
-                return Err((format!("clients[{i}].workload.keys"), "0: there is one lock".into()));
+                return Err((format!("clients[{i}].workload.keys"), "must be 0: there is one lock".into()));
             }
         }
         Ok(())

@@ -1,7 +1,7 @@
-//! A record in the storage: a value, and the operations that made it.
+//! A record in the storage: a value, and each client's latest write for deduplication.
 //!
-//! A worker writes a whole record back, as a program writes back a file. So whoever writes too late also undoes what the
-//! record said of others' operations.
+//! A worker writes back the whole record, as a program rewrites a file. A late write therefore also overwrites the
+//! deduplication state of other clients.
 
 use sim_core::node::RequestId;
 use sim_core::sorted::SortedMap;
@@ -9,33 +9,34 @@ use sim_core::value::{Call, Value};
 
 use crate::wal::bytes::{Reader, Writer};
 
-/// A record.
+/// A stored value with its deduplication state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Record {
     /// The value of a register or counter.
     pub value: Value,
-    /// Number and answer of each client process's latest write, so that a retried write takes effect once.
+    /// Serial number and result of each client process's latest write, so that a retried write takes effect once.
     done: SortedMap<u32, (u32, Value)>,
 }
 
-/// Whether workers offer a call.
+/// Returns whether workers support this call.
 pub(super) fn offers(call: &Call) -> bool {
     matches!(call, Call::Read | Call::Write(_) | Call::Cas { .. } | Call::Add(_))
 }
 
 impl Record {
-    /// The answer to a request that needs no write: a read, or a write that took effect earlier. `None` for a write that is
-    /// still to be done.
+    /// Returns the result of a request that needs no write: a read, or a retry of a write already applied. Returns
+    /// `None` for a new write.
     pub(super) fn answer(&self, id: RequestId, call: &Call) -> Option<Value> {
         if *call == Call::Read {
             return Some(self.value.clone());
         }
         let (serial, answer) = self.done.get(&id.process)?;
-        // A process has one operation at a time, so nobody waits for the answer to an earlier one.
+        // A client process has one operation in flight, so an older serial number is stale and its result is never
+        // used.
         (*serial >= id.serial).then(|| answer.clone())
     }
 
-    /// Carries out a write. Returns its answer.
+    /// Applies a write and returns its result.
     pub(super) fn write(&mut self, id: RequestId, call: &Call) -> Value {
         assert!(!matches!(call, Call::Read));
         let mut answer = Value::Nil;
@@ -59,7 +60,7 @@ impl Record {
         answer
     }
 
-    /// Writes it to disk.
+    /// Encodes the record for the disk.
     pub(super) fn save(&self, writer: &mut Writer<'_>) {
         writer.value(&self.value);
         writer.number(self.done.len() as u64);
@@ -70,7 +71,7 @@ impl Record {
         }
     }
 
-    /// Reads it from disk.
+    /// Decodes a record from the disk.
     pub(super) fn load(reader: &mut Reader<'_>) -> Option<Record> {
         let mut record = Record { value: reader.value()?, done: SortedMap::new() };
         for _ in 0..reader.number()? {
@@ -81,7 +82,7 @@ impl Record {
         Some(record)
     }
 
-    /// About how many bytes it takes in a message.
+    /// Returns the approximate size of the record in a message, in bytes.
     pub(super) fn bytes(&self) -> u32 {
         16 + 16 * self.done.len() as u32
     }

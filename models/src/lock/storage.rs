@@ -1,5 +1,5 @@
-//! The storage that the lock protects. It knows nothing of leases; with fencing, it refuses tokens older than the latest that
-//! it saw (Kleppmann, "How to do distributed locking", 2016).
+//! The storage node that the lock protects. It is unaware of leases. With fencing, it rejects tokens older than the
+//! newest it has seen (Kleppmann, "How to do distributed locking", 2016).
 
 use sim_core::disk::{SyncId, SyncResult};
 use sim_core::node::{Context, Node, Reply, Request};
@@ -13,29 +13,29 @@ use crate::lease::Token;
 use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
-/// The storage.
+/// The node that stores the records and checks fencing tokens.
 #[derive(Debug)]
 pub struct Storage {
     fencing: bool,
     state: State,
-    /// Answers that wait for the disk.
+    /// The on-disk log, with the replies that wait for it to be durable.
     journal: Journal<(Peer, Message)>,
 }
 
-/// What the storage has on disk.
+/// The durable state of the storage node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct State {
-    /// The latest fencing token.
+    /// The highest fencing token seen.
     pub(super) token: Token,
     pub(super) records: SortedMap<Option<Key>, Record>,
-    /// The latest message of each worker.
+    /// Sequence number of the latest message from each worker.
     heard: SortedMap<Peer, Order>,
 }
 
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl Node for Storage {
-    /// Whether it checks fencing tokens.
+    /// Whether the storage checks fencing tokens.
     type Config = bool;
     type Message = Message;
     type Timer = Timer;
@@ -59,7 +59,7 @@ impl Node for Storage {
             return ctx.send(from, Message::Refused { order });
         }
         if self.fencing && token > self.state.token {
-            // On disk before the answer: a token that a restart forgets would let an older holder in.
+            // Persist the token before replying. If a restart lost it, the storage would accept an older holder.
             self.state.token = token;
             self.journal.append(ctx, |out| Writer(out).number(token));
         }
@@ -102,13 +102,13 @@ impl Storage {
         }
     }
 
-    /// What it holds.
+    /// Returns the stored records and the highest token.
     pub(super) fn state(&self) -> &State {
         &self.state
     }
 }
 
-/// Writes the record of a worker's write.
+/// Encodes a worker's write as a log record.
 fn save(key: Option<Key>, from: Peer, order: Order, record: &Record, out: &mut Vec<u8>) {
     let mut writer = Writer(out);
     for number in [key.map_or(0, |key| key.0 + 1), from.index() as u64, u64::from(order.0), order.1] {
@@ -118,7 +118,7 @@ fn save(key: Option<Key>, from: Peer, order: Order, record: &Record, out: &mut V
 }
 
 impl State {
-    /// Takes in a record from disk: a token, or a worker's write. `None` if it is something else.
+    /// Replays one log record: a token or a worker's write. Returns `None` for any other record.
     pub(super) fn restore(&mut self, record: &[u8]) -> Option<()> {
         let mut reader = Reader(record);
         let first = reader.number()?;

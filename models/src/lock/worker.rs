@@ -1,8 +1,8 @@
-//! A worker: with the lock, it reads a record for a client, changes it, and writes it back.
+//! A worker, which holds the lock while it reads a record for a client, changes it, and writes it back.
 //!
-//! The worker looks at its lease before it reads. No program can look at a clock and write at one instant: it may be paused
-//! between the two, and its message may take long. So an operation that has begun goes on when the lease ends, and only the
-//! storage can tell that its write comes too late.
+//! The worker checks its lease before the read. No program can check a clock and write atomically: it may pause in
+//! between, or its message may be delayed. An operation therefore continues after the lease expires, and only the
+//! storage can detect the late write.
 
 use std::collections::VecDeque;
 
@@ -18,38 +18,38 @@ use super::record::{Record, offers};
 use super::shown;
 use crate::lease::{self, Claim, News, Terms, Token};
 
-/// Time after which a worker asks the storage again.
+/// Time after which a worker retries an operation if the storage has not replied.
 const SILENCE: Span = Span::secs(1);
 
-/// What a worker is booted with.
+/// Boot configuration of a worker.
 #[derive(Clone, Debug)]
 pub struct WorkerConfig {
-    /// The settings.
+    /// The model's settings from the scenario.
     pub settings: LockService,
-    /// The node that protects records.
+    /// The storage node.
     pub storage: Peer,
     /// The lock service, or several lock servers.
     pub locks: Vec<Peer>,
 }
 
-/// A worker.
+/// A node that serves client requests while it holds the lock.
 #[derive(Debug)]
 pub struct Worker {
     config: WorkerConfig,
     pub(super) claim: Claim,
     pub(super) queue: VecDeque<Request>,
     job: Option<Job>,
-    /// The latest message to the storage.
+    /// Sequence number of the latest message to the storage.
     order: Order,
 }
 
-/// A client's request in work.
+/// The client request in progress.
 #[derive(Debug)]
 struct Job {
     request: Request,
-    /// Token of the lease under which it began.
+    /// Token of the lease under which the job began.
     token: Token,
-    /// The record as it is to be, and the answer for the client, once the record has been read.
+    /// The updated record and the client's result; `None` until the record has been read.
     result: Option<(Record, Value)>,
 }
 
@@ -64,7 +64,8 @@ impl Node for Worker {
     fn boot(config: &WorkerConfig, ctx: &mut Ctx<'_>) -> Worker {
         let LockService { ttl, refresh, margin, .. } = config.settings;
         let terms = Terms { ttl, refresh, margin };
-        // A single service numbers all grants. Several are told the worker's own numbers, which no other life has used.
+        // A single service assigns all tokens. With several, the worker proposes tokens, prefixed with its boot count
+        // to keep them unique.
         let token = if config.locks.len() > 1 { u64::from(ctx.life()) << 32 } else { 0 };
         let claim = Claim::among(config.locks.clone(), terms, token);
         let order = (ctx.life(), 0);
@@ -120,7 +121,7 @@ impl Node for Worker {
 }
 
 impl Worker {
-    /// The worker in a few lines.
+    /// Describes the worker's state in a few lines of text.
     pub(super) fn view(&self) -> String {
         let lock = self.claim.lock();
         let mut text = match self.claim.until() {
@@ -135,27 +136,27 @@ impl Worker {
         text + &format!("\n  {} requests in its queue", self.queue.len())
     }
 
-    /// Whether one worker keeps the lock for all.
+    /// Returns whether the lock is used for leader election.
     fn is_for_one(&self) -> bool {
         self.config.settings.purpose == Purpose::Leadership
     }
 
-    /// Whether clients have the lock, and not the worker itself.
+    /// Returns whether the worker holds the lock on behalf of clients.
     fn is_for_clients(&self) -> bool {
         self.config.settings.purpose == Purpose::Clients
     }
 
-    /// Whether it wants the lock, or wants to keep it.
+    /// Returns whether the worker wants to acquire or keep the lock.
     fn has_use(&self) -> bool {
         self.is_for_one() || self.job.is_some() || !self.queue.is_empty()
     }
 
-    /// Whether it may begin to work, as far as it knows.
+    /// Returns whether the worker believes that it holds the lock. With `steps_down`, the lease must also be unexpired.
     fn may_work(&self, ctx: &Ctx<'_>) -> bool {
         if self.config.settings.steps_down { self.claim.is_held(ctx.now()) } else { self.claim.is_holder() }
     }
 
-    /// What it calls itself with and without the lock.
+    /// Reports the worker's role and token to the engine.
     fn show(&self, ctx: &mut Ctx<'_>) {
         let role = match (self.is_for_one(), self.claim.is_holder()) {
             (true, true) => "leader",
@@ -163,7 +164,7 @@ impl Worker {
             (false, true) => "holder",
             (false, false) => "waiting",
         };
-        // A token counts for whoever has the lock.
+        // A waiting worker has no token to report.
         let token = if role == "waiting" { 0 } else { shown(self.claim.token()) };
         ctx.status(role, token);
     }
@@ -181,7 +182,7 @@ impl Worker {
         }
     }
 
-    /// Refreshes the lease, or asks for the lock.
+    /// Refreshes the lease if this worker holds the lock. Otherwise polls or requests the lock.
     fn tick(&mut self, ctx: &mut Ctx<'_>) {
         if self.claim.is_holder() && !self.may_work(ctx) {
             self.lose(ctx);
@@ -190,7 +191,7 @@ impl Worker {
         } else if self.config.locks.len() == 1 {
             self.claim.watch(ctx);
         } else if self.claim.is_asking() {
-            // Others asked too, and nobody has a majority. A random wait lets one of them be first.
+            // No worker won a majority. Release the partial grants and back off for a random time.
             self.claim.withdraw(ctx);
             let wait = Span(ctx.rng().below(self.config.settings.refresh.0 / 10));
             ctx.arm(Timer::Lock(lease::Timer::Tick), wait);
@@ -199,7 +200,7 @@ impl Worker {
         }
     }
 
-    /// Takes up the next request, if it has the lock and nothing else to do.
+    /// Starts the next queued request if the worker is idle, requesting the lock first if necessary.
     fn next(&mut self, ctx: &mut Ctx<'_>) {
         if self.job.is_some() {
             return;
@@ -217,7 +218,7 @@ impl Worker {
         self.begin(ctx);
     }
 
-    /// Reads the record, for the first time or because the storage did not answer.
+    /// Starts the current job by reading its record. Also retries the job after a storage timeout.
     fn begin(&mut self, ctx: &mut Ctx<'_>) {
         if !self.may_work(ctx) {
             return self.interrupt(ctx);
@@ -226,7 +227,7 @@ impl Worker {
         let Some(job) = &mut self.job else { return };
         (job.token, job.result) = (token, None);
         if self.config.settings.purpose == Purpose::Clients {
-            // The client has the lock until it gives it back.
+            // The client holds the lock until it sends `Release`.
             return ctx.reply(job.request.id, Reply::value(Value::Bool(true)));
         }
         let key = job.request.operation.key;
@@ -234,13 +235,13 @@ impl Worker {
         ctx.arm(Timer::Silence, SILENCE);
     }
 
-    /// A client wants the lock, or gives it back.
+    /// Handles a client's `Acquire` or `Release` request.
     fn on_lock_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         assert!(self.is_for_clients());
         let id = request.id;
         let is_owner = self.job.as_ref().is_some_and(|job| job.request.id.client == id.client);
         match request.operation.call {
-            // It did not hear that it has the lock.
+            // A retry: the client missed the reply that granted the lock.
             Call::Acquire if is_owner => ctx.reply(id, Reply::value(Value::Bool(true))),
             Call::Acquire => {
                 self.queue.retain(|waiting| waiting.id.client != id.client);
@@ -253,7 +254,7 @@ impl Worker {
                 self.give_back(ctx);
                 self.next(ctx);
             }
-            // An earlier attempt may have given it back.
+            // An earlier attempt may have released the lock, so the outcome is unknown.
             Call::Release if id.attempt > 1 => ctx.reply(id, Reply::Reset),
             _ => ctx.reply(id, Reply::Rejected),
         }
@@ -278,7 +279,7 @@ impl Worker {
         ctx.arm(Timer::Work, work);
     }
 
-    /// The work is done: writes the record back.
+    /// Sends the updated record to the storage.
     fn write(&mut self, ctx: &mut Ctx<'_>) {
         let order = self.number();
         let Some(Job { request, token, result: Some((record, _)) }) = &self.job else { return };
@@ -287,7 +288,7 @@ impl Worker {
         ctx.arm(Timer::Silence, SILENCE);
     }
 
-    /// The client's operation is done.
+    /// Replies to the client of the finished job, and starts the next job.
     fn finish(&mut self, ctx: &mut Ctx<'_>) {
         let Some(Job { request, result: Some((_, answer)), .. }) = self.job.take() else { return };
         ctx.disarm(Timer::Silence);
@@ -296,7 +297,7 @@ impl Worker {
         self.next(ctx);
     }
 
-    /// Gives the lock back, unless it is for one worker.
+    /// Releases the lock, unless it is used for leader election.
     fn give_back(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.job.is_none(), "the worker keeps the lock until its operation ends");
         if !self.is_for_one() && self.claim.is_holder() {
@@ -305,7 +306,7 @@ impl Worker {
         }
     }
 
-    /// It has the lock no more.
+    /// Handles the loss of the lock.
     fn lose(&mut self, ctx: &mut Ctx<'_>) {
         ctx.mark("lock lost");
         self.claim.watch(ctx);
@@ -314,12 +315,12 @@ impl Worker {
             self.queue.drain(..).for_each(|request| ctx.reply(request.id, Reply::Redirect(None)));
         }
         if self.is_for_clients() {
-            // Its client works on, and does not know.
+            // The client is not notified, and continues as if it held the lock.
             self.job = None;
         }
     }
 
-    /// The storage has seen a newer token than that of the operation in work.
+    /// Handles a rejection by the storage, which has seen a newer token than the current job's.
     fn on_refused(&mut self, ctx: &mut Ctx<'_>) {
         let token = self.job.as_ref().map(|job| job.token);
         if self.claim.is_holder() && token == Some(self.claim.token()) {
@@ -328,7 +329,8 @@ impl Worker {
         self.interrupt(ctx);
     }
 
-    /// The operation in work cannot go on under its lease.
+    /// Aborts the current job because its lease is invalid. A leader resets the client's request; other workers queue
+    /// it again.
     fn interrupt(&mut self, ctx: &mut Ctx<'_>) {
         if self.claim.is_holder() && !self.may_work(ctx) {
             self.lose(ctx);
@@ -339,7 +341,7 @@ impl Worker {
             // An earlier write may have reached the storage.
             ctx.reply(request.id, Reply::Reset);
         } else {
-            // The record tells whether the operation was carried out.
+            // Retrying is safe: the record shows whether the operation was already applied.
             self.queue.push_front(request);
         }
         self.next(ctx);

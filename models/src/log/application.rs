@@ -1,4 +1,5 @@
-//! An application with Kafka's client library: it finds the leaders, reads, and hands appends to its producer.
+//! An application that uses Kafka's client library: it discovers partition leaders, serves reads, and passes appends to
+//! its producer.
 
 use std::sync::Arc;
 
@@ -22,29 +23,29 @@ use crate::model::Model;
 /// Interval at which an application adds its background records to their batches.
 const PACE: Span = Span::ms(5);
 
-/// An application.
+/// An application node with a Kafka producer and consumer.
 #[derive(Debug)]
 pub struct Application {
     pub(super) shared: Arc<Shared>,
     pub(super) metadata: Arc<Metadata>,
-    /// Number of its producer, which differs from those of all other applications and lives.
+    /// Producer ID, unique across applications and restarts.
     pub(super) producer: u64,
-    /// Number of its latest request, which differs from those of its earlier lives.
+    /// ID of the latest request, unique across restarts.
     pub(super) requests: u64,
-    /// What the producer has for each partition.
+    /// Producer state for each partition.
     pub(super) lanes: Vec<Lane>,
-    /// Number of records that went to each partition in turn.
+    /// Number of records assigned to partitions in rotation so far.
     turn: u64,
     reads: SortedMap<u64, Reading>,
     /// Number of background records so far.
     background: u64,
-    /// Queries to the projection, by number.
+    /// Pending queries to the projection, by request ID.
     pub(super) queries: SortedMap<u64, Query>,
-    /// Number of questions for metadata, which go to each broker in turn.
+    /// Index of the broker that received the last metadata request. Requests rotate over all brokers.
     questions: u32,
 }
 
-/// A read: a consumer that begins at the beginning of its partitions and stops at their end.
+/// A client read in progress. It consumes its partitions from start to end.
 #[derive(Debug)]
 struct Reading {
     id: RequestId,
@@ -56,7 +57,7 @@ struct Reading {
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// Number of background records of an application up to a time.
+/// Returns how many background records one application should have produced by `now`.
 fn background_until(settings: &PartitionedLog, now: Time) -> u64 {
     let rate = settings.background.map_or(0.0, |rate| rate.get() / f64::from(settings.applications));
     (now.as_secs_f64() * rate) as u64
@@ -141,7 +142,7 @@ impl Node for Application {
                 let partition = self.partition_of(key).unwrap_or_else(|| self.next_partition());
                 self.produce(partition, id, Record { key, value }, ctx);
             }
-            // An event without a value, Kafka's tombstone.
+            // A delete is a record without a value (Kafka's tombstone).
             Call::Delete => {
                 let partition = self.partition_of(key).unwrap_or_else(|| self.next_partition());
                 self.produce(partition, id, Record { key, value: Value::Nil }, ctx);
@@ -166,7 +167,7 @@ impl Application {
         let (first, each) = (self.background, u64::from(settings.partitions));
         self.background = background_until(settings, ctx.now()).max(first);
         for partition in 0..each {
-            // Those whose number leaves this rest.
+            // This partition gets the records whose number, modulo the partition count, equals its index.
             let before = |number: u64| (number + each - 1 - partition) / each;
             let numbers = (before(first)..before(self.background)).map(|turn| turn * each + partition);
             let records =
@@ -175,14 +176,15 @@ impl Application {
         }
     }
 
-    /// The partition of a key; `None` if its records may be in any.
+    /// Returns the partition of a key, or `None` if its records may be in any partition.
     pub(super) fn partition_of(&self, key: Option<Key>) -> Option<u32> {
         let key = key.filter(|_| self.shared.settings.partitioner == Partitioner::Key)?;
-        // Keys are numbers from 0 up, so they need no hash to be spread evenly.
+        // Keys are consecutive integers, so they spread evenly without hashing.
         u32::try_from(key.0 % u64::from(self.shared.settings.partitions)).ok()
     }
 
-    /// The partition of a record that can go to any. Kafka's producer stays with one until a batch is full.
+    /// Picks the partition for a record that may go anywhere. Except with `RoundRobin`, it stays on one partition until
+    /// a batch is full, as Kafka's producer does.
     fn next_partition(&mut self) -> u32 {
         let PartitionedLog { partitioner, batch_size, partitions, .. } = self.shared.settings;
         let stays = if partitioner == Partitioner::RoundRobin { 1 } else { u64::from(batch_size) };
@@ -190,13 +192,13 @@ impl Application {
         ((self.turn - 1) / stays % u64::from(partitions)) as u32
     }
 
-    /// Asks the next broker for metadata.
+    /// Requests metadata from the next broker.
     pub(super) fn refresh(&mut self, ctx: &mut Ctx<'_>) {
         self.questions = (self.questions + 1) % self.shared.brokers;
         ctx.send(Peer::node(self.questions), Message::Ask);
     }
 
-    /// Asks leaders for what a read lacks.
+    /// Requests the partitions that a read still lacks from their leaders. Rejects the read after `delivery_timeout`.
     fn consume(&mut self, number: u64, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         let Some(reading) = self.reads.get(&number) else { return };
@@ -217,7 +219,7 @@ impl Application {
         ctx.arm(Timer::Read(number), wait);
     }
 
-    /// Records of a partition arrive, behind those that have arrived before.
+    /// Appends a partition's records to a read, and replies to the client once all partitions have arrived.
     fn on_consumed(&mut self, partition: u32, number: u64, values: Option<Vec<Value>>, ctx: &mut Ctx<'_>) {
         let Some(reading) = self.reads.get_mut(&number) else { return };
         let Some(values) = values else {

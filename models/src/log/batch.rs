@@ -1,4 +1,4 @@
-//! Batches of records, and their entries in a log.
+//! Record batches, and the log entries that store them.
 
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
@@ -7,31 +7,30 @@ use std::sync::Arc;
 use sim_core::time::Time;
 use sim_core::value::{Key, Value};
 
-/// A record.
+/// A key-value record in a partition.
 #[derive(Clone, Debug, Default, PartialEq, Hash)]
 pub struct Record {
-    /// Its key, if it has one.
     pub key: Option<Key>,
-    /// Its value.
     pub value: Value,
 }
 
 impl Record {
-    /// Whether a compaction has removed it. Compacted logs have no records without a key.
+    /// Returns whether compaction has removed this record. A record with no key and no value marks a removal, since
+    /// compacted logs require keys.
     #[must_use]
     pub fn is_removed(&self) -> bool {
         self.key.is_none() && self.value == Value::Nil
     }
 }
 
-/// The place of a batch among those of its producer, in a partition.
+/// An idempotent producer's ID, epoch and sequence number for a batch in one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Stamp {
-    /// Number of the producer, which is new after each start.
+    /// Producer ID, which changes on every restart.
     pub producer: u64,
     /// Epoch of the producer. Each epoch begins with sequence number 0.
     pub epoch: u64,
-    /// Number of records before the batch, in this epoch.
+    /// Sequence number of the batch's first record within this epoch.
     pub sequence: u64,
 }
 
@@ -43,14 +42,14 @@ pub enum Kind {
     Plain,
     /// Records of a transaction.
     Transactional,
-    /// The transaction of this producer is committed. Such a marker has one offset and no record for consumers.
+    /// Commit marker for this producer's transaction. A marker takes one offset and is hidden from consumers.
     Commit,
-    /// The transaction of this producer is aborted.
+    /// Abort marker for this producer's transaction.
     Abort,
 }
 
 impl Kind {
-    /// Whether it ends a transaction.
+    /// Returns whether this is a commit or abort marker.
     #[must_use]
     pub fn is_marker(self) -> bool {
         matches!(self, Kind::Commit | Kind::Abort)
@@ -60,16 +59,16 @@ impl Kind {
 /// Records that a producer sends together.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Batch {
-    /// Its place, if the producer is idempotent.
+    /// Producer ID and sequence number, if the producer is idempotent.
     pub stamp: Option<Stamp>,
-    /// Its kind.
+    /// Whether the batch is plain, transactional or a marker.
     pub kind: Kind,
-    /// Its records, at least one.
+    /// The records. Never empty.
     pub records: Vec<Record>,
 }
 
 impl Hash for Batch {
-    /// The kind counts only within transactions.
+    /// Hashes `kind` only for transactional batches and markers.
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.stamp.hash(state);
         self.records.hash(state);
@@ -82,18 +81,17 @@ impl Hash for Batch {
 /// A batch in a log.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
-    /// Offset of its first record.
+    /// Offset of the batch's first record.
     pub offset: u64,
-    /// Epoch of the leader that appended it.
+    /// Epoch of the leader that appended the batch.
     pub epoch: u64,
-    /// Time at which the leader appended it, on its wall clock; 0 in logs that keep all records.
+    /// Append time on the leader's wall clock; 0 in logs that never remove records.
     pub at: Time,
-    /// The batch.
     pub batch: Arc<Batch>,
 }
 
 impl Hash for Entry {
-    /// The time counts only in logs that remove records.
+    /// Hashes the append time only if it is set.
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.offset.hash(state);
         self.epoch.hash(state);
@@ -105,7 +103,7 @@ impl Hash for Entry {
 }
 
 impl Entry {
-    /// The values of the clients' records at these offsets.
+    /// Iterates over the integer values of the records at the given offsets.
     pub(super) fn values(&self, offsets: Range<u64>) -> impl Iterator<Item = i64> {
         let records = (self.offset..).zip(&self.batch.records);
         records
@@ -113,7 +111,7 @@ impl Entry {
             .filter_map(|(_, record)| record.value.as_int())
     }
 
-    /// Offset behind its last record.
+    /// Returns the offset after the last record.
     #[must_use]
     pub fn end(&self) -> u64 {
         self.offset + self.batch.records.len() as u64

@@ -1,6 +1,6 @@
-//! A broker: its replicas, its disk, and which part of the protocol handles what.
+//! A broker: its partition replicas, its disk, and the dispatch of messages and timers.
 //!
-//! The parts are methods in files of their own: `leader` and `follower`.
+//! The replication logic is in `leader` and `follower`.
 
 use std::sync::Arc;
 
@@ -22,30 +22,29 @@ use super::replica::Log;
 use super::storage::{Change, Restored};
 use crate::wal::Journal;
 
-/// Interval at which a broker writes its high watermarks to disk, Kafka's
-/// `replica.high.watermark.checkpoint.interval.ms`. The sync covers what the operating system has not written yet of
-/// the logs.
+/// Interval at which a broker writes its high watermarks to disk (Kafka's
+/// `replica.high.watermark.checkpoint.interval.ms`). The same sync also flushes all buffered log data.
 const CHECKPOINT: Span = Span::secs(5);
 
-/// A broker.
+/// A node that stores partition replicas.
 #[derive(Debug)]
 pub struct Broker {
     pub(super) shared: Arc<Shared>,
     pub(super) me: Peer,
-    /// Its disk. Ends of logs wait for their batches to be durable; a checkpoint has none.
+    /// The on-disk log. Each waiting item is a (partition, end offset) that awaits a sync, or `None` for a checkpoint.
     pub(super) journal: Journal<Option<(u32, u64)>>,
     pub(super) metadata: Arc<Metadata>,
     pub(super) replicas: SortedMap<u32, Replica>,
 }
 
-/// A replica of a partition.
+/// A broker's replica of one partition.
 #[derive(Debug, Default)]
 pub(super) struct Replica {
     pub(super) log: Log,
-    /// End of the part of the log that counts as written.
+    /// Offset up to which the log counts as written: synced with `flush`, or merely appended without it.
     pub(super) written: u64,
     pub(super) high_watermark: u64,
-    /// Leader that it follows, perhaps itself, and the epoch; 0 before it knows any.
+    /// The partition's leader (possibly this broker) and its epoch. The epoch is 0 until the first metadata arrives.
     pub(super) leader: Option<Peer>,
     pub(super) epoch: u64,
     pub(super) leading: Option<Leading>,
@@ -53,7 +52,7 @@ pub(super) struct Replica {
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// What is on the disk of a broker.
+/// Returns an empty recovery state for each partition that `broker` replicates.
 pub(super) fn restored(shared: &Shared, broker: Peer) -> SortedMap<u32, Restored> {
     let numbers = 0..shared.settings.all_partitions();
     let own = numbers.filter(|number| shared.replicas(*number).any(|replica| replica == broker));
@@ -173,7 +172,7 @@ impl Node for Broker {
 }
 
 impl Broker {
-    /// The controller tells the state of brokers and partitions.
+    /// Applies new metadata from the controller, and becomes leader or follower of each partition whose epoch changed.
     fn adopt(&mut self, metadata: Arc<Metadata>, ctx: &mut Ctx<'_>) {
         if !metadata.is_up(self.me, ctx.life()) || metadata.version <= self.metadata.version {
             return;
@@ -205,7 +204,8 @@ impl Broker {
         }
     }
 
-    /// Appends batches with their epochs and times to the log of a replica, and to disk. They count once they are written.
+    /// Appends batches, given as (epoch, append time, batch), to a replica's log and to the disk. With `flush`, they
+    /// count as written only after a sync.
     pub(super) fn append(&mut self, number: u32, batches: Vec<(u64, Time, Arc<Batch>)>, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
         for (epoch, at, batch) in batches {
@@ -220,7 +220,7 @@ impl Broker {
         }
     }
 
-    /// The log of a replica counts as written up to an offset.
+    /// Marks a replica's log as written up to offset `end`, and continues replication.
     fn count(&mut self, number: u32, end: u64, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
         replica.written = replica.written.max(end);
@@ -232,7 +232,7 @@ impl Broker {
         }
     }
 
-    /// Discards the end of a log.
+    /// Discards a replica's records from offset `end` onward.
     pub(super) fn truncate(&mut self, number: u32, end: u64, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
         let records = replica.log.truncate(end);

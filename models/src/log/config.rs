@@ -10,77 +10,75 @@ use super::cleanup::config::Cleanup;
 use super::groups::config::{Commit, ConsumerGroup};
 use super::projection::config::Projection;
 
-/// A topic with partitions, as in Kafka. Brokers keep the replicas of each partition, and a controller chooses the
-/// leader. The last nodes of the cluster are applications, which append and read with Kafka's client library; the
-/// members of consumer groups and the nodes of a projection are before them. The controller is the node before these, and
-/// all others are brokers. An append sends a record with a key. A read returns the records of a key, in the order in which a consumer
-/// receives them.
+/// A partitioned, replicated log, as in Kafka. Brokers store the replicas of each partition, and a controller elects
+/// the leaders. The cluster's nodes are, in order: brokers, the controller, consumer group members and projection
+/// nodes, and applications. Applications append and read with Kafka's client library. An append sends a record with a
+/// key. A read returns a key's records in the order in which a consumer receives them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct PartitionedLog {
     /// Number of partitions of each topic. Default: 1.
     #[describe(size)]
     pub partitions: u32,
-    /// Number of topics. Applications append to topic 0 and read from it, and consumers write to the others. Default: 1.
+    /// Number of topics. Applications append to and read from topic 0. Consumers write to the other topics. Default: 1.
     pub topics: u32,
     /// Number of replicas of each partition. Kafka's own default is 1. Default: 3.
     #[describe(size)]
     pub replication_factor: u32,
-    /// Number of applications. Default: 1.
+    /// Number of application nodes, which produce and read for clients. Default: 1.
     pub applications: u32,
     /// Replicas that must have a record before its producer receives the acknowledgement. Default: `All`.
     pub acks: Acks,
-    /// Minimum number of in-sync replicas. With fewer, the leader refuses records of producers with `acks: All`, and
-    /// commits nothing. Default: 1.
+    /// Minimum number of in-sync replicas. With fewer, the leader rejects records sent with `acks: All` and commits
+    /// nothing. Default: 1.
     pub min_insync_replicas: u32,
     /// Whether the controller may choose a leader that is not in sync when no in-sync replica is up. Default: false.
     pub unclean_leader_election: bool,
-    /// Part of the log that a replica discards when it follows a new leader. Default: `LeaderEpoch`.
+    /// Rule by which a replica truncates its log when it follows a new leader. Default: `LeaderEpoch`.
     pub truncation: Truncation,
-    /// Whether brokers write each batch to disk before it counts, as with `flush.messages=1`. Otherwise a power failure
-    /// loses up to 5 s of a broker's log. Default: false.
+    /// Whether brokers sync each batch to disk before acknowledging or replicating it, as with `flush.messages=1`.
+    /// Otherwise a power failure loses up to 5 s of a broker's log. Default: false.
     pub flush: bool,
-    /// Choice of the partition for a record. Default: `Key`.
+    /// Strategy for assigning records to partitions. Default: `Key`.
     pub partitioner: Partitioner,
-    /// Whether leaders recognise repeated batches and refuse those out of order. As in Kafka, this has no effect unless
-    /// `acks` is `All` and `max_in_flight` is at most 5. Default: true.
+    /// Whether leaders deduplicate retried batches and reject out-of-order batches. As in Kafka, this has no effect
+    /// unless `acks` is `All` and `max_in_flight` is at most 5. Default: true.
     pub idempotence: bool,
-    /// Maximum number of batches that a producer sends to a partition without an acknowledgement. Kafka counts the
-    /// requests to a broker. Default: 5.
+    /// Maximum number of unacknowledged batches per producer and partition. Kafka counts requests per broker instead.
+    /// Default: 5.
     pub max_in_flight: u32,
-    /// Time for which a producer waits for further records of a batch. Default: 5 ms.
+    /// Time for which a producer waits for more records before it sends a batch. Default: 5 ms.
     pub linger: Span,
     /// Maximum number of records in a batch. Kafka's `batch.size` counts bytes. Default: 100.
     pub batch_size: u32,
-    /// Time without a reply after which an application repeats a request. Default: 30 s.
+    /// Time without a reply after which an application retries a request. Default: 30 s.
     pub request_timeout: Span,
     /// Time after which an application gives up an append or a read. Default: 2 min.
     pub delivery_timeout: Span,
-    /// Time before an application repeats a request that a broker refused. Default: 100 ms.
+    /// Delay before an application retries a request that a broker rejected. Default: 100 ms.
     pub retry_backoff: Span,
     /// Interval of a broker's heartbeats to the controller. Default: 2 s.
     pub heartbeat: Span,
     /// Time without a heartbeat after which the controller considers a broker down. Default: 9 s.
     pub session_timeout: Span,
-    /// Time for which a follower may lack records before the leader removes it from the in-sync replicas. Default: 30
-    /// s.
+    /// Time for which a follower may lag before the leader removes it from the in-sync replicas. Default: 30 s.
     pub replica_lag: Span,
-    /// Time for which a leader holds the fetch of a follower when it has no new records. Default: 500 ms.
+    /// Maximum time for which a leader delays its reply to a follower's fetch when there are no new records. Default:
+    /// 500 ms.
     pub fetch_wait: Span,
     /// Consumer groups. Default: none.
     pub groups: Vec<ConsumerGroup>,
-    /// Time for which the coordinator waits for further members of an empty group
+    /// Time for which the coordinator waits for more members before the first rebalance of an empty group
     /// (`group.initial.rebalance.delay.ms`). Default: 3 s.
     pub initial_rebalance_delay: Span,
-    /// Rate of records that the applications produce together, beside those of clients. They go to all partitions in
-    /// turn and have no value. The history does not contain them. Default: none.
+    /// Total rate of background records that the applications produce in addition to client requests. They have no
+    /// value, are spread over all partitions, and do not appear in the history. Default: none.
     #[serde(alias = "background_rate")]
     #[describe(prefer_alias)]
     pub background: Option<Rate>,
-    /// Removal of old records from topic 0. Default: none, brokers keep all records.
+    /// Retention and compaction for topic 0. Default: none, so brokers keep all records.
     pub cleanup: Option<Cleanup>,
-    /// Read model from which clients read, in the place of the log. Clients then write events with `Write`. Default:
-    /// none.
+    /// A read model that serves client reads instead of the log. Clients then write events with `Write`. Default: none.
     pub projection: Option<Projection>,
 }
 
@@ -97,30 +95,30 @@ pub enum Acks {
     All,
 }
 
-/// Part of its log that a replica discards when it follows a new leader.
+/// Rule by which a replica truncates its log when it follows a new leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Truncation {
-    /// Records that the leader does not have, by comparing leader epochs (KIP-101, KIP-279).
+    /// Discard the records that the leader does not have, found by comparing leader epochs (KIP-101, KIP-279).
     #[default]
     LeaderEpoch,
-    /// Records above its own high watermark, as Kafka did before KIP-101. The leader may have committed some of them.
+    /// Discard all records above the replica's high watermark, as Kafka did before KIP-101. This may discard committed
+    /// records.
     HighWatermark,
 }
 
-/// Choice of the partition for a record.
+/// Strategy for assigning records to partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Partitioner {
     /// By the key. Records without a key go to each partition in turn, `batch_size` at a time.
     #[default]
     Key,
-    /// Each partition in turn, whatever the key, as with `RoundRobinPartitioner`.
+    /// Each partition in turn, ignoring the key, as with `RoundRobinPartitioner`.
     RoundRobin,
 }
 
 impl Default for PartitionedLog {
-    /// The defaults that the fields document.
     fn default() -> PartitionedLog {
         PartitionedLog {
             partitions: 1,
@@ -153,13 +151,13 @@ impl Default for PartitionedLog {
     }
 }
 
-/// Minimum of most lengths, which bounds the number of messages.
+/// Lower bound for most intervals and timeouts, which bounds the number of messages.
 const SHORTEST: Span = Span::ms(10);
 
-/// Maximum number of partitions, which bounds the number of messages too.
+/// Maximum number of partitions over all topics, which bounds the number of messages.
 const PARTITIONS_MAX: u32 = 10_000;
 
-/// Number of batches of a producer that a leader remembers, Kafka's `NUM_BATCHES_TO_RETAIN`.
+/// Number of recent batches per producer that a leader remembers for deduplication (Kafka's `NUM_BATCHES_TO_RETAIN`).
 pub(super) const BATCHES_KNOWN: usize = 5;
 
 type Checked = Result<(), (String, String)>;
@@ -169,33 +167,33 @@ fn fail(field: &str, why: String) -> Checked {
 }
 
 impl PartitionedLog {
-    /// Number of brokers in a cluster of this many nodes.
+    /// Returns the number of brokers in a cluster of `nodes` nodes.
     #[must_use]
     pub fn brokers(&self, nodes: u32) -> u32 {
         nodes.saturating_sub(1).saturating_sub(self.applications).saturating_sub(self.consumers())
     }
 
-    /// Number of partitions of all topics. Those of topic 1 follow those of topic 0, and so on.
+    /// Returns the total number of partitions. Partitions are numbered consecutively across topics, starting with topic 0.
     pub(super) fn all_partitions(&self) -> u32 {
         self.partitions.saturating_mul(self.topics)
     }
 
-    /// Number of members of all groups, and of the nodes of the projection.
+    /// Returns the total number of consumer group members and projection nodes.
     pub(super) fn consumers(&self) -> u32 {
         let views = self.projection.as_ref().map_or(0, |projection| projection.replicas);
         self.groups.iter().fold(views, |sum, group| sum.saturating_add(group.members))
     }
 
-    /// Whether leaders recognise repeated batches.
+    /// Returns whether idempotence is in effect, so that leaders deduplicate retried batches.
     #[must_use]
     pub fn is_idempotent(&self) -> bool {
         self.idempotence && self.acks == Acks::All && self.max_in_flight as usize <= BATCHES_KNOWN
     }
 
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Checked {
         for (i, group) in self.groups.iter().enumerate() {
             let others = self.groups[..i].iter().map(|other| other.name.clone());
@@ -283,10 +281,11 @@ impl PartitionedLog {
         Ok(())
     }
 
-    /// Checks that clients which stay with one node stay with an application. Brokers direct all others to one.
+    /// Checks that clients pinned to one node are pinned to an application. Brokers redirect all other clients to an
+    /// application.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the path of the invalid field and the reason.
     pub(super) fn check_clients(&self, nodes: u32, clients: &[ClientConfig]) -> Checked {
         let first = self.brokers(nodes) + 1 + self.consumers();
         for (i, group) in clients.iter().enumerate() {
@@ -301,7 +300,7 @@ impl PartitionedLog {
             };
             if node < first {
                 let why = format!(
-                    "node {node} is no application; use LocalFrom({first}), or Node(i) from {first} up"
+                    "node {node} is not an application; use LocalFrom({first}), or Node(i) from {first} up"
                 );
                 return fail(&format!("clients[{i}].routing"), why);
             }
@@ -310,14 +309,14 @@ impl PartitionedLog {
     }
 }
 
-/// Names of the other groups of nodes.
+/// Names of the built-in node groups, which consumer groups cannot use.
 const TAKEN: [&str; 4] = ["n", "controller", "view", "app"];
 
 impl ConsumerGroup {
-    /// Checks the settings. `others` are the names of the groups before this one.
+    /// Validates a consumer group's settings. `others` are the names of the earlier groups.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     fn check(
         &self,
         mut others: impl Iterator<Item = String>,
@@ -325,10 +324,10 @@ impl ConsumerGroup {
     ) -> Result<(), (&'static str, String)> {
         let is_plain = |c: char| c.is_ascii_lowercase() || c == '-';
         if self.name.is_empty() || !self.name.chars().all(is_plain) {
-            return Err(("name", format!("small letters and hyphens, found {:?}", self.name)));
+            return Err(("name", format!("must consist of lowercase letters and hyphens, found {:?}", self.name)));
         }
         if TAKEN.contains(&self.name.as_str()) || others.any(|other| other == self.name) {
-            return Err(("name", format!("{:?} is the name of other nodes already", self.name)));
+            return Err(("name", format!("{:?} is already used by another group of nodes", self.name)));
         }
         for (field, found) in [("members", self.members), ("max_poll_records", self.max_poll_records)] {
             if !(1..=100_000).contains(&found) {
@@ -340,7 +339,7 @@ impl ConsumerGroup {
         }
         match self.output {
             Some(output) if output == 0 || output == self.topic || output >= log.topics => {
-                let why = "another topic than 0 and `topic`, below `topics`, found";
+                let why = "must be below `topics` and differ from 0 and `topic`, found";
                 return Err(("output", format!("{why} {output}")));
             }
             None if self.commit == Commit::Transaction => {

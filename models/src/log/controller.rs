@@ -1,7 +1,7 @@
-//! The controller: it keeps the sessions of brokers, chooses the leaders, and keeps the in-sync replicas.
+//! The controller, which tracks broker sessions, elects partition leaders, and maintains the in-sync replica sets.
 //!
-//! It is one node that stands for a group under consensus (KRaft), and has its state on disk before it tells others.
-//! While it is down, no leader changes.
+//! One node stands in for a consensus group (KRaft). It makes each change durable before announcing it. While it is
+//! down, no leader changes.
 
 use std::sync::Arc;
 
@@ -21,18 +21,18 @@ use super::transactions::coordinator::Transaction;
 use super::transactions::storage::Step;
 use crate::wal::Journal;
 
-/// The controller.
+/// The node that manages cluster metadata and coordinates consumer groups and transactions.
 #[derive(Debug)]
 pub struct Controller {
     pub(super) shared: Arc<Shared>,
     metadata: Arc<Metadata>,
-    /// Messages that wait until the state is on disk.
+    /// The on-disk log, with the messages that wait for it to be durable.
     pub(super) journal: Journal<(Peer, Message)>,
-    /// Latest heartbeat of each broker, and its life.
+    /// For each broker, the arrival time and boot count of its latest heartbeat.
     seen: Vec<(Time, u32)>,
-    /// The consumer groups.
+    /// Coordinator state for each consumer group.
     pub(super) groups: Vec<Group>,
-    /// Producers with transactions.
+    /// Transaction state for each transactional producer.
     pub(super) transactions: SortedMap<Peer, Transaction>,
 }
 
@@ -123,7 +123,7 @@ impl Node for Controller {
 }
 
 impl Controller {
-    /// What it knows of brokers and partitions.
+    /// Returns the current metadata on brokers and partitions.
     #[must_use]
     pub fn metadata(&self) -> &Metadata {
         &self.metadata
@@ -135,8 +135,8 @@ impl Controller {
         else {
             return;
         };
-        // A broker that restarted must wait until the session of its earlier life has ended. Its log may have lost
-        // records, and the end of the session removes it from the in-sync replicas.
+        // A restarted broker must wait for its old session to expire. Its log may have lost records, and the expiry
+        // removes it from the in-sync replicas.
         if life < *latest || (*session > 0 && *session != life) {
             return;
         }
@@ -152,7 +152,7 @@ impl Controller {
         }
     }
 
-    /// The sessions of these brokers have ended.
+    /// Fences brokers whose sessions have expired: removes them from the in-sync replicas and elects new leaders.
     fn fence(&mut self, brokers: &[usize], ctx: &mut Ctx<'_>) {
         let mut metadata = (*self.metadata).clone();
         for broker in brokers {
@@ -161,7 +161,7 @@ impl Controller {
             metadata.lives[*broker] = 0;
             for partition in &mut metadata.partitions {
                 let is_other = |replica: &Peer| replica.index() != *broker;
-                // The last one stays, because no other replica certainly has all committed records.
+                // Never remove the last in-sync replica: no other replica is sure to have all committed records.
                 if !partition.isr.iter().all(is_other) && partition.isr.iter().any(is_other) {
                     partition.isr.retain(is_other);
                     partition.version += 1;
@@ -172,7 +172,7 @@ impl Controller {
         self.commit(metadata, ctx);
     }
 
-    /// Chooses a leader for each partition whose leader has no session.
+    /// Elects a leader for each partition whose leader has no session.
     fn elect(&self, metadata: &mut Metadata, ctx: &mut Ctx<'_>) {
         let Metadata { lives, partitions, .. } = metadata;
         let is_up = |replica: &Peer| lives[replica.index()] > 0;
@@ -200,7 +200,7 @@ impl Controller {
         }
     }
 
-    /// A leader asks for other in-sync replicas.
+    /// Handles a leader's request to change a partition's in-sync replicas.
     fn alter(&mut self, from: Peer, known: (u32, u64, u64), isr: &[(Peer, u32)], ctx: &mut Ctx<'_>) {
         let (number, epoch, version) = known;
         let mut metadata = (*self.metadata).clone();
@@ -220,7 +220,7 @@ impl Controller {
         self.commit(metadata, ctx);
     }
 
-    /// Writes a new state to disk, and tells all brokers.
+    /// Persists new metadata and sends it to all brokers that have a session.
     fn commit(&mut self, mut metadata: Metadata, ctx: &mut Ctx<'_>) {
         assert_eq!(metadata.version, self.metadata.version, "a change starts from the latest metadata");
         metadata.version += 1;
@@ -229,7 +229,7 @@ impl Controller {
         (0..self.shared.brokers).for_each(|broker| self.tell(Peer::node(broker), ctx));
     }
 
-    /// Tells a broker the state once that is on disk.
+    /// Sends the metadata to a broker as soon as it is durable, if the broker has a session.
     fn tell(&mut self, broker: Peer, ctx: &mut Ctx<'_>) {
         if self.metadata.lives[broker.index()] > 0 {
             self.journal.wait((broker, Message::Metadata(self.metadata.clone())), ctx);

@@ -1,7 +1,7 @@
-//! A follower: it copies the leader's log.
+//! The follower side of replication: fetching the leader's log.
 //!
-//! The offset from which it fetches tells the leader what it has. The high watermark comes with the records, so it is
-//! one reply behind the leader's.
+//! The fetch offset shows the leader how much the follower has. The high watermark arrives with the records, so the
+//! follower's value lags the leader's by one reply.
 
 use sim_core::lists::CollectVec as _;
 
@@ -11,7 +11,7 @@ use super::config::Truncation;
 use super::message::{Fetch, Message, Timer};
 
 impl Broker {
-    /// Another broker is the leader, or none.
+    /// Becomes a follower of a partition, and starts fetching if the partition has a leader.
     pub(super) fn follow(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         if self.shared.settings.truncation == Truncation::HighWatermark {
             let end = self.replicas.get(&number).map_or(0, |replica| replica.high_watermark);
@@ -20,13 +20,14 @@ impl Broker {
         self.fetch(number, false, ctx);
     }
 
-    /// Asks the leader for records; `is_late` if it has waited for some.
+    /// Sends a fetch to the leader. `is_late` means that `fetch_wait` has elapsed, so the leader should reply even
+    /// without new records.
     pub(super) fn fetch(&mut self, number: u32, is_late: bool, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get(&number).filter(|own| own.leading.is_none()) else { return };
         let Some(leader) = replica.leader else { return };
         ctx.arm(Timer::Fetch(number), self.shared.settings.fetch_wait);
         let offset = replica.log.end();
-        // What is not written yet does not count.
+        // A fetch acknowledges everything below its offset, so wait until the log is written.
         if replica.written == offset {
             let (epoch, last_epoch) = (replica.epoch, replica.log.last_epoch());
             let fetch = Fetch { partition: number, epoch, life: ctx.life(), offset, last_epoch, is_late };
@@ -34,7 +35,7 @@ impl Broker {
         }
     }
 
-    /// Records of the leader arrive.
+    /// Handles a fetch reply: updates the high watermark and appends the leader's records.
     pub(super) fn on_fetched(
         &mut self,
         at: (u32, u64),
@@ -58,11 +59,12 @@ impl Broker {
         }
     }
 
-    /// The leader lacks the end of this log: `common` is the latest epoch that both may have, and `end` its end there.
+    /// Truncates a log that has diverged from the leader's. `common` is the latest epoch that both logs may share, and
+    /// `end` is that epoch's end offset at the leader.
     pub(super) fn on_diverged(&mut self, fetch: &Fetch, common: u64, end: u64, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get(&fetch.partition) else { return };
         let is_as_it_was = (replica.log.end(), replica.log.last_epoch()) == (fetch.offset, fetch.last_epoch);
-        // A reply that is late would discard what the leader has sent since.
+        // Ignore a stale reply, which would discard records that the leader has sent since.
         if replica.epoch == fetch.epoch && replica.leading.is_none() && is_as_it_was {
             let (_, own) = replica.log.end_of(common);
             self.truncate(fetch.partition, own.min(end), ctx);

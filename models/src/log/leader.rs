@@ -1,9 +1,9 @@
-//! The leader of a partition: it appends batches, serves followers, moves the high watermark, and keeps the in-sync
-//! replicas.
+//! The leader side of replication: appending batches, serving followers, advancing the high watermark, and maintaining
+//! the in-sync replicas (ISR).
 //!
-//! The rules are those of Kafka's `Partition.scala`. The high watermark is the least end of all in-sync replicas, and
-//! stands still while these are fewer than `min_insync_replicas`. A follower joins them once it has everything up to
-//! the high watermark, and up to the beginning of the leader's epoch.
+//! The rules follow Kafka's `Partition.scala`. The high watermark is the lowest log end offset in the ISR, and does not
+//! advance while the ISR is smaller than `min_insync_replicas`. A follower joins the ISR once it has reached both the
+//! high watermark and the start of the leader's epoch.
 
 use std::sync::Arc;
 
@@ -22,38 +22,39 @@ use super::message::{Fetch, Message, Outcome};
 use super::metadata::Partition;
 use super::replica::Verdict;
 
-/// Most batches of a message.
+/// Maximum number of batches per message.
 const BATCHES: usize = 256;
 
-/// What a broker knows as the leader of a partition.
+/// The state that a broker has only while it leads a partition.
 #[derive(Debug)]
 pub(super) struct Leading {
-    /// End of its log when it became the leader.
+    /// The log end offset at the time this broker became leader.
     pub(super) start: u64,
     pub(super) followers: SortedMap<Peer, Follower>,
-    /// In-sync replicas that it has asked the controller for, and the state of the partition then.
+    /// The pending request to change the in-sync replicas, as (partition version, requested replicas with their boot
+    /// counts).
     asked: Option<(u64, Vec<(Peer, u32)>)>,
-    /// Batches that wait for replicas.
+    /// Batches that are not acknowledged yet, because they wait for replication or for the disk.
     waiting: Vec<Waiting>,
-    /// Consumers that wait for records.
+    /// Consumer fetches that wait for new records.
     pub(super) pulls: Pulls,
 }
 
-/// What the leader knows of a follower.
+/// The leader's view of a follower's progress.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Follower {
     life: u32,
-    /// End of its log; 0 before its first fetch.
+    /// The follower's log end offset; 0 before its first fetch.
     pub(super) end: u64,
-    /// Latest time at which it had the whole log.
+    /// The last time at which the follower had the leader's whole log.
     caught_up: Option<Time>,
-    /// Its latest fetch, and the end of the leader's log then.
+    /// Time of the follower's latest fetch, and the leader's log end offset at that time.
     fetched: (Time, u64),
-    /// It waits for new records.
+    /// Whether the follower's fetch is parked until new records arrive.
     is_held: bool,
 }
 
-/// A batch without an acknowledgement.
+/// A produce request that awaits its acknowledgement.
 #[derive(Clone, Copy, Debug)]
 struct Waiting {
     end: u64,
@@ -63,7 +64,7 @@ struct Waiting {
 }
 
 impl Follower {
-    /// Whether it has the whole log, or had it not long ago.
+    /// Returns whether the follower has the log up to `end`, or was caught up within the last `lag`.
     fn is_caught_up(&self, end: u64, now: Time, lag: Span) -> bool {
         self.end >= end || self.caught_up.is_some_and(|at| now.since(at) <= lag)
     }
@@ -74,12 +75,12 @@ impl Broker {
         self.metadata.partitions.get(number as usize)
     }
 
-    /// A broker with its life.
+    /// Pairs a broker with the boot count of its current session, or 0 if it has none.
     fn with_life(&self, peer: &Peer) -> (Peer, u32) {
         (*peer, self.metadata.lives.get(peer.index()).copied().unwrap_or(0))
     }
 
-    /// This broker is the leader from now on.
+    /// Becomes the leader of a partition.
     pub(super) fn lead(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         let (Some(replica), Some(state)) =
             (self.replicas.get_mut(&number), self.metadata.partitions.get(number as usize))
@@ -99,7 +100,7 @@ impl Broker {
         self.advance(number, ctx);
     }
 
-    /// This broker is the leader no more.
+    /// Gives up the leadership of a partition, and fails all pending produce requests and consumer fetches.
     pub(super) fn resign(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         let leading = self.replicas.get_mut(&number).and_then(|replica| replica.leading.take());
         let Some(Leading { waiting, pulls, .. }) = leading else { return };
@@ -112,7 +113,7 @@ impl Broker {
             .for_each(|(consumer, offset)| tell(consumer, (number, offset), Found::NotLeader, ctx));
     }
 
-    /// A producer sends a batch.
+    /// Handles a produce request. `at` is (partition, request ID).
     pub(super) fn on_produce(&mut self, from: Peer, at: (u32, u64), batch: Arc<Batch>, ctx: &mut Ctx<'_>) {
         let (partition, number) = at;
         if let Err(outcome) = self.take(from, at, batch, ctx)
@@ -159,7 +160,7 @@ impl Broker {
         Ok(())
     }
 
-    /// Moves the high watermark, and acknowledges batches.
+    /// Advances the high watermark, acknowledges the completed batches, and serves waiting consumers.
     pub(super) fn advance(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         let (settings, now) = (&self.shared.settings, ctx.now());
         let Some(state) = self.metadata.partitions.get(number as usize) else { return };
@@ -169,7 +170,8 @@ impl Broker {
         if state.isr.len() >= settings.min_insync_replicas as usize {
             let asked = leading.asked.iter().flat_map(|(_, isr)| isr).map(|(peer, _)| *peer);
             let isr: Vec<Peer> = state.isr.iter().copied().chain(asked).collect_vec();
-            // It also waits for followers that are about to join. Otherwise they might never reach it.
+            // Also wait for caught-up followers outside the in-sync set. Otherwise they might never reach the high
+            // watermark and rejoin.
             let counts = |(peer, own): &(&Peer, &Follower)| {
                 isr.contains(peer)
                     || self.metadata.is_up(**peer, own.life)
@@ -196,7 +198,7 @@ impl Broker {
         }
     }
 
-    /// A follower asks for records, and thereby says what it has.
+    /// Handles a follower's fetch. The fetch offset also acknowledges all earlier records.
     pub(super) fn on_fetch(&mut self, from: Peer, fetch: Fetch, ctx: &mut Ctx<'_>) {
         let Fetch { partition, epoch, life, offset, last_epoch, is_late } = fetch;
         let truncation = self.shared.settings.truncation;
@@ -221,7 +223,7 @@ impl Broker {
             return ctx.send(from, Message::Diverged { fetch, common, end });
         }
         if life == follower.life && offset < follower.end {
-            // Late: it has said more since.
+            // A stale fetch: the follower has since reported a higher offset.
             return;
         }
         let (now, end) = (ctx.now(), replica.written);
@@ -240,7 +242,7 @@ impl Broker {
         }
     }
 
-    /// Sends new records to followers that wait for some.
+    /// Sends new records to the followers whose fetches are parked.
     pub(super) fn serve(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get(&number) else { return };
         let Some(leading) = &replica.leading else { return };
@@ -266,7 +268,7 @@ impl Broker {
         ctx.send(to, fetched);
     }
 
-    /// Asks the controller to add a follower to the in-sync replicas, if it has what they have.
+    /// Asks the controller to add a follower to the in-sync replicas, if it has caught up.
     fn admit(&mut self, number: u32, peer: Peer, ctx: &mut Ctx<'_>) {
         let (Some(state), Some(replica)) = (self.state(number), self.replicas.get(&number)) else { return };
         let Some(leading) = &replica.leading else { return };
@@ -283,7 +285,7 @@ impl Broker {
         }
     }
 
-    /// Repeats what the controller has not answered, and asks it to remove followers that have fallen behind.
+    /// Resends pending changes of the in-sync replicas, and asks the controller to remove lagging followers.
     pub(super) fn review(&mut self, ctx: &mut Ctx<'_>) {
         let (lag, now) = (self.shared.settings.replica_lag, ctx.now());
         for number in self.replicas.keys().copied().collect_vec() {
@@ -291,7 +293,7 @@ impl Broker {
                 continue;
             };
             let Some(leading) = &replica.leading else { continue };
-            // What was asked for stays as it was: a follower may have begun another life since, with less in its log.
+            // Resend the original request unchanged: a follower may have restarted since and lost records.
             let isr: Vec<(Peer, u32)> = leading.asked.as_ref().map_or_else(
                 || {
                     let keeps = |peer: &&Peer| {
@@ -317,9 +319,8 @@ impl Broker {
         ctx.send(self.shared.controller(), Message::AlterIsr { partition: number, epoch, version, isr });
     }
 
-    /// Values of all committed records with a key; nothing where this broker cannot tell. A new leader can tell once it
-    /// has committed everything that was in its log at the beginning. Until then, Kafka's leaders do not tell where a
-    /// partition ends.
+    /// Returns the values of all committed records with `key`, or `None` if this broker is not a ready leader. As in
+    /// Kafka, a new leader is ready once its high watermark reaches the start of its epoch.
     pub(super) fn read(&self, number: u32, key: Option<Key>) -> Option<Vec<Value>> {
         let replica = self.replicas.get(&number)?;
         let leading = replica.leading.as_ref()?;

@@ -18,85 +18,84 @@ use super::transactions::message::TransactionMessage;
 /// Messages of a partitioned log.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// A broker is alive. The first one of a life registers the broker.
+    /// A broker's heartbeat to the controller. The first one after a boot registers the broker.
     Heartbeat {
-        /// Life of the broker, from 1 up.
+        /// The broker's boot count, starting at 1.
         life: u32,
     },
-    /// An application asks a broker for brokers and partitions.
+    /// An application or consumer requests metadata from a broker.
     Ask,
-    /// Brokers and partitions, from the controller or a broker.
+    /// Cluster metadata, from the controller or a broker.
     Metadata(Arc<Metadata>),
     /// A leader asks the controller to change the in-sync replicas, Kafka's `AlterPartition`.
     AlterIsr {
-        /// The partition.
+        /// Partition to change.
         partition: u32,
         /// Epoch of the leader.
         epoch: u64,
-        /// State of the partition that the leader knows.
+        /// The partition version that the leader knows. The controller ignores the request if this is stale.
         version: u64,
-        /// The in-sync replicas from now on, each with its life.
+        /// The requested in-sync replicas, each with its boot count.
         isr: Vec<(Peer, u32)>,
     },
     /// A follower asks its leader for records.
     Fetch(Fetch),
-    /// Records for a follower.
+    /// The leader's reply to `Fetch`, with any new records.
     Fetched {
-        /// The partition.
+        /// The fetched partition.
         partition: u32,
         /// Epoch of the leader.
         epoch: u64,
-        /// Offset of the first of them.
+        /// Offset of the first record in `entries`.
         offset: u64,
-        /// The batches.
+        /// The fetched batches, possibly none.
         entries: Vec<Entry>,
         /// High watermark of the leader.
         high_watermark: u64,
     },
-    /// The log of a follower ends with records that the leader does not have.
+    /// Reply to `Fetch`: the follower's log ends with records that the leader does not have.
     Diverged {
-        /// The question that this message answers.
+        /// The request to which this message replies.
         fetch: Fetch,
-        /// Latest epoch that both may have.
+        /// Latest epoch that both logs may share.
         common: u64,
-        /// Where that epoch ends in the leader's log.
+        /// End offset of epoch `common` in the leader's log.
         end: u64,
     },
     /// A producer sends a batch.
     Produce {
-        /// The partition.
+        /// Partition to append to.
         partition: u32,
-        /// Number of the request.
+        /// Request ID.
         number: u64,
-        /// The batch.
+        /// Records to append.
         batch: Arc<Batch>,
     },
-    /// The result of a batch.
+    /// The leader's reply to `Produce`.
     Produced {
-        /// The partition.
+        /// The partition of the `Produce` request.
         partition: u32,
-        /// Number of the request.
+        /// ID of the `Produce` request.
         number: u64,
-        /// The result.
+        /// The batch's offset, or the reason why it failed.
         outcome: Outcome,
     },
-    /// A consumer asks for the records of a partition, from its beginning to the high watermark.
+    /// An application reads a partition from its start to the high watermark.
     Consume {
-        /// The partition.
+        /// Partition to read.
         partition: u32,
-        /// Number of the read.
+        /// ID of the read.
         number: u64,
-        /// Key of the records that the application wants. The leader leaves out the others, which a consumer of Kafka
-        /// would do itself.
+        /// Key to filter by. Here the leader filters the records; in Kafka the consumer would.
         key: Option<Key>,
     },
-    /// The records; nothing from a broker that cannot tell.
+    /// The reply to `Consume`.
     Consumed {
-        /// The partition.
+        /// The partition that was read.
         partition: u32,
-        /// Number of the read.
+        /// ID of the read.
         number: u64,
-        /// Values of the records.
+        /// Values of the matching records, or `None` if the broker is not a ready leader.
         values: Option<Vec<Value>>,
     },
     /// A message of a consumer group.
@@ -105,48 +104,48 @@ pub enum Message {
     Transaction(TransactionMessage),
     /// A message of a projection.
     Projection(ProjectionMessage),
-    /// The leader has removed records that a follower lacks.
+    /// Reply to `Fetch`: the leader has already removed the records that the follower needs.
     Expired {
-        /// The partition.
+        /// The fetched partition.
         partition: u32,
         /// Epoch of the leader.
         epoch: u64,
-        /// Offset of the first record that is left.
+        /// The leader's log start offset.
         start: u64,
     },
 }
 
-/// A follower's question for records.
+/// A follower's request for records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Fetch {
-    /// The partition.
+    /// Partition to fetch.
     pub partition: u32,
-    /// Epoch of the leader.
+    /// The leader epoch that the follower knows.
     pub epoch: u64,
-    /// Life of the follower.
+    /// The follower's boot count.
     pub life: u32,
-    /// End of the follower's log.
+    /// The follower's log end offset.
     pub offset: u64,
-    /// Epoch of its last batch.
+    /// Epoch of the last batch in the follower's log.
     pub last_epoch: u64,
-    /// It has waited for new records for long enough and wants a reply now.
+    /// Whether `fetch_wait` has elapsed, so that the leader must reply even without new records.
     pub is_late: bool,
 }
 
-/// The result of a batch.
+/// The result of a produce request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// It is in the log, from this offset on.
+    /// The batch is in the log, starting at this offset.
     Stored(u64),
     /// Refused: the broker does not lead the partition, or is down.
     NotLeader,
     /// Refused: fewer in-sync replicas than `min_insync_replicas`.
     NotEnoughReplicas,
-    /// Refused: batches of the producer are missing before it.
+    /// Refused: there is a gap in the producer's sequence numbers.
     OutOfOrder,
-    /// It is in the log of a broker that leads no more. The next leader may lack it.
+    /// Unknown: the broker appended the batch and then lost its leadership. The next leader may lack the batch.
     Lost,
-    /// Refused: its transaction has ended.
+    /// Refused: the batch's transaction has already ended.
     Fenced,
 }
 
@@ -157,46 +156,46 @@ pub enum Timer {
     Heartbeat,
     /// A broker's next checkpoint is due.
     Checkpoint,
-    /// The session of a broker may have ended.
+    /// The controller checks for expired broker sessions.
     Session,
-    /// A follower has waited for records of this partition.
+    /// A follower's fetch of this partition has waited for `fetch_wait`.
     Fetch(u32),
-    /// A producer has something to do for this partition.
+    /// A producer sends, retries or expires the batches of this partition.
     Send(u32),
-    /// An application that knows no brokers asks again.
+    /// An application without metadata requests it again.
     Ask,
-    /// An application repeats what is missing of this read.
+    /// An application retries the missing partitions of this read.
     Read(u64),
-    /// The session of a member or the rebalance of this group may have ended.
+    /// The coordinator checks this group for expired sessions and an overdue rebalance.
     Group(u32),
-    /// A consumer has waited for records of this partition.
+    /// A consumer retries its fetch of this partition.
     Pull(u32),
     /// A consumer's next heartbeat is due.
     Beat,
-    /// A consumer is done with a record.
+    /// A consumer has finished processing a record.
     Work,
-    /// A consumer should have polled.
+    /// A consumer has exceeded `max_poll_interval`.
     Poll,
-    /// A consumer repeats what the coordinator has not answered.
+    /// A consumer retries an unanswered request to the coordinator.
     Retry,
-    /// A consumer repeats what it writes.
+    /// A consumer retries sending its output records.
     Write,
-    /// Markers of this producer may be missing, or its transaction takes too long.
+    /// The coordinator resends this producer's missing transaction markers, or aborts its transaction on timeout.
     Transaction(u32),
-    /// An application repeats a query.
+    /// An application retries this query.
     Query(u64),
     /// An application produces background records.
     Background,
-    /// A node of a projection writes a snapshot.
+    /// A projection node writes a snapshot.
     Snapshot,
-    /// A node of a projection begins a new version of the read model.
+    /// A projection node starts rebuilding its read model.
     Rebuild,
-    /// A broker looks for old records to remove.
+    /// A broker applies retention and compaction.
     Clean,
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// Names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] = &[
         "heartbeat",
         "ask",
@@ -231,7 +230,7 @@ impl Message {
         "expired",
     ];
 
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -253,7 +252,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value or log position in this message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         let values = |records: &[Record], tell: &mut dyn FnMut(Carried<'_>)| {
             records.iter().for_each(|record| tell(Carried::Value(&record.value)));
@@ -272,7 +271,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         let sum = |sizes: &mut dyn Iterator<Item = u32>| sizes.fold(0, u32::saturating_add);
@@ -290,7 +289,7 @@ impl Message {
         }
     }
 
-    /// What the operating system of a broker that is down answers.
+    /// Returns the reply that models a refused connection when the receiver's process is down.
     pub(super) fn refusal(&self) -> Option<Message> {
         match *self {
             Message::Group(ref message) => message.refusal().map(Message::Group),
@@ -306,18 +305,18 @@ impl Message {
     }
 }
 
-/// `x3 235`, or the value alone.
+/// Formats a record as `x3 235`, or as its value alone if it has no key.
 fn record(record: &Record) -> String {
     record.key.map_or_else(|| record.value.to_string(), |key| format!("x{key} {}", record.value))
 }
 
-/// `[x3 235, x4 236]`.
+/// Formats records as `[x3 235, x4 236]`.
 fn records<'r>(records: impl Iterator<Item = &'r Record>) -> String {
     format!("[{}]", records.map(record).collect_vec().join(", "))
 }
 
 impl fmt::Debug for Message {
-    /// One line: `produce p0 #7 [x1 235]`.
+    /// Formats the message on one line: `produce p0 #7 [x1 235]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Heartbeat { life } => write!(f, "heartbeat of life {life}"),

@@ -1,4 +1,4 @@
-//! What the controller knows of brokers and partitions, and tells all others.
+//! Cluster metadata: the state of brokers and partitions that the controller publishes.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -6,33 +6,34 @@ use sim_core::peer::Peer;
 use super::Shared;
 use crate::wal::bytes::{Reader, Writer};
 
-/// A partition.
+/// The leader and in-sync replicas of one partition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Partition {
-    /// Its leader, if a replica that may lead is up.
+    /// The leader, or `None` if no eligible replica is up.
     pub leader: Option<Peer>,
-    /// Number of the leader, from 1 up.
+    /// Leader epoch, starting at 1.
     pub epoch: u64,
-    /// The in-sync replicas, the leader among them.
+    /// The in-sync replicas, including the leader.
     pub isr: Vec<Peer>,
-    /// Number of its state, Kafka's partition epoch. Every request to change the in-sync replicas leads to a new one,
-    /// so that a repeated request has no effect.
+    /// Version of this state (Kafka's partition epoch). Every request to change the in-sync replicas increments it, so
+    /// a duplicate request has no effect.
     pub version: u64,
 }
 
-/// All brokers and partitions.
+/// The state of all brokers and partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Metadata {
-    /// Number of the state, from 1 up; 0 before any is known.
+    /// Version of the metadata, starting at 1; 0 if none has been received.
     pub version: u64,
-    /// The life of each broker that has a session with the controller; 0 without a session.
+    /// For each broker, the boot count of its session with the controller, or 0 if it has no session.
     pub lives: Vec<u32>,
-    /// The partitions.
+    /// State of each partition, by partition number.
     pub partitions: Vec<Partition>,
 }
 
 impl Metadata {
-    /// The first state: all brokers are up for the first time, and every partition has its first replica as the leader.
+    /// Returns the initial metadata: all brokers are in their first boot, and each partition's first replica is its
+    /// leader.
     pub(super) fn first(shared: &Shared) -> Metadata {
         let partition = |number| {
             let isr: Vec<Peer> = shared.replicas(number).collect_vec();
@@ -45,13 +46,13 @@ impl Metadata {
         }
     }
 
-    /// Whether a broker has a session with the controller, in this life.
+    /// Returns whether a broker has a session with the controller under the boot count `life`.
     #[must_use]
     pub fn is_up(&self, broker: Peer, life: u32) -> bool {
         life > 0 && self.lives.get(broker.index()) == Some(&life)
     }
 
-    /// The leader of a partition.
+    /// Returns the leader of a partition, if it has one.
     #[must_use]
     pub fn leader(&self, partition: u32) -> Option<Peer> {
         self.partitions.get(partition as usize)?.leader
@@ -59,7 +60,7 @@ impl Metadata {
 
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // No record of a broker begins with 0.
+        // A leading 0 distinguishes this from a broker's records.
         writer.number(0);
         writer.number(self.version);
         writer.number(self.lives.len() as u64);
@@ -72,12 +73,12 @@ impl Metadata {
         }
     }
 
-    /// The state of a record on disk; `None` if it is something else.
+    /// Decodes metadata from a disk record, or returns `None` for any other record.
     pub(super) fn read(record: &[u8]) -> Option<Metadata> {
         let mut reader = Reader(record);
         reader.number().filter(|first| *first == 0)?;
         let node = |index: u64| u32::try_from(index).ok().filter(|index| *index < 1 << 31).map(Peer::node);
-        // Records of consumer groups have another 0 here.
+        // A second 0 marks a consumer group record.
         let version = reader.number().filter(|version| *version > 0)?;
         let count = reader.count()?;
         let lives = (0..count).map(|_| u32::try_from(reader.number()?).ok()).collect::<Option<Vec<u32>>>()?;

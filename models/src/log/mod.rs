@@ -1,26 +1,25 @@
 //! A partitioned log with Kafka's semantics: leaders with in-sync replicas, acknowledgements, idempotent producers.
 //!
-//! | file | content |
+//! | module | contents |
 //! |---|---|
-//! | `config` | the settings |
-//! | `batch`, `replica` | records and batches; the log of a replica with its epochs and producers |
-//! | `metadata` | brokers and partitions, as the controller tells them |
-//! | `controller` | sessions of brokers, leaders, in-sync replicas |
+//! | `config` | settings |
+//! | `batch`, `replica` | records and batches; a replica's log with its epochs and producers |
+//! | `metadata` | the state of brokers and partitions |
+//! | `controller` | broker sessions, leader election, in-sync replicas |
 //! | `broker`, `leader`, `follower` | appending, replication, the high watermark, truncation |
 //! | `application`, `producer` | the client library |
-//! | `storage` | what brokers write to disk |
+//! | `storage` | the brokers' disk format |
 //! | `groups` | consumer groups |
-//! | `producers`, `transactions` | what logs know of producers; transactions |
+//! | `producers`, `transactions` | per-producer state of a log; transactions |
 //! | `projection` | a read model of the log, with queries |
 //! | `cleanup` | retention and compaction |
-//! | `view` | what people and programs see of a node |
+//! | `view` | text and JSON views of a node |
 //!
 //! Sources: Kafka's documentation (design, producer configuration) and its code (`Partition.scala`,
 //! `PartitionChangeBuilder`, `ProducerStateEntry`, `ProducerConfig`, `ReplicationConfigs`, `KRaftConfigs`); KIP-101 and
 //! KIP-279 on truncation.
 //!
-//! Eligible leader replicas (KIP-966) are not part of the model, and leaders do not
-//! return to the preferred replica.
+//! Not modelled: eligible leader replicas (KIP-966), and moving leadership back to the preferred replica.
 
 mod application;
 pub mod batch;
@@ -63,10 +62,10 @@ use self::projection::query::token;
 pub use self::projection::view::View;
 use crate::model::{Cluster, Model, NodeState, Replicas, StateView, Words};
 
-/// What every node is booted with.
+/// Boot configuration shared by all nodes.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
+    /// The model's settings from the scenario.
     pub settings: PartitionedLog,
     /// Number of brokers, which are the first nodes of the cluster. The controller follows them, then the members of
     /// consumer groups, the nodes of the projection, and the applications.
@@ -78,25 +77,25 @@ impl Shared {
         Peer::node(self.brokers)
     }
 
-    /// The replicas of a partition, the preferred leader first.
+    /// Iterates over the brokers that replicate a partition, preferred leader first.
     fn replicas(&self, partition: u32) -> impl Iterator<Item = Peer> + use<> {
         let brokers = self.brokers;
         (0..self.settings.replication_factor).map(move |place| Peer::node((partition + place) % brokers))
     }
 
-    /// The application that serves a client of the workload which asks another node.
+    /// Returns the application to which other nodes redirect `client`.
     fn application_of(&self, client: Peer) -> Peer {
         let first = self.brokers + 1 + self.settings.consumers();
         Peer::node(first + client.index() as u32 % self.settings.applications)
     }
 
-    /// Number of the first node of the projection.
+    /// Returns the index of the first projection node.
     fn first_view(&self) -> u32 {
         let members: u32 = self.settings.groups.iter().map(|group| group.members).sum();
         self.brokers + 1 + members
     }
 
-    /// What a client is told whose record is in the log at an offset.
+    /// Returns the reply for a client whose record was stored at `offset`.
     fn stored(&self, offset: u64) -> Reply {
         match &self.settings.projection {
             None => Reply::value(Value::Int(i64::try_from(offset).unwrap_or(i64::MAX))),
@@ -107,7 +106,7 @@ impl Shared {
         }
     }
 
-    /// Number of the group to which a node belongs.
+    /// Returns the index of the consumer group to which a node belongs, if any.
     fn group_of(&self, node: Peer) -> Option<usize> {
         let mut place = (node.index() as u32).checked_sub(self.brokers + 1)?;
         self.settings.groups.iter().position(|group| {
@@ -119,20 +118,20 @@ impl Shared {
 }
 
 sim_core::node_kinds! {
-    /// A node of the cluster.
+    /// A node of the cluster, in any of its five roles.
     pub enum Member {
-        /// A broker.
+        /// A node that stores partition replicas.
         Broker(Broker),
-        /// The controller.
+        /// The node that elects leaders and coordinates groups and transactions.
         Controller(Controller),
-        /// An application.
+        /// A node that produces and reads for clients.
         Application(Application),
         /// A member of a consumer group.
         Consumer(Consumer),
-        /// A node of a projection.
+        /// A node that serves the projection's read model.
         View(View),
     }
-    /// Its configuration.
+    /// Boot configuration for each kind of node.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }
@@ -216,7 +215,8 @@ impl Model for PartitionedLog {
     }
 
     fn replicas(nodes: &[(Peer, &Member)], _: Time) -> Option<Replicas> {
-        // Clients of a read model write objects, and brokers hold partitions: one says nothing of the other.
+        // With a projection, clients write objects while brokers store partitions, so comparing replicas would be
+        // meaningless.
         let has_projection = nodes.iter().any(|(_, node)| matches!(node, Member::View(_)));
         (!has_projection).then(|| view::compare(nodes))
     }

@@ -1,10 +1,10 @@
-//! The producer of an application: it gathers records into batches, sends these to the leaders, and repeats them.
+//! An application's producer, which batches records, sends the batches to the leaders, and retries them.
 //!
-//! The rules are those of Kafka's producer. Up to `max_in_flight` batches of a partition are under way. One that was
-//! refused waits for `retry_backoff`, and holds back those that were not sent yet. Without idempotence, the others that
-//! are under way can overtake it. Kafka's replies come in order, over one connection. Here they need not, so a batch
-//! remains under way until those before it are acknowledged too; the leader then remembers each batch that may be
-//! repeated.
+//! The rules follow Kafka's producer. Up to `max_in_flight` batches per partition are in flight. A rejected batch waits
+//! for `retry_backoff` and blocks the unsent batches. Without idempotence, other in-flight batches can overtake it.
+//!
+//! Kafka's replies arrive in order over one connection, but here they may be reordered. A batch therefore counts as in
+//! flight until all earlier batches are acknowledged, so the leader still remembers every batch that may be retried.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,50 +18,50 @@ use super::batch::{Batch, Kind, Record, Stamp};
 use super::config::{Acks, PartitionedLog};
 use super::message::{Message, Outcome, Timer};
 
-/// What a producer has for a partition.
+/// A producer's queue of batches for one partition.
 #[derive(Debug, Default)]
 pub(super) struct Lane {
     batches: VecDeque<Sending>,
-    /// Its epoch in this partition, and the number of records sent in it.
+    /// The producer's epoch in this partition, and the next sequence number in that epoch.
     epoch: u64,
     sequence: u64,
 }
 
-/// A batch, from its first record to its acknowledgement.
+/// A batch from its first record until its acknowledgement.
 #[derive(Debug)]
 struct Sending {
-    /// Time of its first record.
+    /// Time at which the first record was added.
     since: Time,
-    /// Requests of clients, each with the place of its record.
+    /// The waiting client requests, each with the index of its record in the batch.
     requests: Vec<(u64, RequestId)>,
-    /// Records of a batch that has not been sent.
+    /// The records collected so far. Empty once the batch has been sent.
     records: Vec<Record>,
-    /// The batch, once it has been sent.
+    /// The sealed batch, once it has been sent.
     batch: Option<Arc<Batch>>,
     state: State,
-    /// An earlier attempt may have reached the log.
+    /// Whether an earlier attempt may have reached the log.
     is_doubtful: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    /// Sent from this time on.
+    /// Waiting to be sent at this time or later.
     Due(Time),
-    /// Sent.
+    /// In flight.
     Sent {
-        /// Number of the request.
+        /// Request ID.
         number: u64,
-        /// Time of the request.
+        /// Send time.
         at: Time,
-        /// All batches before it had been acknowledged.
+        /// Whether all earlier batches were acknowledged when this batch was sent.
         is_first: bool,
     },
-    /// Acknowledged, before another one that was sent earlier.
+    /// Acknowledged, but an earlier batch is still in flight.
     Stored,
 }
 
 impl Sending {
-    /// Time at which something must be done about it.
+    /// Returns the next time at which this batch must be sent, retried or expired.
     fn due(&self, settings: &PartitionedLog) -> Time {
         let next = match self.state {
             State::Due(at) => at,
@@ -73,14 +73,14 @@ impl Sending {
 }
 
 impl Lane {
-    /// Number of records without an acknowledgement.
+    /// Returns the number of client records that await an acknowledgement.
     pub(super) fn len(&self) -> usize {
         self.batches.iter().map(|batch| batch.requests.len()).sum()
     }
 }
 
 impl Application {
-    /// The workload appends a record.
+    /// Adds a client's record to the partition's open batch or to a new one, and sends the batches that are due.
     pub(super) fn produce(&mut self, partition: u32, id: RequestId, record: Record, ctx: &mut Ctx<'_>) {
         let (now, settings) = (ctx.now(), &self.shared.settings);
         let Some(lane) = self.lanes.get_mut(partition as usize) else { return };
@@ -106,7 +106,7 @@ impl Application {
         self.send(partition, ctx);
     }
 
-    /// Adds records that no client waits for, and sends their batches.
+    /// Batches and sends background records, for which no client waits.
     pub(super) fn produce_many(&mut self, partition: u32, mut records: Vec<Record>, ctx: &mut Ctx<'_>) {
         let (now, most) = (ctx.now(), self.shared.settings.batch_size as usize);
         let Some(lane) = self.lanes.get_mut(partition as usize).filter(|_| !records.is_empty()) else {
@@ -126,7 +126,7 @@ impl Application {
         self.send(partition, ctx);
     }
 
-    /// Sends what is due for a partition, and gives up what has taken too long.
+    /// Sends a partition's due batches, and fails those that exceeded `delivery_timeout`.
     pub(super) fn send(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         self.expire(partition, ctx);
@@ -167,7 +167,7 @@ impl Application {
         if settings.acks == Acks::Zero {
             let is_sent = |first: &mut Sending| matches!(first.state, State::Sent { .. });
             while let Some(sent) = lane.batches.pop_front_if(is_sent) {
-                // Kafka tells the offset -1.
+                // With `acks=0`, Kafka reports the offset as -1.
                 let requests = sent.requests.into_iter();
                 requests.for_each(|(_, id)| ctx.reply(id, Reply::value(Value::Int(-1))));
             }
@@ -181,7 +181,7 @@ impl Application {
         }
     }
 
-    /// A broker tells the result of a batch.
+    /// Handles a broker's reply to a produce request.
     pub(super) fn on_produced(&mut self, partition: u32, number: u64, outcome: Outcome, ctx: &mut Ctx<'_>) {
         let retry = ctx.now() + self.shared.settings.retry_backoff;
         let Some(lane) = self.lanes.get_mut(partition as usize) else { return };
@@ -200,7 +200,7 @@ impl Application {
             Outcome::OutOfOrder
                 if matches!(lane.batches[place].state, State::Sent { is_first: true, .. }) =>
             {
-                // Everything before it had been acknowledged, so the log has lost records.
+                // All earlier batches were acknowledged, so the gap means that the log has lost records.
                 lane.batches[place].state = State::Due(retry);
                 self.begin_epoch(partition, ctx);
             }
@@ -215,7 +215,7 @@ impl Application {
         self.send(partition, ctx);
     }
 
-    /// Gives up batches that have taken too long.
+    /// Fails the batches that exceeded `delivery_timeout`.
     fn expire(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let (now, timeout) = (ctx.now(), self.shared.settings.delivery_timeout);
         let is_idempotent = self.shared.settings.is_idempotent();
@@ -231,8 +231,8 @@ impl Application {
         }
     }
 
-    /// Gives up all batches that have been sent, and numbers those behind them anew in another epoch: the leader would
-    /// refuse them with a gap before them. Kafka's producer first waits for the batches behind the one that failed.
+    /// Fails all sent batches and starts a new producer epoch, because the leader would reject later batches after a
+    /// sequence gap. Kafka's producer first waits for the other in-flight batches.
     fn begin_epoch(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let Some(lane) = self.lanes.get_mut(partition as usize) else { return };
         ctx.mark("producer epoch raised");
@@ -243,7 +243,8 @@ impl Application {
     }
 }
 
-/// Tells the workload that the records of a batch are lost, or that nobody knows.
+/// Fails a batch's client requests: as rejected if the batch is certainly not stored, and with an unknown outcome
+/// otherwise.
 fn give_up(sending: Sending, ctx: &mut Ctx<'_>) {
     if sending.state == State::Stored {
         return;

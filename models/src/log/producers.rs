@@ -1,4 +1,4 @@
-//! What a log knows of its producers: their latest batches, and their transactions.
+//! Per-producer state of a log: recent batches for deduplication, and open and aborted transactions.
 
 use std::collections::VecDeque;
 
@@ -7,41 +7,41 @@ use sim_core::sorted::{SortedMap, SortedSet};
 use super::batch::{Batch, Entry, Kind, Stamp};
 use super::config::BATCHES_KNOWN;
 
-/// The producers of a log.
+/// The state of all idempotent and transactional producers of one log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Producers {
     latest: SortedMap<u64, Latest>,
-    /// Offsets of the batches of each open transaction.
+    /// Offsets of the batches in each open transaction, by producer ID.
     open: SortedMap<u64, Vec<u64>>,
     /// Offsets of all batches whose transaction was aborted.
     aborted: SortedSet<u64>,
 }
 
-/// Latest batches of a producer.
+/// One producer's epoch and most recent batches.
 #[derive(Clone, Debug, Default)]
 struct Latest {
     epoch: u64,
-    /// Sequence number of its next record.
+    /// The next expected sequence number.
     next: u64,
-    /// Sequence number and offset of each.
+    /// The most recent batches, as (sequence number, offset).
     batches: VecDeque<(u64, u64)>,
 }
 
-/// What a leader does with a batch.
+/// The result of checking a batch's producer epoch and sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Append it.
+    /// The batch is new and in sequence: append it.
     Append,
-    /// Nothing: it is in the log already, from this offset on.
+    /// The batch is a duplicate of the batch at this offset.
     Known(u64),
-    /// Refuse it: batches before it are missing, or its producer has begun a later epoch.
+    /// Reject the batch: there is a sequence gap, or its producer has a newer epoch.
     OutOfOrder,
-    /// Refuse it: its transaction has ended.
+    /// Reject the batch: its transaction has ended.
     Fenced,
 }
 
 impl Producers {
-    /// What a leader does with a batch if its log ends with this offset.
+    /// Checks a batch's epoch and sequence number. `end` is the log end offset.
     pub(super) fn judge(&self, batch: &Batch, end: u64) -> Verdict {
         let Some(stamp) = batch.stamp else { return Verdict::Append };
         let latest = self.latest.get(&stamp.producer);
@@ -66,7 +66,7 @@ impl Producers {
         if stamp.sequence == next { Verdict::Append } else { Verdict::OutOfOrder }
     }
 
-    /// A batch is in the log.
+    /// Updates the producer's state for an appended entry.
     pub(super) fn note(&mut self, entry: &Entry) {
         let Some(Stamp { producer, epoch, sequence }) = entry.batch.stamp else { return };
         let latest = self.latest.entry(producer).or_default();
@@ -91,12 +91,12 @@ impl Producers {
         latest.batches.push_back((sequence, entry.offset));
     }
 
-    /// Offset of the first record whose transaction is open.
+    /// Returns the first offset of the oldest open transaction.
     pub(super) fn first_open(&self) -> Option<u64> {
         self.open.values().filter_map(|batches| batches.first()).min().copied()
     }
 
-    /// Whether the transaction of the batch at this offset was aborted.
+    /// Returns whether the batch at `offset` belongs to an aborted transaction.
     pub(super) fn is_aborted(&self, offset: u64) -> bool {
         self.aborted.contains(&offset)
     }

@@ -1,8 +1,8 @@
-//! The log of a replica.
+//! The log of one partition replica.
 //!
-//! Offsets count records from 0. The end of a log is the offset of its next record. A log is only ever cut between
-//! batches, because replicas copy whole batches. Records that a compaction removes leave empty ones behind, so that the
-//! others keep their offsets.
+//! Offsets count records from 0, and a log's end is the offset of its next record. A log is truncated only at batch
+//! boundaries, because replicas copy whole batches. Compaction replaces records with empty placeholders, so the other
+//! records keep their offsets.
 
 use std::sync::Arc;
 
@@ -14,53 +14,54 @@ use super::batch::{Batch, Entry, Record};
 use super::producers::Producers;
 pub use super::producers::Verdict;
 
-/// The log of a replica.
+/// The batches of one partition replica, with the producer state derived from them.
 #[derive(Clone, Debug, Default)]
 pub struct Log {
     /// Offset of the first record.
     start: u64,
     entries: Vec<Entry>,
     producers: Producers,
-    /// What was known of the producers at the start.
+    /// Producer state as of the log start offset, used to rebuild `producers` after a truncation.
     before: Producers,
     /// Offset up to which the log is compacted.
     compacted: u64,
-    /// Deletions that a compaction has met, each with the time from which it may go.
+    /// Offsets of the tombstones that compaction has seen, each with its expiry time.
     pub(super) deletions: SortedMap<u64, Time>,
 }
 
 impl Log {
-    /// Offset of the next record.
+    /// Returns the log end offset: the offset of the next record.
     #[must_use]
     pub fn end(&self) -> u64 {
         self.entries.last().map_or(self.start, Entry::end)
     }
 
-    /// Offset of the first record.
+    /// Returns the log start offset.
     #[must_use]
     pub fn start(&self) -> u64 {
         self.start
     }
 
-    /// Offset up to which the log is compacted.
+    /// Returns the offset up to which the log is compacted.
     #[must_use]
     pub fn compacted(&self) -> u64 {
         self.compacted
     }
 
-    /// Epoch of the last batch; 0 if the log is empty.
+    /// Returns the epoch of the last batch, or 0 if the log is empty.
     #[must_use]
     pub fn last_epoch(&self) -> u64 {
         self.entries.last().map_or(0, |last| last.epoch)
     }
 
-    /// All batches.
+    /// Returns all batches.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// Batches with records between two offsets, `most` at most. The first may begin before them.
+    /// Returns the batches that end after `from` and no later than `until`, up to the given count. The first may start
+    /// before `from`.
     #[must_use]
     pub fn between(&self, from: u64, until: u64, most: usize) -> Vec<Entry> {
         let first = self.entries.partition_point(|entry| entry.end() <= from);
@@ -68,13 +69,14 @@ impl Log {
         rest.take(most).cloned().collect_vec()
     }
 
-    /// Records before an offset.
+    /// Iterates over the records of the batches that end at or before `until`, skipping compacted records.
     pub fn records(&self, until: u64) -> impl Iterator<Item = &Record> {
         let entries = self.entries.iter().take_while(move |entry| entry.end() <= until);
         entries.flat_map(|entry| &entry.batch.records).filter(|record| !record.is_removed())
     }
 
-    /// The latest epoch up to this one that the log has, and where it ends: KIP-101's `OffsetForLeaderEpoch`.
+    /// Returns the log's latest epoch that is at most `epoch`, and that epoch's end offset (KIP-101's
+    /// `OffsetForLeaderEpoch`).
     #[must_use]
     pub fn end_of(&self, epoch: u64) -> (u64, u64) {
         let behind = self.entries.partition_point(|entry| entry.epoch <= epoch);
@@ -83,30 +85,31 @@ impl Log {
             .map_or((0, self.start), |last| (self.entries[last].epoch, self.entries[last].end()))
     }
 
-    /// What a leader with this log does with a batch.
+    /// Checks a batch's producer epoch and sequence number against this log.
     #[must_use]
     pub fn judge(&self, batch: &Batch) -> Verdict {
         self.producers.judge(batch, self.end())
     }
 
-    /// The last stable offset, up to a high watermark: no transaction is open before it.
+    /// Returns the last stable offset: the start of the oldest open transaction, capped at `high_watermark`.
     #[must_use]
     pub fn stable(&self, high_watermark: u64) -> u64 {
         self.producers.first_open().map_or(high_watermark, |open| open.min(high_watermark))
     }
 
-    /// Whether a consumer receives a batch; `is_committed` if it reads only what is committed.
+    /// Returns whether consumers see a batch. Markers are always hidden, and aborted batches are hidden if
+    /// `is_committed` (read committed).
     #[must_use]
     pub fn shows(&self, entry: &Entry, is_committed: bool) -> bool {
         !(entry.batch.kind.is_marker() || is_committed && self.producers.is_aborted(entry.offset))
     }
 
-    /// Adds a batch at the end of a log that keeps all records.
+    /// Appends a batch without a timestamp, for logs that never remove records.
     pub fn append(&mut self, epoch: u64, batch: Arc<Batch>) -> &Entry {
         self.append_at(epoch, Time::ZERO, batch)
     }
 
-    /// Adds a batch at the end.
+    /// Appends a batch with the append time `at`.
     pub fn append_at(&mut self, epoch: u64, at: Time, batch: Arc<Batch>) -> &Entry {
         let entry = Entry { offset: self.end(), epoch, at, batch };
         self.producers.note(&entry);
@@ -114,7 +117,7 @@ impl Log {
         &self.entries[self.entries.len() - 1]
     }
 
-    /// Removes the batches that end behind an offset. Returns the number of their records.
+    /// Removes the batches that end after offset `end`. Returns the number of records removed.
     pub fn truncate(&mut self, end: u64) -> u64 {
         let before = self.end();
         let kept = self.entries.partition_point(|entry| entry.end() <= end);
@@ -130,8 +133,8 @@ impl Log {
         before - self.end()
     }
 
-    /// Removes the batches that end up to an offset, at which the log begins from now on. Returns the number of their
-    /// records.
+    /// Advances the log start offset to `start`, and removes the batches that end at or before it. Returns how far the
+    /// start advanced.
     pub fn begin_at(&mut self, start: u64) -> u64 {
         let before = self.start;
         let gone = self.entries.partition_point(|entry| entry.end() <= start);
@@ -141,7 +144,7 @@ impl Log {
         self.start - before
     }
 
-    /// Removes the records at these offsets. The log is compacted up to `until` then.
+    /// Replaces the records at the given offsets with placeholders, and marks the log as compacted up to `until`.
     pub(super) fn remove(&mut self, gone: &SortedSet<u64>, until: u64) {
         let end = self.entries.partition_point(|entry| entry.end() <= until);
         for entry in &mut self.entries[..end] {
@@ -202,7 +205,7 @@ mod tests {
         assert_eq!((judge(&log, 0, 2), judge(&log, 0, 0)), (Verdict::OutOfOrder, Verdict::Append));
         (0..7).for_each(|number| _ = log.append(1, batch(Some((0, 2 * number)), 2)));
         assert_eq!((judge(&log, 0, 14), judge(&log, 0, 16)), (Verdict::Append, Verdict::OutOfOrder));
-        // Five are known, and older ones no more.
+        // Only the last five batches are remembered for deduplication.
         assert_eq!((judge(&log, 0, 4), judge(&log, 0, 2)), (Verdict::Known(4), Verdict::OutOfOrder));
         assert_eq!((judge(&log, 1, 14), judge(&log, 1, 0)), (Verdict::OutOfOrder, Verdict::Append));
         log.append(1, batch(Some((1, 0)), 2));

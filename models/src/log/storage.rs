@@ -1,4 +1,4 @@
-//! What a broker writes to disk, record by record: batches, truncations, high watermarks, and the removal of old records.
+//! A broker's disk records: appended batches, truncations, high watermarks, retention and compaction.
 
 use std::sync::Arc;
 
@@ -10,29 +10,29 @@ use super::cleanup::compact;
 use super::replica::Log;
 use crate::wal::bytes::{Count, Reader, Sink, Writer};
 
-/// A change of a replica.
+/// A durable change to a partition replica.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Change {
-    /// A batch at the end of the log.
+    /// A batch was appended.
     Append(Entry),
-    /// Everything behind an offset is gone.
+    /// All records from this offset onward were discarded.
     Truncate(u64),
-    /// The high watermark, as of now.
+    /// A checkpoint of the high watermark.
     HighWatermark(u64),
-    /// The log begins at an offset.
+    /// The log start offset advanced to this offset.
     Start(u64),
-    /// The log is compacted up to an offset.
+    /// The log was compacted.
     Compact {
-        /// The offset.
+        /// Offset up to which the log was compacted.
         until: u64,
         /// Time of the compaction.
         now: Time,
-        /// Time until which deletions stay that it met for the first time.
+        /// Expiry time for the tombstones that this compaction saw for the first time.
         horizon: Time,
     },
 }
 
-/// A replica as a broker boots it.
+/// A replica's state as recovered from the disk.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Restored {
     pub(super) log: Log,
@@ -40,10 +40,10 @@ pub(super) struct Restored {
 }
 
 impl Change {
-    /// Writes the record of a change to the replica of this partition.
+    /// Encodes this change as a disk record for `partition`.
     pub(super) fn write(&self, partition: u32, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // The controller's records begin with 0.
+        // Add 1, because a leading 0 marks the controller's records.
         writer.number(u64::from(partition) + 1);
         match self {
             Change::Truncate(end) => {
@@ -55,7 +55,7 @@ impl Change {
                 writer.number(*offset);
             }
             Change::Append(entry) => {
-                // Logs that keep all records have no times.
+                // Omit the timestamp in logs that never remove records.
                 writer.byte(if entry.at > Time::ZERO { 3 } else { 2 });
                 writer.number(entry.epoch);
                 if entry.at > Time::ZERO {
@@ -74,7 +74,8 @@ impl Change {
         }
     }
 
-    /// The partition and the change of a record; `None` if the bytes are something else. Entries have no offset yet.
+    /// Decodes a disk record into (partition, change), or returns `None` for any other record. A decoded entry has
+    /// offset 0 until it is appended.
     fn read(record: &[u8]) -> Option<(u32, Change)> {
         let mut reader = Reader(record);
         let partition = u32::try_from(reader.number()?.checked_sub(1)?).ok()?;
@@ -98,7 +99,7 @@ impl Change {
 }
 
 impl Restored {
-    /// Takes in a record, if `find` has the replica of its partition.
+    /// Replays one disk record on the replica that `find` returns for its partition, if any.
     pub(super) fn take<'r>(record: &[u8], find: impl FnOnce(u32) -> Option<&'r mut Restored>) {
         let Some((partition, change)) = Change::read(record) else { return };
         let Some(restored) = find(partition) else { return };
@@ -109,20 +110,20 @@ impl Restored {
             Change::Start(start) => _ = restored.log.begin_at(start),
             Change::Compact { until, now, horizon } => _ = compact(&mut restored.log, until, now, horizon),
         }
-        // Only committed records are removed.
+        // Retention removes only committed records, so the high watermark is at least the log start.
         let known = restored.high_watermark.max(restored.log.start());
         restored.high_watermark = known.min(restored.log.end());
     }
 }
 
-/// Size of a batch in a message.
+/// Returns the encoded size of a batch in bytes.
 pub(super) fn size(of: &Batch) -> u32 {
     let mut bytes = Count(0);
     batch(of, &mut Writer(&mut bytes));
     bytes.0 as u32
 }
 
-/// Kinds of batches, by their numbers.
+/// Batch kinds, indexed by their code on disk.
 const KINDS: [Kind; 4] = [Kind::Plain, Kind::Transactional, Kind::Commit, Kind::Abort];
 
 fn batch<S: Sink>(batch: &Batch, writer: &mut Writer<'_, S>) {

@@ -1,4 +1,4 @@
-//! Brokers, the controller and applications as people and programs see them, and whether all replicas hold the same.
+//! Text and JSON views of the partitioned log's nodes, and the check that all replicas have converged.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ fn name(peer: Option<Peer>) -> String {
     peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
 }
 
-/// `n0 n1 n2`
+/// Formats a list of nodes: `n0 n1 n2`.
 fn names(peers: &[Peer]) -> String {
     peers.iter().map(Peer::to_string).collect_vec().join(" ")
 }
@@ -41,7 +41,7 @@ fn role(replica: &Replica) -> String {
     }
 }
 
-/// All partitions as the controller sees them, line by line.
+/// Describes each partition's leader and in-sync replicas, one per line.
 fn partitions(metadata: &Metadata) -> String {
     let line = |(partition, number): (&Partition, u32)| {
         let Partition { leader, epoch, isr, .. } = partition;
@@ -50,12 +50,12 @@ fn partitions(metadata: &Metadata) -> String {
     metadata.partitions.iter().zip(0..).map(line).collect_vec().join("\n")
 }
 
-/// The partitions of a consumer, each with the offset of the next record.
+/// Iterates over a consumer's partitions, each with the offset of the next record.
 fn positions(consumer: &Consumer) -> impl Iterator<Item = (u32, u64)> {
     consumer.fetcher.positions()
 }
 
-/// All consumer groups as the coordinator sees them, line by line.
+/// Describes each consumer group's generation and assignment, one per line.
 fn groups(controller: &Controller) -> String {
     let names = controller.shared.settings.groups.iter().map(|terms| &terms.name);
     let line = |(group, name): (&Group, &String)| {
@@ -69,7 +69,7 @@ fn groups(controller: &Controller) -> String {
     controller.groups.iter().zip(names).map(line).collect()
 }
 
-/// A node in a few lines.
+/// Describes a node's state in a few lines of text.
 pub(super) fn text(node: &Member) -> String {
     match node {
         Member::Controller(controller) => partitions(controller.metadata()) + &groups(controller),
@@ -111,7 +111,7 @@ pub(super) fn text(node: &Member) -> String {
     }
 }
 
-/// The same for programs.
+/// Describes a node's state as JSON.
 pub(super) fn object(node: &Member) -> Json {
     match node {
         Member::Controller(controller) => {
@@ -170,7 +170,7 @@ fn of_metadata(metadata: &Metadata) -> Json {
     json!({ "partitions": metadata.partitions.iter().zip(0..).map(partition).collect_vec() })
 }
 
-/// What a node shows after each of its steps.
+/// Fills in the state snapshot that is recorded after each of a node's steps.
 pub(super) fn glance(node: &Member, glance: &mut Glance) {
     match node {
         Member::Controller(controller) => {
@@ -202,7 +202,7 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
     }
 }
 
-/// What a node that is down would boot from.
+/// Describes the disk contents from which a crashed node would recover.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let (mut latest, mut replicas) = (None, SortedMap::new());
     let is_sound = peek(disk, |record| match Metadata::read(record) {
@@ -231,7 +231,8 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
     Stored { text, json: json!({ "replicas": json }) }
 }
 
-/// Whether two logs are equal, from where on neither has removed records. Replicas mostly share the batches themselves.
+/// Returns whether two logs are equal, ignoring any prefix that either has removed or compacted. Replicas usually share
+/// batches, so it compares pointers first.
 fn are_equal<'l>(one: &'l Log, other: &'l Log) -> bool {
     let starts = [one.start(), one.compacted(), other.start(), other.compacted()];
     let whole = starts.into_iter().max().unwrap_or(0);
@@ -242,8 +243,8 @@ fn are_equal<'l>(one: &'l Log, other: &'l Log) -> bool {
     one.end() == other.end() && rest(one).zip(rest(other)).all(same)
 }
 
-/// Compares the replicas of each partition with each other. The objects are the partitions, each with the length of its
-/// log.
+/// Compares the replicas of each partition. The result treats each partition as an object whose value is its log end
+/// offset.
 pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
     let brokers: Vec<(Peer, &Broker)> = nodes
         .iter()

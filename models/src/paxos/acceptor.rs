@@ -1,4 +1,4 @@
-//! The acceptor: it promises numbers and accepts values (§2.2).
+//! The Paxos acceptor, which promises ballots and accepts values (§2.2).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -8,7 +8,7 @@ use super::message::{Ballot, Instance, Message, Record, Value, Vote};
 use super::server::{Ctx, Server};
 
 impl Server {
-    /// Phase 1b.
+    /// Phase 1b: promises `ballot` and replies with the accepted values, unless a higher ballot was promised.
     pub(super) fn on_prepare(&mut self, from: Peer, ballot: Ballot, first: Instance, ctx: &mut Ctx<'_>) {
         if ballot < self.promised {
             return ctx.send(from, Message::Refused { ballot: self.promised });
@@ -19,7 +19,7 @@ impl Server {
         self.send_durably(from, Message::Promise { ballot, first, votes }, ctx);
     }
 
-    /// Phase 2b.
+    /// Phase 2b: accepts the proposed values, unless a higher ballot was promised.
     pub(super) fn on_accept(
         &mut self,
         from: Peer,
@@ -54,7 +54,7 @@ impl Server {
         }
     }
 
-    /// Accepts a value.
+    /// Records an accepted value in memory and in the on-disk log.
     pub(super) fn vote(&mut self, instance: Instance, vote: Vote, ctx: &mut Ctx<'_>) {
         assert!(instance > self.chosen, "a chosen value never changes");
         self.votes.insert(instance, vote.clone());

@@ -1,4 +1,4 @@
-//! The safety requirement of §2.1, watched at every step: in each instance, only a single value is chosen.
+//! The safety requirement of §2.1, checked at every step: only a single value is chosen in each instance.
 
 use std::ops::ControlFlow;
 
@@ -9,7 +9,7 @@ use super::message::told;
 use super::server::Server;
 use crate::agreement::Agreement;
 
-/// What servers have learned so far.
+/// Checks that all servers learn the same value in each instance.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants(Agreement);
 

@@ -1,7 +1,7 @@
-//! The learner: it applies chosen commands in their order, and answers clients (§2.3, §3).
+//! The Paxos learner, which applies chosen commands in order and replies to clients (§2.3, §3).
 //!
-//! In each instance, a leader proposes one value under a number. So a server that has accepted a value under the leader's
-//! number needs to hear only that the instance is chosen.
+//! A leader proposes only one value per instance and ballot. A server that has accepted a value in the leader's ballot
+//! therefore only needs to hear that the instance is chosen.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::node::Reply;
@@ -10,11 +10,12 @@ use sim_core::peer::Peer;
 use super::message::{Ballot, Instance, Message, Value, Vote};
 use super::server::{Ctx, Server};
 
-/// Most values of a message.
+/// Maximum number of values per message.
 const BATCH: usize = 256;
 
 impl Server {
-    /// All instances up to this one are chosen. Answers whether this server knows their values.
+    /// Applies the instances up to `chosen` whose values this server accepted in `ballot`. Returns whether it has
+    /// reached `chosen`.
     pub(super) fn learn(&mut self, ballot: Ballot, chosen: Instance, ctx: &mut Ctx<'_>) -> bool {
         let before = self.chosen;
         while self.chosen < chosen
@@ -28,7 +29,7 @@ impl Server {
         self.chosen >= chosen
     }
 
-    /// The value of the next instance is chosen.
+    /// Applies `value` as the chosen value of the next instance, and replies to the waiting client, if any.
     pub(super) fn choose(&mut self, value: Value, ctx: &mut Ctx<'_>) {
         let instance = self.chosen + 1;
         if self.votes.get(&instance).is_none_or(|vote| vote.value != value) {
@@ -40,14 +41,14 @@ impl Server {
         let Some(asked) = asked else { return };
         let own = (asked.id.process, asked.id.serial);
         if value.is_none_or(|command| (command.process, command.serial) != own) {
-            // Another command took the place of this one, which was proposed nowhere else.
+            // Another command won this instance. The client's command was proposed nowhere else, so submit it again.
             self.ask(asked, ctx);
         } else if let Some(answer) = answer {
             ctx.reply(asked.id, Reply::Done(answer));
         }
     }
 
-    /// The leader is alive.
+    /// Handles the leader's heartbeat, and requests any chosen values that this server lacks.
     pub(super) fn on_heartbeat(&mut self, from: Peer, ballot: Ballot, chosen: Instance, ctx: &mut Ctx<'_>) {
         if ballot < self.seen {
             return ctx.send(from, Message::Refused { ballot: self.seen });
@@ -58,7 +59,7 @@ impl Server {
         }
     }
 
-    /// A server lacks chosen values.
+    /// Sends a lagging server a batch of chosen values, starting at `first`.
     pub(super) fn on_missing(&mut self, from: Peer, first: Instance, ctx: &mut Ctx<'_>) {
         if first <= self.chosen {
             let votes = self.votes.range(first..=self.chosen).take(BATCH);
@@ -67,7 +68,7 @@ impl Server {
         }
     }
 
-    /// Chosen values arrive.
+    /// Applies chosen values received from another server.
     pub(super) fn on_learn(&mut self, first: Instance, values: Vec<Value>, ctx: &mut Ctx<'_>) {
         for (instance, value) in (first..).zip(values) {
             if instance == self.chosen + 1 {

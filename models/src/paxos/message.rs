@@ -1,4 +1,4 @@
-//! Messages between servers, timers, and records on disk.
+//! Messages, timers and disk records of Multi-Paxos.
 
 use std::fmt::{self, Debug, Formatter};
 use std::sync::Arc;
@@ -9,106 +9,106 @@ use sim_core::lists::CollectVec as _;
 use crate::kit::Command;
 use crate::wal::bytes::{Reader, Writer};
 
-/// Number of a proposal. Each server has numbers of its own; 0 is lower than all of them.
+/// A proposal number. No two servers use the same ballot, and 0 is lower than all real ballots.
 pub type Ballot = u64;
 
-/// Number of an instance of consensus, from 1 up: a place in the log (§3).
+/// The number of a consensus instance, which is a log position starting at 1 (§3).
 pub type Instance = u64;
 
-/// A value that can be chosen: a command, or nothing where a new leader fills a gap (§3).
+/// A value that can be chosen: a command, or `None` for the no-op with which a new leader fills a gap (§3).
 pub type Value = Option<Arc<Command>>;
 
 /// The latest proposal that an acceptor has accepted in an instance.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Vote {
-    /// Number of the proposal.
+    /// Ballot of the accepted proposal.
     pub ballot: Ballot,
-    /// Its value.
+    /// The accepted value.
     pub value: Value,
 }
 
 /// Messages between servers.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// Phase 1a, for all instances from this one on.
+    /// Phase 1a, for all instances from `first` onward.
     Prepare {
-        /// Number of the proposal.
+        /// The proposer's ballot.
         ballot: Ballot,
-        /// The first instance.
+        /// The first instance that the request covers.
         first: Instance,
     },
-    /// Phase 1b: the acceptor will accept no lower number.
+    /// Phase 1b: the acceptor promises to accept no lower ballot.
     Promise {
-        /// Number in the message that this one answers.
+        /// Ballot of the `Prepare` to which this replies.
         ballot: Ballot,
-        /// The first instance in that message.
+        /// First instance of that `Prepare`.
         first: Instance,
-        /// What it has accepted from there on.
+        /// The proposals that the acceptor has accepted from `first` onward.
         votes: Vec<(Instance, Vote)>,
     },
-    /// Phase 2a, for some instances in a row.
+    /// Phase 2a, for consecutive instances.
     Accept {
-        /// Number of the proposal.
+        /// The proposer's ballot.
         ballot: Ballot,
-        /// The first instance.
+        /// Instance of the first value.
         first: Instance,
         /// A value for each instance.
         values: Vec<Value>,
-        /// All instances up to this one are chosen.
+        /// End of the prefix of instances that the leader knows to be chosen.
         chosen: Instance,
     },
     /// Phase 2b: the acceptor has accepted the values.
     Accepted {
-        /// Number of the proposal.
+        /// Ballot of the accepted proposal.
         ballot: Ballot,
-        /// The first instance.
+        /// The first accepted instance.
         first: Instance,
-        /// Number of instances.
+        /// Number of consecutive accepted instances.
         count: u64,
     },
-    /// The acceptor has promised a higher number (§2.2).
+    /// Rejects a request because the sender knows a higher ballot (§2.2).
     Refused {
-        /// That number.
+        /// The higher ballot.
         ballot: Ballot,
     },
-    /// All instances up to this one are chosen (§2.3).
+    /// Announces that all instances up to `chosen` are chosen (§2.3).
     Chosen {
-        /// Number of the leader's proposals.
+        /// The leader's ballot.
         ballot: Ballot,
-        /// The last instance.
+        /// The last instance of the chosen prefix.
         chosen: Instance,
     },
-    /// The same, repeated as a sign of life.
+    /// The leader's periodic heartbeat, which also announces the chosen prefix.
     Heartbeat {
-        /// Number of the leader's proposals.
+        /// The leader's ballot.
         ballot: Ballot,
-        /// The last instance.
+        /// The last instance of the chosen prefix.
         chosen: Instance,
     },
-    /// A server asks for chosen values.
+    /// A lagging server requests chosen values.
     Missing {
-        /// The first instance.
+        /// The first instance that the server lacks.
         first: Instance,
     },
-    /// Chosen values.
+    /// Reply to `Missing`: the chosen values of consecutive instances.
     Learn {
-        /// The first instance.
+        /// Instance of the first value.
         first: Instance,
         /// A value for each instance.
         values: Vec<Value>,
     },
-    /// The leader asks whether anybody has outbid it.
+    /// Before serving a read, the leader asks acceptors to confirm that they know no higher ballot.
     Confirm {
-        /// Number of its proposals.
+        /// The leader's ballot.
         ballot: Ballot,
-        /// Number of the read.
+        /// ID of the read.
         read: u64,
     },
-    /// Not as far as this acceptor knows.
+    /// Reply to `Confirm`: the acceptor knows no higher ballot.
     Confirmed {
-        /// Number of the leader's proposals.
+        /// The leader's ballot.
         ballot: Ballot,
-        /// Number of the read.
+        /// ID of the read.
         read: u64,
     },
 }
@@ -116,14 +116,14 @@ pub enum Message {
 /// Timers of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// It is time for a proposal with a higher number.
+    /// Time to start phase 1 with a higher ballot.
     Stand,
     /// The leader's next heartbeat is due.
     Heartbeat,
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// Names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] = &[
         "prepare",
         "promise",
@@ -138,7 +138,7 @@ impl Message {
         "confirmed",
     ];
 
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -156,7 +156,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value in this message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         let values: Vec<&Value> = match self {
             Message::Accept { values, .. } | Message::Learn { values, .. } => values.iter().collect_vec(),
@@ -166,7 +166,7 @@ impl Message {
         values.into_iter().flatten().for_each(|command| command.carries(tell));
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         let size = |value: &Value| if value.is_some() { 48 } else { 16 };
@@ -178,13 +178,13 @@ impl Message {
     }
 }
 
-/// A value in a word or two.
+/// Formats a value as its operation, or as `no-op`.
 pub(super) fn told(value: &Value) -> String {
     value.as_ref().map_or_else(|| "no-op".to_string(), |command| command.operation.to_string())
 }
 
 impl Debug for Message {
-    /// One line: `accept b3 from 7 [write x1 235], chosen up to 6`.
+    /// Formats the message on one line: `accept b3 from 7 [write x1 235], chosen up to 6`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let list = |values: &[Value]| values.iter().map(told).collect_vec().join(", ");
         match self {
@@ -213,12 +213,12 @@ impl Debug for Message {
     }
 }
 
-/// A record on disk.
+/// A record in the acceptor's on-disk log.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Record {
-    /// The acceptor promised a number.
+    /// The acceptor promised this ballot.
     Promise(Ballot),
-    /// It accepted a value in an instance, at a time when it knew all instances up to `chosen`.
+    /// The acceptor accepted a value in `instance`. At that time it knew the chosen values up to `chosen`.
     Vote { instance: Instance, vote: Vote, chosen: Instance },
 }
 

@@ -1,4 +1,5 @@
-//! The proposer: it stands for election with phase 1 for all instances at once, and leads with phase 2 for each command (§3).
+//! The Paxos proposer. It becomes leader by running phase 1 for all instances at once, then runs phase 2 for each
+//! command (§3).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -9,47 +10,47 @@ use super::message::{Ballot, Instance, Message, Timer, Value, Vote};
 use super::read::Reading;
 use super::server::{Ctx, Server};
 
-/// Most values that a leader repeats at a time.
+/// Maximum number of values that a leader retransmits at a time.
 const BATCH: usize = 256;
 
-/// What a server is as a proposer.
+/// A server's state as a proposer.
 #[derive(Debug)]
 pub(super) enum Role {
-    /// It proposes nothing.
+    /// Not proposing.
     Follower,
-    /// It is in phase 1.
+    /// Running phase 1.
     Candidate(Campaign),
-    /// Phase 1 is complete.
+    /// Phase 1 is complete, so the server may propose values.
     Leader(Leading),
 }
 
-/// What a candidate knows.
+/// A candidate's state during phase 1.
 #[derive(Debug)]
 pub(super) struct Campaign {
     ballot: Ballot,
     first: Instance,
     promised: SortedSet<Peer>,
-    /// For each instance, the accepted proposal with the highest number.
+    /// For each instance, the accepted proposal with the highest ballot reported so far.
     votes: SortedMap<Instance, Vote>,
 }
 
-/// What a leader knows.
+/// A leader's state during phase 2.
 #[derive(Debug)]
 pub(super) struct Leading {
     pub(super) ballot: Ballot,
     /// The next instance without a proposal.
     next: Instance,
-    /// The same at the latest heartbeat.
+    /// The value of `next` at the previous heartbeat. Proposals before it are due for retransmission.
     looked: Instance,
-    /// The last instance that may have been chosen under a lower number.
+    /// The last instance that may have been chosen in a lower ballot.
     pub(super) adopted: Instance,
-    /// What is not known to be chosen.
+    /// Proposals that are not yet known to be chosen.
     pub(super) proposals: SortedMap<Instance, Proposal>,
     pub(super) reads: Vec<Reading>,
     pub(super) latest_read: u64,
 }
 
-/// A proposal under way.
+/// A proposed value and the acceptors that have accepted it.
 #[derive(Debug)]
 pub(super) struct Proposal {
     value: Value,
@@ -57,7 +58,7 @@ pub(super) struct Proposal {
 }
 
 impl Role {
-    /// Number of its proposals.
+    /// Returns the ballot of a candidate or leader, or `None` for a follower.
     pub(super) fn ballot(&self) -> Option<Ballot> {
         match self {
             Role::Follower => None,
@@ -76,26 +77,26 @@ impl Role {
 }
 
 impl Server {
-    /// Whether clients wait for something that this server must propose.
+    /// Returns whether any client is waiting for a command that this server must propose or has proposed.
     pub(super) fn has_work(&self) -> bool {
         !self.queue.is_empty() || !self.asked.is_empty()
     }
 
-    /// Waits for a sign of life of the leader, if there is to be one.
+    /// Resets the election timer if the settings use a single leader.
     pub(super) fn await_leader(&self, ctx: &mut Ctx<'_>) {
         if self.shared.settings.proposers == Proposers::Leader {
             self.be_patient(ctx);
         }
     }
 
-    /// Stands for election after a random time.
+    /// Arms the election timer with a random timeout.
     fn be_patient(&self, ctx: &mut Ctx<'_>) {
         let patience = self.shared.settings.election_timeout.sample(ctx.rng());
         let patience = if ctx.unusual("early election") { patience.times(0.1) } else { patience };
         ctx.arm(Timer::Stand, patience);
     }
 
-    /// Another server proposes under this number.
+    /// Handles a message from a proposer with `ballot`: steps down if necessary and resets the election timer.
     pub(super) fn follow(&mut self, from: Peer, ballot: Ballot, ctx: &mut Ctx<'_>) {
         self.see(ballot, ctx);
         if from != self.me {
@@ -103,7 +104,7 @@ impl Server {
         }
     }
 
-    /// Gives up if somebody has a higher number (§2.2).
+    /// Records a ballot, and steps down if it is higher than this server's ballot (§2.2).
     pub(super) fn see(&mut self, ballot: Ballot, ctx: &mut Ctx<'_>) {
         self.seen = self.seen.max(ballot);
         if self.role.ballot().is_none_or(|own| own >= ballot) {
@@ -123,7 +124,7 @@ impl Server {
         }
     }
 
-    /// Phase 1a, for all instances that this server does not know.
+    /// Starts phase 1a with a new ballot, for all instances not known to be chosen.
     pub(super) fn stand(&mut self, ctx: &mut Ctx<'_>) {
         let count = u64::from(self.shared.count);
         let ballot = (self.seen / count + 1) * count + self.me.index() as u64;
@@ -137,7 +138,7 @@ impl Server {
         self.broadcast(Message::Prepare { ballot, first }, ctx);
     }
 
-    /// An acceptor has promised a number.
+    /// Handles an acceptor's promise, and becomes leader once a majority has promised.
     pub(super) fn on_promise(
         &mut self,
         from: Peer,
@@ -156,14 +157,14 @@ impl Server {
                 campaign.votes.insert(instance, vote);
             }
         }
-        // Its own promise must be on disk, or it could use the number again after a restart.
+        // Wait until this server's own promise is durable. Otherwise it could reuse the ballot after a restart.
         let (promised, is_sure) = (campaign.promised.len(), campaign.promised.contains(&self.me));
         if is_sure && self.is_majority(promised) {
             self.lead(ctx);
         }
     }
 
-    /// Phase 1 is complete. The leader proposes again what acceptors have accepted, and nothing in the gaps between.
+    /// Becomes leader after phase 1. Proposes the accepted values again, and fills the gaps with no-ops.
     fn lead(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Candidate(campaign) = std::mem::replace(&mut self.role, Role::Follower) else {
             unreachable!("only a candidate becomes leader")
@@ -193,7 +194,8 @@ impl Server {
         self.attend(ctx);
     }
 
-    /// Turns to the commands that wait: as the leader at once, otherwise after an election.
+    /// Handles queued client commands: a leader proposes them, and a follower starts an election unless it is backing
+    /// off.
     pub(super) fn attend(&mut self, ctx: &mut Ctx<'_>) {
         while let Role::Leader(leading) = &self.role
             && let Some(ask) = self.queue.pop_front()
@@ -212,7 +214,7 @@ impl Server {
         }
     }
 
-    /// Phase 2a, for the next instances.
+    /// Runs phase 2a for `values` in the next free instances.
     fn propose(&mut self, values: Vec<Value>, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &mut self.role else { unreachable!("only the leader proposes") };
         if values.is_empty() {
@@ -227,7 +229,7 @@ impl Server {
         self.broadcast(Message::Accept { ballot, first, values, chosen: self.chosen }, ctx);
     }
 
-    /// An acceptor has accepted values. What a majority has accepted is chosen.
+    /// Handles an acceptor's phase 2b reply, and applies in order the values that a majority has accepted.
     pub(super) fn on_accepted(
         &mut self,
         from: Peer,
@@ -265,7 +267,7 @@ impl Server {
         }
     }
 
-    /// The leader gives a sign of life, and repeats proposals that have waited since the last one.
+    /// Sends the leader's heartbeat, and retransmits proposals that have been pending since the previous heartbeat.
     pub(super) fn beat(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &mut self.role else { return };
         ctx.arm(Timer::Heartbeat, self.shared.settings.heartbeat);

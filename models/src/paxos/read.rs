@@ -1,4 +1,5 @@
-//! Reads beside the log: the leader answers from its own state once a majority has confirmed that nobody outbid it.
+//! `ReadIndex` reads, which bypass the log. The leader replies from its local state once a majority confirms that there
+//! is no higher ballot.
 
 use sim_core::node::Reply;
 use sim_core::peer::Peer;
@@ -8,7 +9,7 @@ use super::message::{Ballot, Instance, Message};
 use super::proposer::Role;
 use super::server::{Ask, Ctx, Server};
 
-/// A read under way.
+/// A read that waits for a majority to confirm the leader.
 #[derive(Debug)]
 pub(super) struct Reading {
     number: u64,
@@ -19,7 +20,7 @@ pub(super) struct Reading {
 }
 
 impl Server {
-    /// The leader begins a read.
+    /// Starts a read on the leader, and asks all acceptors to confirm its ballot.
     pub(super) fn read(&mut self, ask: Ask, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &mut self.role else { unreachable!("only the leader reads") };
         leading.latest_read += 1;
@@ -29,7 +30,7 @@ impl Server {
         self.broadcast(Message::Confirm { ballot, read: number }, ctx);
     }
 
-    /// The leader asks whether anybody has outbid it.
+    /// Replies to a leader's `Confirm`: confirms its ballot, or refuses if a higher ballot is known.
     pub(super) fn on_confirm(&mut self, from: Peer, ballot: Ballot, read: u64, ctx: &mut Ctx<'_>) {
         if ballot < self.seen {
             ctx.send(from, Message::Refused { ballot: self.seen });
@@ -40,7 +41,7 @@ impl Server {
         }
     }
 
-    /// An acceptor knows of no higher number.
+    /// Counts an acceptor's confirmation for a read.
     pub(super) fn on_confirmed(&mut self, from: Peer, ballot: Ballot, read: u64, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &mut self.role else { return };
         if ballot == leading.ballot
@@ -51,7 +52,7 @@ impl Server {
         }
     }
 
-    /// Answers the reads that are confirmed, if everything before them is applied.
+    /// Replies to each read that a majority has confirmed, once all earlier instances are applied.
     pub(super) fn answer_reads(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &mut self.role else { return };
         let (majority, chosen, machine) = (self.shared.count as usize / 2 + 1, self.chosen, &self.machine);
@@ -64,7 +65,7 @@ impl Server {
         });
     }
 
-    /// Asks again for confirmations, in case messages were lost.
+    /// Resends `Confirm` to the acceptors that have not replied.
     pub(super) fn repeat_reads(&self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &self.role else { return };
         for reading in &leading.reads {

@@ -1,7 +1,7 @@
-//! A server: its state in all three roles, and the clients' requests.
+//! A Paxos server: its state in all three roles, and its handling of client requests.
 //!
-//! The roles are methods in files of their own: `acceptor`, `proposer`, `learner`; `read` has the reads beside the log. A server
-//! sends messages to itself as well, and handles them at once.
+//! The roles are implemented in `acceptor`, `proposer` and `learner`, and `ReadIndex` reads in `read`. A server also
+//! sends messages to itself, and handles them without using the network.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,40 +18,40 @@ use super::proposer::Role;
 use crate::kit::{Command, KvStore};
 use crate::wal::Journal;
 
-/// What every server is booted with.
+/// Boot configuration shared by all servers.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
+    /// The model's settings from the scenario.
     pub settings: Paxos,
     /// Number of servers.
     pub count: u32,
 }
 
-/// A server.
+/// A node that acts as proposer, acceptor and learner.
 #[derive(Debug)]
 pub struct Server {
     pub(super) shared: Arc<Shared>,
     pub(super) me: Peer,
-    /// Its disk. Messages wait until what they promise is durable.
+    /// The on-disk log, with the messages that wait for their promise or vote to be durable.
     pub(super) journal: Journal<(Peer, Message)>,
-    /// As an acceptor: the highest number that it has promised, and what it has accepted.
+    /// Acceptor state: the highest promised ballot, and the accepted proposal of each instance.
     pub(super) promised: Ballot,
     pub(super) votes: SortedMap<Instance, Vote>,
-    /// As a learner: all instances up to this one are chosen, and applied to the machine.
+    /// Learner state: all instances up to this one are chosen and applied to the state machine.
     pub(super) chosen: Instance,
     pub(super) machine: KvStore,
-    /// As a proposer: the highest number that it has heard of.
+    /// Proposer state: the highest ballot seen in any message.
     pub(super) seen: Ballot,
     pub(super) role: Role,
-    /// Commands of its clients, by the instances in which it has proposed them.
+    /// Client commands that this server has proposed, by instance.
     pub(super) asked: SortedMap<Instance, Ask>,
-    /// Commands of its clients that it has not proposed.
+    /// Client commands that are not proposed yet.
     pub(super) queue: VecDeque<Ask>,
-    /// Another server has outbid it, and it keeps still for a while.
+    /// Whether this server is backing off after a higher ballot preempted it.
     pub(super) backs_off: bool,
 }
 
-/// A client's command.
+/// A client's command, with the request to reply to.
 #[derive(Clone, Debug)]
 pub(super) struct Ask {
     pub(super) id: RequestId,
@@ -172,30 +172,31 @@ impl Node for Server {
 }
 
 impl Server {
-    /// All other servers.
+    /// Iterates over all other servers.
     pub(super) fn others(&self) -> impl Iterator<Item = Peer> + use<> {
         let me = self.me;
         (0..self.shared.count).map(Peer::node).filter(move |peer| *peer != me)
     }
 
-    /// Whether these are enough servers to choose a value.
+    /// Returns whether `servers` servers form a majority.
     pub(super) fn is_majority(&self, servers: usize) -> bool {
         2 * servers > self.shared.count as usize
     }
 
-    /// The server with the highest number, unless it is this one.
+    /// Returns the presumed leader, which is the owner of the highest ballot seen. Returns `None` if there is none or
+    /// it is this server.
     pub(super) fn leader(&self) -> Option<Peer> {
         let owner = Peer::node((self.seen % u64::from(self.shared.count)) as u32);
         (self.seen > 0 && owner != self.me).then_some(owner)
     }
 
-    /// Sends a message to every server, this one included.
+    /// Sends a message to every server, including this one.
     pub(super) fn broadcast(&mut self, message: Message, ctx: &mut Ctx<'_>) {
         self.others().for_each(|peer| ctx.send(peer, message.clone()));
         self.on_message(self.me, message, ctx);
     }
 
-    /// Sends a message once everything so far is durable.
+    /// Sends a message once all log writes so far are durable.
     pub(super) fn send_durably(&mut self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         self.journal.wait((to, message), ctx);
         self.release(ctx);
@@ -211,7 +212,7 @@ impl Server {
         }
     }
 
-    /// Takes in a client's command, or sends the client to the leader.
+    /// Queues a client's command if this server may propose it, or redirects the client to the leader.
     pub(super) fn ask(&mut self, ask: Ask, ctx: &mut Ctx<'_>) {
         if matches!(self.role, Role::Leader(_)) || self.shared.settings.proposers == Proposers::Any {
             self.queue.push_back(ask);

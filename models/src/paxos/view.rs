@@ -1,4 +1,4 @@
-//! Servers as people and programs see them.
+//! Text and JSON views of a Paxos server.
 
 use std::fmt::Write as _;
 
@@ -16,10 +16,10 @@ use super::server::Server;
 use crate::model::{Held, Stored};
 use crate::wal::peek;
 
-/// Number of the last instances that a view shows.
+/// Number of most recent instances that a view shows.
 const SHOWN: usize = 6;
 
-/// The last accepted proposals, oldest first: instance, number, value, and whether it is chosen.
+/// Describes the most recently accepted proposals, oldest first: instance, ballot, value, and whether it is chosen.
 fn latest(server: &Server) -> impl Iterator<Item = (u64, String, bool)> {
     let skipped = server.votes.len().saturating_sub(SHOWN);
     server.votes.iter().skip(skipped).map(|(instance, vote)| {
@@ -27,7 +27,7 @@ fn latest(server: &Server) -> impl Iterator<Item = (u64, String, bool)> {
     })
 }
 
-/// A server in a few lines.
+/// Describes a server's state in a few lines of text.
 pub(super) fn text(server: &Server) -> String {
     let Server { role, seen, promised, chosen, .. } = server;
     let mut text = format!("  {}, ", role.name());
@@ -44,7 +44,7 @@ pub(super) fn text(server: &Server) -> String {
     text
 }
 
-/// The same for programs.
+/// Describes a server's state as JSON.
 pub(super) fn object(server: &Server) -> Json {
     let votes = server.votes.iter().map(
         |(instance, vote)| json!({ "instance": instance, "ballot": vote.ballot, "value": told(&vote.value) }),
@@ -58,7 +58,7 @@ pub(super) fn object(server: &Server) -> Json {
     })
 }
 
-/// What a server shows after each of its steps.
+/// Fills in the state snapshot that is recorded after each of a server's steps.
 pub(super) fn glance(server: &Server, glance: &mut Glance) {
     glance.put("role", server.role.name());
     glance.headline("promised", server.promised);
@@ -73,7 +73,7 @@ pub(super) fn glance(server: &Server, glance: &mut Glance) {
     }
 }
 
-/// What a server that is down would boot from.
+/// Describes the disk contents from which a crashed server would recover.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let (mut promised, mut last, mut chosen) = (0, 0, 0);
     let is_sound = peek(disk, |record| match Record::read(record) {
@@ -89,7 +89,7 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
     Stored { text, json: json!({ "promised": promised, "accepted": last, "chosen": chosen }) }
 }
 
-/// The objects of the latest leader, if it has no proposals under way.
+/// Returns the objects stored at the current leader, or `None` if there is no such leader or it has pending proposals.
 pub(super) fn held<'n>(servers: impl Iterator<Item = (Peer, &'n Server)>) -> Option<Held> {
     let servers: Vec<&Server> = servers.map(|(_, server)| server).collect_vec();
     let latest = servers.iter().max_by_key(|server| server.role.ballot())?;

@@ -1,4 +1,5 @@
-//! Normal operation: requests get sequence numbers in three phases, and replicas execute them in this order (§4.2).
+//! PBFT's normal operation: three phases assign each request a sequence number, and replicas execute requests in that
+//! order (§4.2).
 
 use std::sync::Arc;
 
@@ -11,39 +12,39 @@ use super::record::Record;
 use super::replica::{Ctx, Replica, Waiting};
 use crate::kit::Command;
 
-/// Votes for proposals of one phase: for each replica, view and digest of the latest.
+/// The votes of one phase: each replica's latest (view, digest).
 pub(super) type Votes = SortedMap<Peer, (View, u64)>;
 
-/// What a replica knows of a sequence number.
+/// A replica's state for one sequence number.
 #[derive(Debug, Default)]
 pub(super) struct Slot {
-    /// A proposal that overtook the beginning of its view.
+    /// A pre-prepare that arrived before its view started at this replica.
     pub(super) early: Option<Proposal>,
-    /// The latest proposal that it has accepted.
+    /// The latest proposal that this replica has accepted.
     pub(super) accepted: Option<Proposal>,
     pub(super) prepares: Votes,
     pub(super) commits: Votes,
-    /// The latest proposal that it has prepared: 2f backups have accepted it.
+    /// The latest proposal that this replica has prepared, which means that 2f backups accepted it.
     pub(super) prepared: Option<Proposal>,
-    /// The value that 2f + 1 replicas have prepared.
+    /// The committed value, which 2f + 1 replicas have prepared.
     pub(super) decided: Option<Value>,
 }
 
 impl Slot {
-    /// The proposal of a view, if the replica has accepted it.
+    /// Returns the proposal that this replica accepted in `view`, if any.
     pub(super) fn accepted_in(&self, view: View) -> Option<&Proposal> {
         self.accepted.as_ref().filter(|proposal| proposal.view == view)
     }
 
-    /// The same, if it has prepared it.
+    /// Returns the proposal that this replica prepared in `view`, if any.
     pub(super) fn prepared_in(&self, view: View) -> Option<&Proposal> {
         self.prepared.as_ref().filter(|proposal| proposal.view == view)
     }
 }
 
 impl Replica {
-    /// A request arrives from its client, perhaps not for the first time, or from a backup. The backup has not executed it, so the
-    /// primary gives it a number even if it has one.
+    /// Handles a request from its client (possibly a retry) or relayed by a backup. A backup relays only requests that
+    /// it has not executed, so the primary orders a relayed request even if it has already executed it.
     pub(super) fn on_submit(&mut self, from: Peer, request: Arc<Request>, ctx: &mut Ctx<'_>) {
         let Command { process, serial, .. } = request.command;
         let known =
@@ -62,7 +63,7 @@ impl Replica {
         }
     }
 
-    /// Waits for the execution of a request, which has got a number in a view.
+    /// Adds a request to the waiting list. `view` is the view in which the request received a sequence number, if any.
     fn await_execution(&mut self, request: &Arc<Request>, view: Option<View>, ctx: &mut Ctx<'_>) {
         let is_same = |own: &&mut Waiting| {
             let (own, other) = (&own.request.command, &request.command);
@@ -78,7 +79,7 @@ impl Replica {
         }
     }
 
-    /// Suspects the primary if it takes too long over the oldest request.
+    /// Restarts the view-change timer for the oldest waiting request, or stops the timer if no request waits.
     pub(super) fn watch(&self, ctx: &mut Ctx<'_>) {
         if self.is_changing {
             return;
@@ -90,7 +91,7 @@ impl Replica {
         }
     }
 
-    /// As the primary, assigns numbers to the requests that have none in this view (phase 1).
+    /// At the primary, assigns sequence numbers to the requests that have none in this view (pre-prepare).
     pub(super) fn propose(&mut self, ctx: &mut Ctx<'_>) {
         let view = self.view;
         while self.is_primary() {
@@ -105,7 +106,7 @@ impl Replica {
         }
     }
 
-    /// Accepts a proposal of its view.
+    /// Accepts and logs a proposal in the current view, and returns its digest.
     pub(super) fn accept(&mut self, sequence: Sequence, value: Value, ctx: &mut Ctx<'_>) -> u64 {
         assert!(sequence > self.checkpoints.stable, "proposals lie above the low water mark");
         if let Some(request) = value.as_ref().filter(|_| sequence > self.executed) {
@@ -118,7 +119,7 @@ impl Replica {
         digest
     }
 
-    /// The primary has assigned a number (phase 2).
+    /// Handles the primary's pre-prepare: accepts the proposal and multicasts a prepare.
     pub(super) fn on_pre_prepare(
         &mut self,
         from: Peer,
@@ -143,7 +144,7 @@ impl Replica {
         self.confirm(from, view, sequence, digest, ctx);
     }
 
-    /// A replica votes for a proposal. Votes can overtake the proposal, and the beginning of its view.
+    /// Records a prepare or commit vote. A vote may arrive before its proposal or the start of its view.
     pub(super) fn on_vote(
         &mut self,
         from: Peer,
@@ -162,8 +163,7 @@ impl Replica {
         }
     }
 
-    /// Whether a proposal is prepared (2f backups have accepted it), and whether it is committed (2f + 1 replicas have prepared
-    /// it).
+    /// Advances a proposal to prepared (2f backups have accepted it) or committed (2f + 1 replicas have prepared it).
     fn count(&mut self, sequence: Sequence, ctx: &mut Ctx<'_>) {
         let (view, faulty, primary) = (self.view, self.faulty(), self.shared.primary(self.view));
         let Some(slot) = self.slots.get_mut(&sequence).filter(|_| !self.is_changing) else { return };
@@ -182,7 +182,7 @@ impl Replica {
         }
     }
 
-    /// Executes what is next in the order.
+    /// Executes committed requests in sequence order, up to the first gap.
     pub(super) fn execute(&mut self, ctx: &mut Ctx<'_>) {
         let next = |own: &Replica| own.slots.get(&(own.executed + 1)).and_then(|slot| slot.decided.clone());
         while let Some(value) = next(self) {

@@ -1,4 +1,4 @@
-//! Checkpoints: replicas compare their states now and then, and forget the messages before (§4.3).
+//! Checkpoints: replicas periodically compare their states, and discard the messages before a stable checkpoint (§4.3).
 
 use std::sync::Arc;
 
@@ -11,12 +11,12 @@ use super::record::Record;
 use super::replica::{Ctx, Replica};
 use crate::kit::KvStore;
 
-/// What a replica knows of checkpoints.
+/// A replica's checkpoints, and the checkpoint votes that it has received.
 #[derive(Debug, Default)]
 pub(super) struct Checkpoints {
-    /// Number of the last stable one: 2f + 1 replicas have the same state.
+    /// Sequence number of the last stable checkpoint, on whose state 2f + 1 replicas agree.
     pub(super) stable: Sequence,
-    /// Its own states, from the last stable one on.
+    /// This replica's serialised states, from the last stable checkpoint onward.
     pub(super) states: SortedMap<Sequence, Arc<Vec<u8>>>,
     /// The latest checkpoint of each replica, with the digest of its state.
     votes: SortedMap<Peer, (Sequence, u64)>,
@@ -29,12 +29,12 @@ impl Checkpoints {
         self.states.insert(sequence, Arc::new(state));
     }
 
-    /// Number of its own last one.
+    /// Returns the sequence number of this replica's latest checkpoint.
     pub(super) fn latest(&self) -> Sequence {
         self.states.last_key_value().map_or(0, |(latest, _)| *latest)
     }
 
-    /// The message about a checkpoint of its own.
+    /// Returns the `Checkpoint` message for `sequence`, if this replica has that checkpoint.
     pub(super) fn message(&self, sequence: Sequence) -> Option<Message> {
         let state = self.states.get(&sequence)?;
         Some(Message::Checkpoint { sequence, digest: content(&**state) })
@@ -42,22 +42,22 @@ impl Checkpoints {
 }
 
 impl Replica {
-    /// Whether a number is at most so many checkpoints ahead of the last stable one: between the paper's water marks. The
-    /// primary assigns numbers up to 2 checkpoints ahead. Others may hear of a stable checkpoint later than the primary, so they
-    /// accept numbers up to 4 ahead.
+    /// Returns whether `sequence` is between the paper's water marks: at most `checkpoints` checkpoint intervals after
+    /// the last stable checkpoint. The primary assigns numbers up to 2 intervals ahead. Backups accept up to 4, because
+    /// they may learn of a stable checkpoint later.
     pub(super) fn is_in_window(&self, sequence: Sequence, checkpoints: u64) -> bool {
         let most = self.shared.settings.checkpoint.saturating_mul(checkpoints);
         (1..=most).contains(&sequence.saturating_sub(self.checkpoints.stable))
     }
 
-    /// Tells the others if it has just taken a checkpoint.
+    /// Multicasts this replica's checkpoint at `sequence`, if it has one.
     pub(super) fn announce_checkpoint(&mut self, sequence: Sequence, ctx: &mut Ctx<'_>) {
         if let Some(message) = self.checkpoints.message(sequence) {
             self.multicast(message, ctx);
         }
     }
 
-    /// A replica has taken a checkpoint.
+    /// Records a replica's checkpoint vote. The checkpoint becomes stable with 2f + 1 matching votes.
     pub(super) fn on_checkpoint(&mut self, from: Peer, sequence: Sequence, digest: u64, ctx: &mut Ctx<'_>) {
         self.heard = self.heard.max(sequence);
         let votes = &mut self.checkpoints.votes;
@@ -71,7 +71,7 @@ impl Replica {
         }
     }
 
-    /// 2f + 1 replicas have the same state after this number.
+    /// Marks the checkpoint at `sequence` as stable, discards old state, and lets the primary propose more.
     pub(super) fn stabilise(&mut self, sequence: Sequence, ctx: &mut Ctx<'_>) {
         if sequence > self.checkpoints.stable {
             self.keep(&Record::Stable { sequence }, ctx);
@@ -80,27 +80,27 @@ impl Replica {
         }
     }
 
-    /// Forgets what came before a stable checkpoint, except for the values since the one before. A replica that is a little
-    /// late can still learn these one by one.
+    /// Advances the stable checkpoint and discards older state. Retains the values since the previous stable
+    /// checkpoint, so a slightly lagging replica can catch up without a state transfer.
     pub(super) fn forget(&mut self, sequence: Sequence) {
         let before = std::mem::replace(&mut self.checkpoints.stable, sequence);
         self.slots = self.slots.split_off(&(before + 1));
         self.checkpoints.states = self.checkpoints.states.split_off(&sequence);
     }
 
-    /// The state at a stable checkpoint arrives.
+    /// Handles a state transfer: installs the state of a stable checkpoint if it is ahead of this replica.
     pub(super) fn on_state(&mut self, sequence: Sequence, state: Arc<Vec<u8>>, ctx: &mut Ctx<'_>) {
         if sequence > self.executed && self.load(sequence, state.clone()) {
             ctx.mark("state copied");
             self.keep(&Record::State { sequence, state }, ctx);
-            // The state may have what it waited for. Clients ask again for the rest.
+            // The new state may already include the waiting requests. Clients will resend the others.
             self.waiting.clear();
             self.watch(ctx);
             self.execute(ctx);
         }
     }
 
-    /// Takes over the state at a stable checkpoint. Returns false if the bytes are no state.
+    /// Installs the state of a stable checkpoint. Returns false if the bytes cannot be decoded.
     pub(super) fn load(&mut self, sequence: Sequence, state: Arc<Vec<u8>>) -> bool {
         let Some(machine) = KvStore::load(true, &state) else { return false };
         (self.machine, self.executed) = (machine, sequence);

@@ -4,69 +4,69 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 
-/// Replicas of a key-value store that agree although some of them lie. The first 3f + 1 nodes are the replicas. Each further node
-/// is the library of a client, which compares the replicas' answers. § refers to Castro and Liskov, "Practical Byzantine Fault
-/// Tolerance" (1999).
+/// A replicated key-value store that tolerates Byzantine replicas. The first 3f + 1 nodes are the replicas. Each
+/// further node is a client library, which compares the replicas' replies. § refers to Castro and Liskov, "Practical
+/// Byzantine Fault Tolerance" (1999).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Pbft {
-    /// Number of liars that the replicas withstand, the paper's f. Default: 1, so nodes 0 to 3 are replicas.
+    /// Number of Byzantine replicas tolerated (f in the paper). Default: 1, so nodes 0 to 3 are replicas.
     #[describe(size)]
     #[serde(alias = "f")]
     #[describe(prefer_alias)]
     pub faulty: u32,
-    /// Replicas that lie: `[(replica: 0, lie: Silence)]`. There can be more than `faulty`. No replica can forge the messages of
-    /// another, because all messages are signed. Default: none.
+    /// Byzantine replicas: `[(replica: 0, behavior: Silence)]`. There can be more than `f`. No replica can forge
+    /// another's messages, because all messages are signed. Default: none.
     #[serde(alias = "byzantine")]
     #[describe(prefer_alias)]
     pub liars: Vec<Liar>,
-    /// Time without an answer after which a client sends its request to all replicas. Replicas that do not proceed ask each
-    /// other for messages at this interval. Default: 100 ms.
+    /// Time without a reply after which a client sends its request to all replicas. Stalled replicas also request
+    /// missing messages at this interval. Default: 100 ms.
     #[serde(alias = "client_timeout")]
     #[describe(prefer_alias)]
     pub resend: Span,
     /// Time for which a replica waits for the execution of a request before it suspects the primary. Each view change without
     /// progress doubles it, up to eight times this value. Default: 200 ms.
     pub timeout: Span,
-    /// Number of requests between two checkpoints. The replicas agree on twice as many at a time. Default: 128, and 8 at least.
+    /// Number of requests between two checkpoints, at least 8. Up to twice as many requests can be in progress.
+    /// Default: 128.
     #[serde(alias = "checkpoint_period")]
     #[describe(prefer_alias)]
     pub checkpoint: u64,
 }
 
-/// A replica that lies.
+/// A Byzantine replica and its behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Liar {
     /// Index of the replica.
     pub replica: u32,
-    /// Its kind of lie.
+    /// The way in which the replica misbehaves.
     #[serde(alias = "behavior")]
     #[describe(prefer_alias)]
     pub lie: Lie,
 }
 
-/// A kind of lie. Apart from it, a liar follows the protocol.
+/// A Byzantine behaviour. In all other respects, the replica follows the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Lie {
     /// Sends nothing.
     Silence,
-    /// Answers clients as if nobody had ever written anything.
+    /// Replies to clients as if the store were empty.
     WrongAnswers,
-    /// As the primary, gives one sequence number to two requests: a new one, and to replicas with odd indices an old one.
-    /// Confirms to each replica whatever that replica has.
+    /// As the primary, assigns one sequence number to two requests: odd-numbered replicas receive an old request, the
+    /// others the new one. Votes for whichever request each replica has.
     Equivocation,
 }
 
 impl Default for Pbft {
-    /// The defaults that the fields document.
     fn default() -> Pbft {
         Pbft { faulty: 1, liars: Vec::new(), resend: Span::ms(100), timeout: Span::ms(200), checkpoint: 128 }
     }
 }
 
-/// Minimum of both times, which bounds the number of messages.
+/// Lower bound for `resend` and `timeout`, which bounds the number of messages.
 const SHORTEST: Span = Span::ms(1);
 /// Maximum of `faulty`. A request takes more than 18 f² messages.
 const FAULTY_MAX: u32 = 33;
@@ -74,16 +74,16 @@ const FAULTY_MAX: u32 = 33;
 const CHECKPOINT_MIN: u64 = 8;
 
 impl Pbft {
-    /// Number of replicas, the paper's |R|.
+    /// Returns the number of replicas, 3f + 1 (|R| in the paper).
     #[must_use]
     pub fn replicas(&self) -> u32 {
         self.faulty.saturating_mul(3).saturating_add(1)
     }
 
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, why: String| Err((field.to_string(), why));
         if !(1..=FAULTY_MAX).contains(&self.faulty) {
@@ -104,7 +104,7 @@ impl Pbft {
                 return fail(&field, format!("a replica, 0 to {}, found {}", replicas - 1, liar.replica));
             }
             if self.liars[..i].iter().any(|other| other.replica == liar.replica) {
-                return fail(&field, format!("one lie for each replica; {} has two", liar.replica));
+                return fail(&field, format!("replica {} is listed twice; give each replica one lie", liar.replica));
             }
         }
         for (field, length) in [("resend", self.resend), ("timeout", self.timeout)] {

@@ -1,4 +1,5 @@
-//! The safety property of §4.2, watched at every step: honest replicas execute the same request under each sequence number.
+//! The safety property of §4.2, checked at every step: honest replicas execute the same request for each sequence
+//! number.
 
 use std::ops::ControlFlow;
 
@@ -9,7 +10,7 @@ use super::Member;
 use super::message::told;
 use crate::agreement::Agreement;
 
-/// What honest replicas have executed so far.
+/// Checks that honest replicas execute the same requests in the same order.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants(Agreement);
 

@@ -1,4 +1,5 @@
-//! What liars do: they change or drop messages of their own. They cannot forge those of others, because all are signed (§2).
+//! Byzantine replicas, which alter or drop the messages that they send. They cannot forge other replicas' messages,
+//! because all messages are signed (§2).
 
 use sim_core::history::Answer;
 use sim_core::peer::Peer;
@@ -9,7 +10,7 @@ use super::replica::{Ctx, Replica};
 use crate::kit::{Command, KvStore};
 
 impl Replica {
-    /// Sends a message, or the lie that stands for it.
+    /// Sends a message. A Byzantine replica may alter or drop it.
     pub(super) fn send(&self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         let message = match self.shared.lie(self.me) {
             None | Some(Lie::WrongAnswers) => Some(message),
@@ -21,7 +22,8 @@ impl Replica {
         }
     }
 
-    /// An equivocator tells its allies the truth. Other replicas get its votes from [`Replica::confirm`] alone.
+    /// Returns the message that an equivocating replica sends instead, if any. Other Byzantine replicas receive the
+    /// original. Honest replicas receive its votes only through [`Replica::confirm`].
     fn equivocate(&self, to: Peer, message: Message) -> Option<Message> {
         match message {
             message if self.shared.lie(to).is_some() => Some(message),
@@ -35,7 +37,7 @@ impl Replica {
         }
     }
 
-    /// An equivocator votes for whatever another replica has accepted.
+    /// If this replica equivocates, sends an honest replica prepare and commit votes for the digest that it sent.
     pub(super) fn confirm(&self, to: Peer, view: View, sequence: Sequence, digest: u64, ctx: &mut Ctx<'_>) {
         if self.shared.lie(self.me) == Some(Lie::Equivocation) && self.shared.lie(to).is_none() {
             ctx.send(to, Message::Prepare { view, sequence, digest });
@@ -43,7 +45,7 @@ impl Replica {
         }
     }
 
-    /// The answer of a store that is empty, if this is the replica's lie.
+    /// Returns the result that an empty store would give, if this replica's behaviour is `WrongAnswers`.
     pub(super) fn wrong_answer(&self, command: &Command) -> Option<Answer> {
         let lies = self.shared.lie(self.me) == Some(Lie::WrongAnswers);
         if lies { KvStore::default().apply(command, true) } else { None }

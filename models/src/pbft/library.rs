@@ -1,7 +1,7 @@
-//! The library of a client: it sends requests to the replicas, and believes an answer that f + 1 of them give (§4.1).
+//! The PBFT client library, which sends requests to the replicas and accepts a result once f + 1 of them agree (§4.1).
 //!
-//! In the paper, this is the client itself. Squall's clients take the first answer that they get, so a node on the client's machine
-//! compares the answers.
+//! In the paper, the client does this itself. Squall's clients accept the first reply, so a separate node on the
+//! client's machine compares the replies.
 
 use std::sync::Arc;
 
@@ -15,22 +15,22 @@ use super::message::{Message, Request, Timer, View};
 use super::replica::Shared;
 use crate::kit::{Command, KvStore};
 
-/// The library of a client.
+/// A node that submits requests for clients and waits for f + 1 matching replies.
 #[derive(Debug)]
 pub struct Library {
     shared: Arc<Shared>,
-    /// The latest view that it knows.
+    /// The latest known view.
     pub(super) view: View,
-    /// For each process, the latest operation without an answer.
+    /// The pending operation of each client process.
     pub(super) calls: SortedMap<u32, Call>,
 }
 
-/// An operation without an answer.
+/// An operation that awaits f + 1 matching replies.
 #[derive(Debug)]
 pub(super) struct Call {
     id: RequestId,
     request: Arc<Request>,
-    /// The latest answer of each replica, and its view.
+    /// Each replica's latest reply, with its view.
     answers: SortedMap<Peer, (View, Answer)>,
 }
 
@@ -55,7 +55,7 @@ impl Node for Library {
         if let Some(call) = self.calls.get_mut(&id.process)
             && call.id.serial == id.serial
         {
-            // The request is under way already.
+            // A retry of the request in progress: reply to the newest attempt.
             call.id = id;
             return;
         }
@@ -81,7 +81,7 @@ impl Node for Library {
         call.answers.insert(from, (view, answer.clone()));
         let equal = call.answers.values().filter(|(_, other)| *other == answer);
         if equal.clone().count() > self.shared.settings.faulty as usize {
-            // One of them at least tells the truth.
+            // At least one of these f + 1 replicas is honest.
             self.view = equal.map(|(view, _)| *view).max().unwrap_or(view);
             ctx.reply(call.id, Reply::Done(answer));
             ctx.disarm(Timer::Unanswered(process));

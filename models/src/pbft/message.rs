@@ -1,4 +1,4 @@
-//! Messages between replicas and clients' libraries, and timers. All messages are signed; signatures take no bytes.
+//! Messages and timers of PBFT. All messages count as signed, but signatures add no bytes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,22 +11,23 @@ use sim_core::peer::Peer;
 
 use crate::kit::Command;
 
-/// A period with one primary (§4).
+/// A view number. Each view has one primary (§4).
 pub type View = u64;
 
-/// A place in the order of requests, from 1 up.
+/// A request's position in the execution order, starting at 1.
 pub type Sequence = u64;
 
 /// A client's request.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Request {
-    /// The library that signed it and awaits the answers.
+    /// The client library that signed the request and receives the replies.
     pub client: Peer,
-    /// The command.
+    /// The operation to execute, with its client process and serial number.
     pub command: Command,
 }
 
-/// What a sequence number can stand for: a request, or nothing where a new primary fills a gap (§4.4).
+/// The content of a sequence number: a request, or `None` for the null request with which a new primary fills a gap
+/// (§4.4).
 pub type Value = Option<Arc<Request>>;
 
 /// A primary's assignment of a value to a sequence number.
@@ -34,119 +35,120 @@ pub type Value = Option<Arc<Request>>;
 pub struct Proposal {
     /// View of the primary.
     pub view: View,
-    /// The value.
+    /// The proposed request.
     pub value: Value,
-    /// Its digest.
+    /// Digest of `value`.
     pub digest: u64,
 }
 
 impl Proposal {
-    /// A proposal in this view.
+    /// Creates a proposal and computes its digest.
     #[must_use]
     pub fn new(view: View, value: Value) -> Proposal {
         Proposal { view, digest: content(&value), value }
     }
 }
 
-/// A replica's vote for a view, and what it brings along (§4.4).
+/// A replica's vote to move to a new view, with its checkpoint and prepared proposals (§4.4).
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct ViewChange {
-    /// The next view.
+    /// The view to move to.
     pub view: View,
     /// Sender of the vote.
     pub replica: Peer,
-    /// Its last stable checkpoint.
+    /// Sequence number of the sender's last stable checkpoint.
     pub stable: Sequence,
-    /// The latest proposal that it has prepared for each later sequence number. Prepare messages of 2f backups prove it.
+    /// The sender's latest prepared proposal for each sequence number after `stable`. The prepare messages of 2f
+    /// backups serve as its proof.
     pub prepared: Vec<(Sequence, Proposal)>,
 }
 
-/// The beginning of a view (§4.4).
+/// The new primary's announcement that a view has started (§4.4).
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct NewView {
-    /// The view.
+    /// The new view.
     pub view: View,
-    /// Votes of 2f + 1 replicas. The values that the new primary proposes again follow from them.
+    /// The view-change votes of 2f + 1 replicas. They determine the values that the new primary proposes again.
     pub changes: Vec<Arc<ViewChange>>,
 }
 
 /// Messages of PBFT.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// A client's library sends a request, or a backup relays it to the primary.
+    /// A client library sends a request, or a backup relays it to the primary.
     Submit(Arc<Request>),
     /// Phase 1: the primary assigns a sequence number.
     PrePrepare {
         /// View of the primary.
         view: View,
-        /// The number.
+        /// The assigned sequence number.
         sequence: Sequence,
-        /// The value that gets it.
+        /// The request that receives this sequence number.
         value: Value,
     },
     /// Phase 2: a backup has accepted the assignment.
     Prepare {
         /// View of the primary.
         view: View,
-        /// The number.
+        /// Sequence number of the proposal.
         sequence: Sequence,
         /// Digest of the value.
         digest: u64,
     },
-    /// Phase 3: 2f backups have accepted it.
+    /// Phase 3: the sender has seen 2f backups accept the proposal.
     Commit {
         /// View of the primary.
         view: View,
-        /// The number.
+        /// Sequence number of the proposal.
         sequence: Sequence,
         /// Digest of the value.
         digest: u64,
     },
-    /// A replica's answer to a request.
+    /// A replica's reply to a client's request.
     Result {
         /// View of the replica.
         view: View,
         /// The client's logical process.
         process: u32,
-        /// Number of the operation within it.
+        /// Serial number of the operation within `process`.
         serial: u32,
-        /// The answer.
+        /// The result of the operation.
         answer: Answer,
     },
-    /// The state of a replica after it has executed a request (§4.3).
+    /// Announces the digest of a replica's state at a checkpoint (§4.3).
     Checkpoint {
-        /// Number of the request.
+        /// Sequence number of the last request in the checkpoint.
         sequence: Sequence,
         /// Digest of the state.
         digest: u64,
     },
     /// A replica votes for the next view.
     ViewChange(Arc<ViewChange>),
-    /// The next view begins.
+    /// The new primary starts the next view.
     NewView(Arc<NewView>),
-    /// A replica does not proceed, and asks for what it lacks.
+    /// A stalled replica reports its progress, so that others resend what it lacks.
     Status {
-        /// Its view.
+        /// The sender's view.
         view: View,
-        /// It awaits the beginning of that view.
+        /// Whether the sender is still waiting for that view to start.
         is_changing: bool,
-        /// Its last stable checkpoint.
+        /// Sequence number of the sender's last stable checkpoint.
         stable: Sequence,
-        /// Number of the last request that it has executed.
+        /// Sequence number of the sender's last executed request.
         executed: Sequence,
     },
-    /// Values with these numbers, each with the commit messages of 2f + 1 replicas as its proof.
+    /// Committed values for a lagging replica. The commit messages of 2f + 1 replicas serve as the proof of each.
     Learn {
-        /// Number of the first value.
+        /// Sequence number of the first value.
         first: Sequence,
-        /// The values.
+        /// Values for consecutive sequence numbers.
         values: Vec<Value>,
     },
-    /// The state at a stable checkpoint. The checkpoint messages of 2f + 1 replicas prove it.
+    /// A state transfer at a stable checkpoint. The checkpoint messages of 2f + 1 replicas serve as its proof.
     State {
-        /// Number of the last request in it.
+        /// Sequence number of the last request in the state.
         sequence: Sequence,
-        /// The state.
+        /// The serialised state machine.
         state: Arc<Vec<u8>>,
     },
 }
@@ -156,9 +158,9 @@ pub enum Message {
 pub enum Timer {
     /// A replica has waited too long for a request, or for the next view.
     Suspect,
-    /// A replica looks whether it proceeds.
+    /// A replica checks whether it has stalled.
     Look,
-    /// A client's process has no answer yet.
+    /// The request of this client process has timed out, so the library resends it to all replicas.
     Unanswered(u32),
 }
 
@@ -173,7 +175,7 @@ impl ViewChange {
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// Names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] = &[
         "submit",
         "pre-prepare",
@@ -188,7 +190,7 @@ impl Message {
         "state",
     ];
 
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -206,7 +208,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value in this message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         match self {
             Message::Submit(request) => request.command.carries(tell),
@@ -221,7 +223,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         32 + match self {
@@ -236,13 +238,13 @@ impl Message {
     }
 }
 
-/// A value in words; `-` for nothing.
+/// Formats a value as its operation, or as `-` for a null request.
 pub(super) fn told(value: &Value) -> String {
     value.as_ref().map_or_else(|| "-".to_string(), |request| request.command.operation.to_string())
 }
 
 impl fmt::Debug for Message {
-    /// One line: `pre-prepare v2 #7 write x1 235`.
+    /// Formats the message on one line: `pre-prepare v2 #7 write x1 235`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = self.kind();
         let short = |digest: &u64| format!("{:08x}", digest >> 32);

@@ -40,14 +40,14 @@ pub use self::replica::{Replica, Shared};
 use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 
 sim_core::node_kinds! {
-    /// A node of the cluster.
+    /// A node of the cluster: a replica or a client library.
     pub enum Member {
-        /// A replica.
+        /// One of the 3f + 1 nodes that order and execute requests.
         Replica(Replica),
-        /// The library of a client.
+        /// A node that submits requests for clients.
         Library(Library),
     }
-    /// Its configuration.
+    /// Boot configuration for each kind of node.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }
@@ -58,7 +58,7 @@ impl Model for Pbft {
 
     const NAME: &'static str = "Pbft";
     const SUMMARY: &'static str =
-        "a replicated key-value store whose replicas may lie (Castro & Liskov 1999)";
+        "a replicated key-value store that tolerates Byzantine replicas (Castro & Liskov 1999)";
 
     const WORDS: Option<Words> = Some(Words {
         roles: &["primary", "backup", "view-change", "library"],

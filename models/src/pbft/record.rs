@@ -1,5 +1,5 @@
-//! Records on a replica's disk. The paper's replicas keep everything in memory, and a replica that forgets what it has signed
-//! counts as a liar. These replicas remember it.
+//! A replica's disk records. The paper's replicas keep all state in memory, and a replica that forgets what it signed
+//! counts as Byzantine. Here replicas log that state, so they can restart safely.
 
 use std::sync::Arc;
 
@@ -9,20 +9,20 @@ use super::message::{Proposal, Request, Sequence, Value, View};
 use crate::kit::Command;
 use crate::wal::bytes::{Reader, Writer};
 
-/// A record on disk.
+/// A record in a replica's on-disk log.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Record {
-    /// The replica has entered a view, or awaits its beginning.
+    /// The replica entered a view, or voted for it and is waiting for it to start.
     View { view: View, is_changing: bool },
-    /// It has accepted a proposal.
+    /// The replica accepted a proposal.
     Accepted { sequence: Sequence, proposal: Proposal },
-    /// It has prepared the proposal that it had accepted for this number.
+    /// The replica prepared its accepted proposal for this sequence number.
     Prepared { sequence: Sequence },
-    /// It has executed the next value.
+    /// The replica executed the next value in sequence.
     Executed { value: Value },
-    /// The checkpoint with this number is stable.
+    /// The checkpoint at this sequence number became stable.
     Stable { sequence: Sequence },
-    /// It has copied the state of a stable checkpoint.
+    /// The replica installed the state of a stable checkpoint from another replica.
     State { sequence: Sequence, state: Arc<Vec<u8>> },
 }
 

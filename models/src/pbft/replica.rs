@@ -1,7 +1,7 @@
-//! A replica: its state, the requests that it waits for, and what it keeps on disk.
+//! A PBFT replica: its state, its waiting requests, and its on-disk log.
 //!
-//! The protocol's parts are methods in files of their own: `agreement`, `checkpoint`, `view_change` and `status`. `liar` changes
-//! what a liar sends. A replica sends messages to itself as well, and handles them at once.
+//! The protocol is implemented in `agreement`, `checkpoint`, `view_change` and `status`. `liar` alters the messages of
+//! Byzantine replicas. A replica also sends messages to itself, and handles them without using the network.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -21,75 +21,76 @@ use super::record::Record;
 use crate::kit::KvStore;
 use crate::wal::Journal;
 
-/// What every node is booted with.
+/// Boot configuration shared by all nodes.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
+    /// The model's settings from the scenario.
     pub settings: Pbft,
-    /// Number of clients' libraries.
+    /// Number of client library nodes.
     pub libraries: u32,
 }
 
 impl Shared {
-    /// All replicas.
+    /// Iterates over all replicas.
     pub(super) fn replicas(&self) -> impl Iterator<Item = Peer> + use<> {
         (0..self.settings.replicas()).map(Peer::node)
     }
 
-    /// The primary of a view (§4).
+    /// Returns the primary of a view (§4).
     pub(super) fn primary(&self, view: View) -> Peer {
         Peer::node((view % u64::from(self.settings.replicas())) as u32)
     }
 
-    /// The lie of a replica, if it is a liar.
+    /// Returns a replica's Byzantine behaviour, or `None` if it is honest.
     pub(super) fn lie(&self, replica: Peer) -> Option<Lie> {
         let liar = self.settings.liars.iter().find(|liar| Peer::node(liar.replica) == replica);
         liar.map(|liar| liar.lie)
     }
 
-    /// The library of a client.
+    /// Returns the library node that serves `client`.
     fn library(&self, client: Peer) -> Peer {
         Peer::node(self.settings.replicas() + client.index() as u32 % self.libraries)
     }
 }
 
-/// A replica.
+/// One of the 3f + 1 nodes that order and execute requests.
 #[derive(Debug)]
 pub struct Replica {
     pub(super) shared: Arc<Shared>,
     pub(super) me: Peer,
-    /// Its disk. Messages to one replica or to all wait until what they promise is durable.
+    /// The on-disk log, with the messages that wait for it to be durable. A receiver of `None` means all replicas.
     journal: Journal<(Option<Peer>, Message)>,
     pub(super) view: View,
-    /// It has voted for its view, which has not begun.
+    /// Whether a view change is in progress: this replica has voted for `view`, which has not started yet.
     pub(super) is_changing: bool,
-    /// The message log (§4): what it knows of each sequence number.
+    /// The message log (§4): the state of each sequence number.
     pub(super) slots: SortedMap<Sequence, Slot>,
-    /// Number of the last request that it has executed.
+    /// Sequence number of the last executed request.
     pub(super) executed: Sequence,
     pub(super) machine: KvStore,
     pub(super) checkpoints: Checkpoints,
-    /// The latest vote of each replica for a view.
+    /// Each replica's latest view-change vote.
     pub(super) changes: SortedMap<Peer, Arc<ViewChange>>,
-    /// The message that began its view.
+    /// The `NewView` message that started the current view.
     pub(super) begun: Option<Arc<NewView>>,
-    /// Number of view changes since it has last executed the request that it had waited for longest.
+    /// Number of view changes since this replica last executed its oldest waiting request. Each one doubles the
+    /// timeout, up to a limit.
     pub(super) failures: u32,
-    /// Requests that it has not executed, oldest first.
+    /// Requests that are not executed yet, oldest first.
     pub(super) waiting: VecDeque<Waiting>,
-    /// For each client's process, the latest operation and its answer.
+    /// For each client process, the serial number and result of its latest operation.
     pub(super) results: SortedMap<u32, (u32, Answer)>,
-    /// The last number that it has heard of.
+    /// Highest sequence number seen in a message from any replica.
     pub(super) heard: Sequence,
-    /// What it waited for when it last looked: the number of the next request.
+    /// The sequence number that this replica was waiting for at the previous progress check, if any.
     pub(super) looked: Option<Sequence>,
 }
 
-/// A request that a replica waits for.
+/// A request that awaits execution.
 #[derive(Debug)]
 pub(super) struct Waiting {
     pub(super) request: Arc<Request>,
-    /// The last view in which it has got a sequence number.
+    /// The latest view in which the request received a sequence number.
     pub(super) view: Option<View>,
 }
 
@@ -168,7 +169,7 @@ impl Node for Replica {
         }
     }
 
-    /// Clients reach the replicas through their libraries.
+    /// Redirects a client to its library node, because clients do not talk to replicas directly.
     fn on_request(&mut self, ask: Ask, ctx: &mut Ctx<'_>) {
         ctx.reply(ask.id, Reply::Redirect(Some(self.shared.library(ask.id.client))));
     }
@@ -197,12 +198,12 @@ impl Node for Replica {
 }
 
 impl Replica {
-    /// The paper's f.
+    /// Returns the number of Byzantine replicas tolerated (f in the paper).
     pub(super) fn faulty(&self) -> usize {
         self.shared.settings.faulty as usize
     }
 
-    /// Whether it assigns sequence numbers.
+    /// Returns whether this replica is the primary of a view that has started.
     pub(super) fn is_primary(&self) -> bool {
         !self.is_changing && self.shared.primary(self.view) == self.me
     }
@@ -224,18 +225,18 @@ impl Replica {
         self.shared.replicas().filter(move |peer| *peer != me)
     }
 
-    /// Appends a record to its log on disk.
+    /// Appends a record to the on-disk log.
     pub(super) fn keep(&mut self, record: &Record, ctx: &mut Ctx<'_>) {
         self.journal.append(ctx, |out| record.write(out));
     }
 
-    /// Sends a message to every replica, this one included, once everything so far is durable.
+    /// Sends a message to every replica, including this one, once all log writes so far are durable.
     pub(super) fn multicast(&mut self, message: Message, ctx: &mut Ctx<'_>) {
         self.journal.wait((None, message), ctx);
         self.release(ctx);
     }
 
-    /// The same for one replica.
+    /// Sends a message to one replica once all log writes so far are durable.
     pub(super) fn send_durably(&mut self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         self.journal.wait((Some(to), message), ctx);
         self.release(ctx);
@@ -252,7 +253,7 @@ impl Replica {
         }
     }
 
-    /// Takes in a record from its disk.
+    /// Replays one record from the disk.
     fn restore(&mut self, record: Record) {
         match record {
             Record::View { view, is_changing } => (self.view, self.is_changing) = (view, is_changing),
@@ -272,7 +273,8 @@ impl Replica {
         }
     }
 
-    /// Executes the next value. Returns the answer to its client.
+    /// Applies the next value to the state machine, takes a checkpoint if one is due, and returns the result for the
+    /// client.
     pub(super) fn perform(&mut self, value: &Value) -> Option<Answer> {
         self.executed += 1;
         let command = value.as_ref().map(|request| &request.command);

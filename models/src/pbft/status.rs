@@ -1,4 +1,4 @@
-//! Help for replicas that lack messages: a replica that does not proceed says how far it is, and the others send what it lacks.
+//! Recovery from lost messages: a stalled replica reports its progress, and the other replicas resend what it lacks.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -6,11 +6,11 @@ use sim_core::peer::Peer;
 use super::message::{Message, Sequence, Timer, Value, View};
 use super::replica::{Ctx, Replica};
 
-/// Most values or requests that one replica sends another at a time.
+/// Maximum number of values or requests that one replica resends to another at a time.
 const BATCH: usize = 64;
 
 impl Replica {
-    /// Asks the others for what it lacks, if it has waited for the same request since it last looked.
+    /// Sends a status message if this replica has been waiting for the same sequence number since the previous check.
     pub(super) fn look(&mut self, ctx: &mut Ctx<'_>) {
         ctx.arm(Timer::Look, self.shared.settings.resend);
         let next = self.executed + 1;
@@ -21,7 +21,7 @@ impl Replica {
         }
     }
 
-    /// Says how far it is, and repeats what may have been lost.
+    /// Reports this replica's progress to the others, and resends its view-change vote or its waiting requests.
     pub(super) fn ask(&self, ctx: &mut Ctx<'_>) {
         let Replica { view, is_changing, executed, .. } = *self;
         let status = Message::Status { view, is_changing, stable: self.checkpoints.stable, executed };
@@ -38,7 +38,8 @@ impl Replica {
         }
     }
 
-    /// A replica says how far it is: its view and whether that has begun, and its last stable checkpoint and request.
+    /// Sends a stalled replica what it lacks. The arguments are that replica's (view, whether the view has started),
+    /// last stable checkpoint and last executed request.
     pub(super) fn on_status(
         &mut self,
         from: Peer,
@@ -73,7 +74,7 @@ impl Replica {
         }
     }
 
-    /// Repeats its messages about numbers from this one on.
+    /// Resends this replica's pre-prepare, prepare and commit messages, from sequence number `first` onward.
     fn repeat(&mut self, to: Peer, first: Sequence, ctx: &mut Ctx<'_>) {
         let (view, is_primary) = (self.view, self.is_primary());
         let mut messages = Vec::new();
@@ -92,7 +93,7 @@ impl Replica {
         messages.into_iter().for_each(|message| self.send_durably(to, message, ctx));
     }
 
-    /// Values arrive that 2f + 1 replicas have committed.
+    /// Stores and executes committed values received from another replica.
     pub(super) fn on_learn(&mut self, first: Sequence, values: Vec<Value>, ctx: &mut Ctx<'_>) {
         for (sequence, value) in (first..).zip(values).filter(|(sequence, _)| *sequence > self.executed) {
             self.slots.entry(sequence).or_default().decided.get_or_insert(value);

@@ -1,4 +1,4 @@
-//! Replicas and libraries as people and programs see them.
+//! Text and JSON views of PBFT replicas and client libraries.
 
 use std::fmt::Write as _;
 
@@ -18,10 +18,10 @@ use super::replica::Replica;
 use crate::model::{Held, Stored};
 use crate::wal::peek;
 
-/// Number of the last requests that a view shows.
+/// Number of most recent requests that a view shows.
 const SHOWN: usize = 6;
 
-/// How far a number is, in a word.
+/// Returns the name of the phase that a sequence number has reached.
 fn phase(replica: &Replica, sequence: Sequence, slot: &Slot) -> &'static str {
     match slot {
         _ if sequence <= replica.executed => "executed",
@@ -32,7 +32,7 @@ fn phase(replica: &Replica, sequence: Sequence, slot: &Slot) -> &'static str {
     }
 }
 
-/// The last numbers with a value, oldest first: number, value, and how far it is.
+/// Returns the most recent sequence numbers that have a value, oldest first, as (sequence number, value, phase).
 fn latest(replica: &Replica) -> impl Iterator<Item = (Sequence, String, &'static str)> {
     let known = replica.slots.iter().rev().filter_map(|(sequence, slot)| {
         let accepted = slot.accepted.as_ref().map(|proposal| &proposal.value);
@@ -44,7 +44,7 @@ fn latest(replica: &Replica) -> impl Iterator<Item = (Sequence, String, &'static
     known.into_iter()
 }
 
-/// A node in a few lines.
+/// Describes a node's state in a few lines of text.
 pub(super) fn text(node: &Member) -> String {
     let replica = match node {
         Member::Replica(replica) => replica,
@@ -70,7 +70,7 @@ pub(super) fn text(node: &Member) -> String {
     text
 }
 
-/// The same for programs.
+/// Describes a node's state as JSON.
 pub(super) fn object(node: &Member) -> Json {
     let replica = match node {
         Member::Replica(replica) => replica,
@@ -89,7 +89,7 @@ pub(super) fn object(node: &Member) -> Json {
     })
 }
 
-/// What a node shows after each of its steps.
+/// Fills in the state snapshot that is recorded after each of a node's steps.
 pub(super) fn glance(node: &Member, glance: &mut Glance) {
     let replica = match node {
         Member::Replica(replica) => replica,
@@ -108,7 +108,7 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
     }
 }
 
-/// What a replica that is down would boot from.
+/// Describes the disk contents from which a crashed replica would recover.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let (mut latest, mut executed, mut stable) = (0, 0, 0);
     let is_sound = peek(disk, |record| match Record::read(record) {
@@ -128,7 +128,7 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
     Stored { text, json: json!({ "view": latest, "executed": executed, "stable": stable }) }
 }
 
-/// The objects of the honest replica that has executed most, if no honest one waits for a request.
+/// Returns the objects of the most advanced honest replica, or `None` if any honest replica has a waiting request.
 pub(super) fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Held> {
     let honest: Vec<&Replica> = nodes
         .filter_map(|(peer, node)| match node {

@@ -11,16 +11,16 @@ use super::message::{Message, NewView, Proposal, Sequence, Timer, View, ViewChan
 use super::record::Record;
 use super::replica::{Ctx, Replica};
 
-/// Most doublings of the time for which a replica waits, so that it does not wait for long after the end of a long fault.
+/// Maximum number of times that the view-change timeout doubles. The cap keeps recovery fast after a long fault.
 const DOUBLINGS_MAX: u32 = 3;
 
 impl Replica {
-    /// Time for which it waits for a request, or for the beginning of a view.
+    /// Returns the current timeout for executing a request or starting a view.
     pub(super) fn patience(&self) -> Span {
         self.shared.settings.timeout.times(f64::from(1 << self.failures.min(DOUBLINGS_MAX)))
     }
 
-    /// Leaves its view, and votes for another one.
+    /// Leaves the current view and votes for `view`.
     pub(super) fn leave(&mut self, view: View, ctx: &mut Ctx<'_>) {
         assert!(view > self.view);
         ctx.mark("view change started");
@@ -32,7 +32,7 @@ impl Replica {
         self.vote(ctx);
     }
 
-    /// Sends its vote, with everything that it has prepared since the last stable checkpoint.
+    /// Multicasts this replica's view-change vote, with all proposals prepared since the last stable checkpoint.
     pub(super) fn vote(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.is_changing);
         let (view, stable) = (self.view, self.checkpoints.stable);
@@ -42,7 +42,8 @@ impl Replica {
         self.multicast(Message::ViewChange(Arc::new(change)), ctx);
     }
 
-    /// A vote for a view arrives.
+    /// Handles a view-change vote. Joins a view change that f + 1 replicas support. The new primary starts its view
+    /// with 2f + 1 votes.
     pub(super) fn on_view_change(&mut self, change: Arc<ViewChange>, ctx: &mut Ctx<'_>) {
         if self.changes.get(&change.replica).is_some_and(|latest| latest.view >= change.view) {
             return;
@@ -50,11 +51,11 @@ impl Replica {
         self.changes.insert(change.replica, change);
         let later = || self.changes.values().map(|vote| vote.view).filter(|view| *view > self.view);
         if later().count() > self.faulty() {
-            // One of them at least is no liar.
+            // At least one of these f + 1 replicas is honest.
             let view = later().min().unwrap_or(self.view + 1);
             return self.leave(view, ctx);
         }
-        // Who votes for a later view has given this one up.
+        // A vote for a later view also counts as leaving the old view.
         let ready = self.changes.values().filter(|vote| vote.view >= self.view).count();
         if !self.is_changing || ready <= 2 * self.faulty() {
             return;
@@ -71,7 +72,8 @@ impl Replica {
         }
     }
 
-    /// A view has begun.
+    /// Handles `NewView`: enters the view, prepares the carried-over proposals, and processes pre-prepares that arrived
+    /// early.
     pub(super) fn on_new_view(&mut self, new: &Arc<NewView>, ctx: &mut Ctx<'_>) {
         if new.view < self.view || (new.view == self.view && !self.is_changing) {
             return;
@@ -87,11 +89,12 @@ impl Replica {
         }
     }
 
-    /// Enters a view, and accepts the proposals that follow from the votes for it: for each number since the last stable
-    /// checkpoint, the value that was prepared in the latest view, or nothing. Returns their numbers and digests.
+    /// Enters a view and accepts the proposals that its votes imply. Each sequence number after the last stable
+    /// checkpoint gets the value prepared in the highest view, or a null request. Returns their sequence numbers and
+    /// digests.
     fn begin(&mut self, new: &Arc<NewView>, ctx: &mut Ctx<'_>) -> Vec<(Sequence, u64)> {
         assert!(new.view >= self.view);
-        // It proposes nothing before it has accepted what was prepared.
+        // Stay in view-change mode, so that no new proposal is made before the prepared values are accepted.
         (self.view, self.is_changing, self.begun) = (new.view, true, Some(new.clone()));
         let stable = new.changes.iter().map(|vote| vote.stable).max().unwrap_or(0);
         self.stabilise(stable, ctx);
@@ -110,7 +113,7 @@ impl Replica {
         });
         let accepted = accepted.collect_vec();
         self.heard = last;
-        // The last record: without it, the view has not begun after a restart.
+        // Write this record last. If a crash loses it, the view has not started after the restart.
         self.keep(&Record::View { view: new.view, is_changing: false }, ctx);
         self.is_changing = false;
         self.tell_role(ctx);

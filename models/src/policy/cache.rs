@@ -24,18 +24,19 @@ pub struct CacheConfig {
     /// Time to live of an entry. Default: unlimited.
     #[serde(default)]
     pub ttl: Option<Span>,
-    /// Jitter: each entry's time to live is shorter by a random share up to this one, so that entries do not expire together.
-    /// Default: 0.
+    /// Maximum fraction by which each entry's time to live is randomly shortened, so that entries do not expire
+    /// together. Default: 0.
     #[serde(default)]
     pub jitter: Ratio,
-    /// Refresh ahead: an entry that is used this long after it was stored is computed again in the background, and lookups return the
-    /// old value meanwhile. Default: none.
+    /// Refresh ahead: a lookup of an entry older than this recomputes it in the background, and lookups return the old
+    /// value meanwhile. Default: none.
     #[serde(default)]
     pub refresh_after: Option<Span>,
-    /// Negative caching: time for which a failed computation is remembered. Lookups of the key then fail at once. Default: none.
+    /// Negative caching: time for which a failed computation is cached. Lookups of the key fail immediately during that
+    /// time. Default: none.
     #[serde(default)]
     pub negative_ttl: Option<Span>,
-    /// Early recomputation by XFetch: its parameter beta, above 0. An entry is recomputed early when −beta·delta·ln U
+    /// The beta parameter of XFetch early recomputation, above 0. An entry is recomputed early when −beta·delta·ln U
     /// reaches its remaining time to live. Delta is the time that its computation took, and U is uniform in 0..1. The
     /// paper uses 1. Default: none.
     #[serde(default, alias = "xfetch_beta")]
@@ -51,11 +52,11 @@ pub struct CacheConfig {
 pub enum Found {
     /// The entry exists.
     Hit,
-    /// The entry exists, but the caller should recompute it.
+    /// The entry exists, but XFetch selected this caller to recompute it early.
     Early,
-    /// The entry exists, and is to be recomputed in the background.
+    /// The entry exists but is older than `refresh_after`, so the caller should refresh it in the background.
     Old,
-    /// The computation has failed lately.
+    /// A recent computation failed, and the failure is cached.
     Failed,
     /// The entry does not exist or has expired.
     Miss,
@@ -66,25 +67,25 @@ struct Item {
     key: u64,
     expires: Time,
     took: Span,
-    /// When it is to be recomputed in the background.
+    /// Time from which a lookup triggers a background refresh.
     old_from: Time,
-    /// Whether its computation failed.
+    /// Whether this entry caches a failed computation.
     is_failure: bool,
 }
 
-/// A running cache: a map into a list of entries, and their eviction order.
+/// A cache that tracks keys, their expiry and their eviction order. It stores no values.
 #[derive(Clone, Debug)]
 pub struct Cache {
     config: CacheConfig,
     places: SortedMap<u64, u32>,
     items: Vec<Item>,
     order: Order,
-    /// Random draw of the latest lookup.
+    /// Random bits from the latest lookup, reused for jitter and random eviction.
     draw: u64,
 }
 
 impl CacheConfig {
-    /// A cache for this many entries, without limits in time.
+    /// Creates settings for a cache of the given capacity whose entries never expire.
     #[must_use]
     pub fn new(room: u32) -> CacheConfig {
         CacheConfig {
@@ -98,10 +99,10 @@ impl CacheConfig {
         }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.room == 0 {
             return Err("capacity: at least 1".into());
@@ -119,14 +120,14 @@ impl CacheConfig {
 }
 
 impl Cache {
-    /// An empty cache.
+    /// Creates an empty cache.
     #[must_use]
     pub fn new(config: CacheConfig) -> Cache {
         let order = Order::new(config.evict);
         Cache { config, places: SortedMap::new(), items: Vec::new(), order, draw: 0 }
     }
 
-    /// Looks up a key, which counts as a use of its entry. Always uses one draw.
+    /// Looks up a key, which counts as a use of its entry. Always consumes exactly one random draw.
     pub fn get(&mut self, key: u64, now: Time, rng: &mut Rng) -> Found {
         let u = rng.open_unit();
         self.draw = u.to_bits();
@@ -140,7 +141,7 @@ impl Cache {
             return Found::Failed;
         }
         if now >= item.old_from {
-            // One computation at a time.
+            // Allow only one refresh at a time.
             item.old_from = Time::NEVER;
             return Found::Old;
         }
@@ -151,7 +152,7 @@ impl Cache {
         }
     }
 
-    /// Stores a key whose value took this long to compute. A full cache evicts another entry.
+    /// Stores a key whose value needed the time `took` to compute. A full cache evicts another entry.
     pub fn put(&mut self, key: u64, took: Span, now: Time) {
         let jitter = 1.0 - self.config.jitter.get() * unit(self.draw ^ key);
         let ttl = self.config.ttl.map(|ttl| if jitter < 1.0 { ttl.times(jitter) } else { ttl });
@@ -160,12 +161,13 @@ impl Cache {
         self.store(Item { key, expires, took, old_from, is_failure: false });
     }
 
-    /// A key's value could not be computed. Without `negative_ttl`, that is forgotten at once; an entry that exists stays.
+    /// Records a failed computation. An unexpired value stays in the cache. Otherwise the failure is cached for
+    /// `negative_ttl`, if that is set.
     pub fn fail(&mut self, key: u64, now: Time) {
         let place = self.places.get(&key).copied();
         let known = place.map(|place| &mut self.items[place as usize]).filter(|item| now < item.expires);
         match (known, self.config.negative_ttl) {
-            // The next use computes it again.
+            // The next lookup retries the refresh.
             (Some(item), _) if !item.is_failure && self.config.refresh_after.is_some() => {
                 item.old_from = item.old_from.min(now);
             }
@@ -209,13 +211,13 @@ impl Cache {
         }
     }
 
-    /// Number of entries, including expired ones.
+    /// Returns the number of entries, including expired ones.
     #[must_use]
     pub fn len(&self) -> usize {
         self.places.len()
     }
 
-    /// Whether the cache is empty.
+    /// Returns whether the cache is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.places.is_empty()
@@ -233,7 +235,7 @@ mod tests {
         CacheConfig { evict, ..CacheConfig::new(room) }
     }
 
-    /// Hit rate under Zipf's law after a warm-up, with lookups `gap` apart.
+    /// Returns the hit rate after warm-up for Zipf-distributed lookups with a mean interval of `gap`.
     fn hits(items: u64, exponent: f64, config: CacheConfig, gap: Span) -> f64 {
         let zipf = Zipf::new(items, exponent);
         let (mut cache, mut rng) = (Cache::new(config), Rng::from_key(8));
@@ -254,15 +256,15 @@ mod tests {
         f64::from(hits) / f64::from(asked)
     }
 
-    /// Probabilities of Zipf's law.
+    /// Returns the Zipf probability of each rank.
     fn zipf(items: u64, exponent: f64) -> Vec<f64> {
         let weights: Vec<f64> = (1..=items).map(|rank| libm::pow(rank as f64, -exponent)).collect();
         let sum: f64 = weights.iter().sum();
         weights.into_iter().map(|weight| weight / sum).collect()
     }
 
-    /// The time T for which the expected number of entries is `room`, given the probability of an entry's presence
-    /// after T.
+    /// Solves for the characteristic time T at which the expected number of cached entries is `room`. `presence` maps
+    /// pT to the probability that an entry is cached.
     fn characteristic(p: &[f64], room: f64, presence: impl Fn(f64) -> f64) -> f64 {
         let (mut low, mut high) = (0.0, 1e12);
         for _ in 0..200 {
@@ -298,8 +300,8 @@ mod tests {
 
     #[test]
     fn first_in_first_out_and_random_hit_alike_and_less() {
-        // Gelenbe 1973: both hit alike under independent requests; an entry is there with probability pT / (1 + pT)
-        // (Martina, Garetto and Leonardi, INFOCOM 2014).
+        // Gelenbe 1973: FIFO and random eviction have the same hit rate under independent requests. An entry is cached
+        // with probability pT / (1 + pT) (Martina, Garetto and Leonardi, INFOCOM 2014).
         for (items, exponent, room) in [(10_000, 0.8, 100), (10_000, 1.0, 1000), (1_000, 1.2, 50)] {
             let p = zipf(items, exponent);
             let present = |x: f64| x / (1.0 + x);
@@ -318,9 +320,8 @@ mod tests {
 
     #[test]
     fn least_often_used_comes_near_the_best_there_is() {
-        // What is asked for most is kept: at most the sum of the largest probabilities. It takes for ever to get there, as
-        // what goes is forgotten with its count; after some hundred thousand looks most of the way from least recently
-        // used is done.
+        // LFU's hit rate is at most the sum of the largest probabilities. It converges slowly, because eviction
+        // discards a key's count. After a few hundred thousand lookups it has closed most of the gap from LRU.
         for (items, exponent, room) in [(10_000, 0.8, 100), (10_000, 1.0, 1000)] {
             let best: f64 = zipf(items, exponent)[..room as usize].iter().sum();
             let lfu = hits(items, exponent, plain(room, Evict::Lfu), Span(1));
@@ -332,7 +333,7 @@ mod tests {
 
     #[test]
     fn a_time_to_live_alone_hits_as_theory_says() {
-        // Jung, Berger and Balakrishnan, INFOCOM 2003: a key asked for at rate λ hits with λT / (1 + λT).
+        // Jung, Berger and Balakrishnan, INFOCOM 2003: a key requested at rate λ has a hit rate of λT / (1 + λT).
         let ttl = Span::secs(10);
         let config = CacheConfig { ttl: Some(ttl), ..CacheConfig::new(10_000) };
         let share = hits(10_000, 0.8, config, Span::ms(1));

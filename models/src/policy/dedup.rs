@@ -1,5 +1,5 @@
-//! Deduplication by idempotency key: a server stores its replies for a while, and answers a repeated request without
-//! repeating the work. A request is repeated after its reply has expired or a full store has dropped it.
+//! Deduplication by idempotency key: a server stores its replies for a while, and replies to a retried request without
+//! repeating the work. The work runs again if the reply has expired or was evicted.
 
 use std::collections::VecDeque;
 
@@ -22,18 +22,18 @@ pub struct DedupConfig {
     pub room: u32,
 }
 
-/// State of a key.
+/// The state of an idempotency key when a request arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Known {
     /// Unknown: the server must do the work.
     New,
-    /// In progress.
+    /// An earlier request with this key is still in progress.
     Running,
     /// Completed, with this outcome.
     Done(Outcome),
 }
 
-/// A running store.
+/// A store of idempotency keys and their outcomes.
 #[derive(Clone, Debug)]
 pub struct Dedup {
     config: DedupConfig,
@@ -42,13 +42,13 @@ pub struct Dedup {
 }
 
 impl Dedup {
-    /// An empty store.
+    /// Creates an empty store.
     #[must_use]
     pub fn new(config: DedupConfig) -> Dedup {
         Dedup { config, keys: SortedMap::new(), order: VecDeque::new() }
     }
 
-    /// Registers a request, and marks a new key as in progress.
+    /// Returns the state of a request's key, and marks a new key as in progress.
     pub fn begin(&mut self, key: u64, now: Time) -> Known {
         self.expire(now);
         match self.keys.get(&key) {

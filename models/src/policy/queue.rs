@@ -28,9 +28,10 @@ pub enum Discipline {
         #[serde(alias = "lifo_threshold")]
         #[describe(prefer_alias)]
         above: u32,
-        /// Maximum wait while the queue is standing, above 0.
+        /// Maximum wait once the queue has been non-empty for `interval`, above 0.
         target: Span,
-        /// Time without an empty queue after which the queue is standing, above 0.
+        /// Time for which the queue must stay non-empty before `target` applies, above 0. Until then, this is the
+        /// maximum wait.
         interval: Span,
     },
     /// CoDel: first in, first out, with drops at the head of the queue. The drops become more frequent while the wait
@@ -46,30 +47,30 @@ pub enum Discipline {
 }
 
 impl Discipline {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
             Discipline::CoDel { target, interval } | Discipline::AdaptiveLifo { target, interval, .. }
                 if *target == Span::ZERO || *interval == Span::ZERO =>
             {
-                Err("target and interval: lengths above 0, or everything that waits is dropped".into())
+                Err("target and interval: must be above 0, or all queued work is dropped".into())
             }
             _ => Ok(()),
         }
     }
 }
 
-/// Waiting work.
+/// A queued work item and the time at which it arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Waiting {
     work: u32,
     since: Time,
 }
 
-/// A running queue. Numbers identify work.
+/// A server's queue of work items, which are identified by number.
 #[derive(Clone, Debug)]
 pub struct Queue {
     discipline: Discipline,
@@ -91,19 +92,19 @@ struct CoDel {
     last_count: u32,
 }
 
-/// Next action of a worker.
+/// The action that a worker should take after polling the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
     /// Serve this work.
     Serve(u32),
-    /// Drop this work, and ask again.
+    /// Drop this work, and poll the queue again.
     Drop(u32),
     /// The queue is empty.
     Empty,
 }
 
 impl Queue {
-    /// An empty queue.
+    /// Creates an empty queue.
     #[must_use]
     pub fn new(discipline: Discipline) -> Queue {
         Queue {
@@ -116,26 +117,26 @@ impl Queue {
         }
     }
 
-    /// Queue length.
+    /// Returns the number of queued items.
     #[must_use]
     pub fn len(&self) -> u32 {
         self.len
     }
 
-    /// Whether the queue is empty.
+    /// Returns whether the queue is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// Whether new work can go straight to a free worker: the queue is empty, and its discipline needs no statistics
-    /// about such work.
+    /// Returns whether new work may bypass the queue and go to a free worker: the queue is empty, and its discipline
+    /// tracks no waiting times.
     #[must_use]
     pub fn is_open(&self) -> bool {
         self.len == 0 && matches!(self.discipline, Discipline::Fifo | Discipline::Lifo | Discipline::Priority)
     }
 
-    /// Adds work.
+    /// Enqueues a work item. Only the `Priority` discipline uses `priority`.
     pub fn push(&mut self, work: u32, priority: u8, now: Time) {
         if self.len == 0 {
             self.empty_at = now;
@@ -161,7 +162,7 @@ impl Queue {
         false
     }
 
-    /// Takes the next action.
+    /// Dequeues the next item, and returns whether to serve or drop it.
     pub fn pop(&mut self, now: Time) -> Next {
         if self.len == 0 {
             self.empty_at = now;
@@ -185,7 +186,7 @@ impl Queue {
     fn adaptive(&mut self, above: u32, target: Span, interval: Span, now: Time) -> Next {
         let standing = now.since(self.empty_at) > interval;
         let patience = if standing { target } else { interval };
-        // The oldest is dropped first, whatever is served: it has waited longest.
+        // Drop expired work from the front, even in LIFO mode, because the oldest item has waited longest.
         if let Some(oldest) = self.line.front()
             && now.since(oldest.since) > patience
         {
@@ -266,7 +267,7 @@ mod tests {
         for work in 0..2000 {
             queue.push(work, 0, at(u64::from(work)));
         }
-        // Served at 2 ms each: the wait only grows.
+        // Each request takes 2 ms to serve, so the queueing delay keeps growing.
         while now < 1900 {
             match queue.pop(at(now)) {
                 Next::Serve(_) => now += 2,

@@ -11,10 +11,10 @@ use super::concurrency_limits::ConcurrencyLimits;
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum ShedConfig {
-    /// Queue length: this many requests wait already.
+    /// Queue length: reject when this many requests are already waiting.
     Depth(u32),
-    /// Queue length by priority. Class 0, the most important, can fill the whole queue; each further class gets an
-    /// equal part less.
+    /// Queue length by priority. Class 0, the most important, can fill the whole queue; each later class may use
+    /// `depth / classes` fewer slots.
     Priority {
         /// Maximum queue length for class 0.
         depth: u32,
@@ -29,7 +29,7 @@ pub enum ShedConfig {
     ConcurrencyLimits(ConcurrencyLimits),
 }
 
-/// Running load shedding.
+/// Runtime state of a server's load-shedding rules.
 #[derive(Clone, Debug)]
 pub struct Shed {
     rules: Vec<ShedConfig>,
@@ -43,7 +43,7 @@ pub struct Arrival {
     pub now: Time,
     /// Queue length.
     pub waiting: u32,
-    /// Expected time until the request would be complete, behind those that wait.
+    /// Expected time until the request would complete, including time in the queue.
     pub expected: Span,
     /// Priority class of the request.
     pub priority: u8,
@@ -69,7 +69,7 @@ impl ShedConfig {
 }
 
 impl Shed {
-    /// Load shedding by these rules, in this order.
+    /// Creates a load shedder that applies `rules` in order.
     #[must_use]
     pub fn new(rules: &[ShedConfig]) -> Shed {
         let limit = rules.iter().find_map(|rule| match rule {
@@ -80,7 +80,7 @@ impl Shed {
         Shed { rules: rules.to_vec(), limit }
     }
 
-    /// Whether the server accepts the request. If so, report its end to [`Shed::left`].
+    /// Returns whether the server accepts the request. Call [`Shed::left`] when an accepted request ends.
     pub fn admit(&mut self, arrival: &Arrival) -> bool {
         let fits = self.rules.iter().all(|rule| match rule {
             ShedConfig::Depth(depth) => arrival.waiting < *depth,
@@ -97,14 +97,14 @@ impl Shed {
         fits && self.limit.as_mut().is_none_or(Limit::enter)
     }
 
-    /// Registers the end of an accepted request: its success and its latency.
+    /// Records the outcome and latency of an accepted request.
     pub fn left(&mut self, ok: bool, took: Span) {
         if let Some(limit) = &mut self.limit {
             limit.ended(ok, took);
         }
     }
 
-    /// Removes a cancelled request without evaluating it.
+    /// Releases a cancelled request's slot without adjusting the adaptive limit.
     pub fn forget(&mut self) {
         if let Some(limit) = &mut self.limit {
             limit.forget();

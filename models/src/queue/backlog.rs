@@ -1,4 +1,4 @@
-//! The tasks that a queue and its workers still hold.
+//! Lists the unfinished tasks in the queue and at its workers.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,8 @@ use sim_core::value::Value;
 
 use super::Member;
 
-/// Each task with a node that holds it; `None` while the queue has no leader, because a copy may be incomplete.
+/// Returns each unfinished task with a node that has it. Returns `None` while the queue has no leader, because a
+/// follower's copy may be incomplete.
 pub(super) fn of<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Vec<(Peer, i64)>> {
     let (mut tasks, mut has_leader) = (BTreeMap::new(), false);
     for (peer, node) in nodes {

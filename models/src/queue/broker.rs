@@ -1,4 +1,4 @@
-//! A broker: it takes tasks from publishers, and gives them to workers while it leads the queue.
+//! The broker node: accepts tasks from publishers and, while it is the queue's leader, delivers them to workers.
 
 use std::sync::Arc;
 
@@ -19,22 +19,22 @@ use super::task::{Change, Task, Tasks};
 use super::{MESSAGES, Shared};
 use crate::raft::hosted::{Hosted, Place};
 
-/// A broker.
+/// A node that stores a replica of the queue.
 #[derive(Debug)]
 pub struct Broker {
     shared: Arc<Shared>,
     pub(super) tasks: Tasks,
     copies: Copies,
-    /// As the leader.
+    /// Delivery state. `Some` only while this broker is the leader.
     pub(super) dispatch: Option<Dispatch>,
-    /// Time for which the timer for hidden tasks is armed.
+    /// Deadline of the pending `Timer::Due`, which makes hidden tasks visible again.
     armed: Option<Time>,
 }
 
-/// What keeps the copies of the queue alike.
+/// Mechanism that replicates the queue across brokers.
 #[derive(Debug)]
 enum Copies {
-    /// A majority agrees on each change. Publishers wait for the places of theirs.
+    /// Raft replication. The map lists the publish requests that are waiting for their log position to commit.
     Quorum(Box<Hosted>, SortedMap<Place, RequestId>),
     /// Mirrors apply the changes of the leader.
     Classic(Box<Mirrors>),
@@ -42,7 +42,7 @@ enum Copies {
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// Interval at which a leader looks at its queue.
+/// Maximum interval between a leader's checks for queue depth and unresponsive workers.
 const TICK: Span = Span::secs(1);
 
 impl Node for Broker {
@@ -188,7 +188,7 @@ impl Broker {
         &self.shared.settings
     }
 
-    /// The leader, as far as this broker knows.
+    /// Returns the leader known to this broker.
     pub(super) fn leader(&self) -> Option<Peer> {
         match &self.copies {
             Copies::Quorum(hosted, _) => hosted.leader(),
@@ -196,7 +196,7 @@ impl Broker {
         }
     }
 
-    /// Records a change. Its publisher, if there is one, receives a confirmation when the copies have it.
+    /// Replicates a change. If `publisher` is set, confirms that request once the change is replicated.
     fn record(&mut self, change: Change, publisher: Option<RequestId>, ctx: &mut Ctx<'_>) {
         assert!(self.dispatch.is_some(), "only the leader changes the queue");
         match &mut self.copies {
@@ -212,7 +212,7 @@ impl Broker {
         }
     }
 
-    /// Applies a change that the copies have or will have.
+    /// Applies a change to the local tasks and, on the leader, to the delivery state.
     fn apply(&mut self, change: &Change, ctx: &mut Ctx<'_>) {
         let id = self.tasks.apply(change);
         let delay = self.settings().delay;
@@ -227,7 +227,7 @@ impl Broker {
         }
     }
 
-    /// Takes in what the copies have agreed on, answers publishers, and gives tasks to workers.
+    /// Applies committed changes, replies to publishers, handles leadership changes and delivers tasks to workers.
     fn settle(&mut self, ctx: &mut Ctx<'_>) {
         while let Copies::Quorum(hosted, waiting) = &mut self.copies {
             let Some((place, record)) = hosted.next() else { break };
@@ -240,7 +240,7 @@ impl Broker {
         }
         let (leads, epoch) = match &mut self.copies {
             Copies::Quorum(hosted, waiting) => {
-                // Places behind the agreed order may go to other records.
+                // After a loss of leadership, uncommitted log entries may be overwritten.
                 if !hosted.leads() && !waiting.is_empty() && hosted.leader() != Some(ctx.me()) {
                     let lost = std::mem::take(waiting);
                     lost.into_values().for_each(|id| ctx.reply(id, Reply::Reset));
@@ -262,12 +262,12 @@ impl Broker {
         self.deliver(ctx);
     }
 
-    /// Gives tasks to workers that have room.
+    /// Delivers ready tasks to workers that are below their prefetch limit.
     fn deliver(&mut self, ctx: &mut Ctx<'_>) {
         let TaskQueue { acknowledge, prefetch, visibility_timeout, .. } = *self.settings();
         let is_automatic = acknowledge == Acknowledge::Automatic;
         let now = ctx.now();
-        // There is nothing to wait for if the queue forgets a task at once.
+        // Prefetch does not apply with automatic acknowledgement: no delivery is ever outstanding.
         let prefetch = if is_automatic { 0 } else { prefetch };
         while let Some(dispatch) = &mut self.dispatch {
             let until = visibility_timeout.map(|timeout| now + timeout);
@@ -285,7 +285,7 @@ impl Broker {
         }
     }
 
-    /// A worker says what it has.
+    /// Handles a worker's report of its outstanding (`held`) and finished (`ended`) deliveries.
     fn on_consume(
         &mut self,
         from: Peer,
@@ -307,7 +307,7 @@ impl Broker {
         }
         let has: SortedSet<Delivery> =
             held.iter().copied().chain(ended.iter().map(|(own, _)| *own)).collect();
-        // What was sent a while ago would be there, or is on its way for the second time.
+        // A delivery sent a full report interval ago that the worker does not list was lost.
         for delivery in dispatch.missing(from, &has, Time(now.0.saturating_sub(report.0))) {
             if dispatch.repeats(delivery, now)
                 && let Some(task) = self.tasks.all.get(&delivery.0)
@@ -320,7 +320,7 @@ impl Broker {
         ctx.send(from, Message::Heard(ended.iter().map(|(delivery, _)| *delivery).collect_vec()));
     }
 
-    /// A delivery has ended.
+    /// Removes the task of a successful delivery, or requeues the task of a failed delivery.
     fn on_end(&mut self, delivery: Delivery, well: bool, ctx: &mut Ctx<'_>) {
         let Some(dispatch) = &mut self.dispatch else { return };
         if !self.tasks.all.contains_key(&delivery.0) || !dispatch.end(delivery, well) {
@@ -334,7 +334,7 @@ impl Broker {
         }
     }
 
-    /// A task returns to the queue, unless it has been delivered too often. After a failure, it waits.
+    /// Requeues a task, or dead-letters it at the delivery limit. A failed task is hidden for the retry backoff first.
     fn put_back(&mut self, id: u64, has_failed: bool, ctx: &mut Ctx<'_>) {
         let TaskQueue { retry, delivery_limit, .. } = *self.settings();
         let (Some(task), Some(dispatch)) = (self.tasks.all.get(&id), &mut self.dispatch) else { return };
@@ -355,7 +355,7 @@ impl Broker {
         self.record(Change::Return(id), None, ctx);
     }
 
-    /// Shows hidden tasks that are due.
+    /// Makes hidden tasks visible once their delay or visibility timeout has expired.
     fn show(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         while let Some((id, why)) = self.dispatch.as_mut().and_then(|dispatch| dispatch.next_due(now)) {
@@ -368,7 +368,7 @@ impl Broker {
         }
     }
 
-    /// The machine of a worker says that its process has ended.
+    /// Handles a closed worker connection by requeueing the worker's tasks.
     fn on_closed(&mut self, from: Peer, life: u32, ctx: &mut Ctx<'_>) {
         if let Some(dispatch) = self.dispatch.as_mut().filter(|dispatch| dispatch.is_life(from, life)) {
             let lost = dispatch.lose(from);
@@ -376,7 +376,7 @@ impl Broker {
         }
     }
 
-    /// Measures the queue, and gives up workers that are silent.
+    /// Drops workers that missed the heartbeat timeout, and records the queue's depth and age.
     fn look(&mut self, ctx: &mut Ctx<'_>) {
         let (now, patience) = (ctx.now(), self.settings().heartbeat);
         let Some(dispatch) = &mut self.dispatch else { return };

@@ -1,6 +1,6 @@
-//! What the leader of a queue keeps in memory: which tasks are ready, hidden, or at a worker, and which workers consume.
+//! The queue leader's in-memory delivery state: its workers, and which tasks are ready, hidden or in flight.
 //!
-//! Nothing of this is copied. A new leader delivers every task again that is not done.
+//! This state is not replicated. A new leader redelivers every unfinished task.
 
 use std::cmp::Reverse;
 
@@ -12,35 +12,35 @@ use sim_core::time::{Span, Time};
 use super::message::Delivery;
 use super::task::Tasks;
 
-/// The tasks of a queue by their states, and its workers.
+/// Delivery state of every task in a queue, and the connected workers.
 #[derive(Clone, Debug, Default)]
 pub struct Dispatch {
-    /// Tasks for the next worker: the greatest priority first, then the oldest.
+    /// Tasks ready for delivery: highest priority first, then oldest first.
     ready: SortedSet<(Reverse<u32>, u64)>,
-    /// Tasks that become ready at a time, and why they are hidden.
+    /// Hidden tasks, keyed by the time they become ready and their ID.
     hidden: SortedMap<(Time, u64), Hidden>,
     out: SortedMap<u64, Out>,
-    /// Tasks whose end is being recorded.
+    /// Tasks whose removal is being replicated.
     ending: SortedSet<u64>,
-    /// Last wait before a task was delivered again.
+    /// Most recent retry backoff of each task.
     waits: SortedMap<u64, Span>,
     workers: SortedMap<Peer, Worker>,
-    /// Worker that received the latest task.
+    /// Worker that received the last task, for round-robin delivery.
     latest: Option<Peer>,
-    /// Number of the latest delivery.
+    /// Sequence number of the last delivery.
     delivery: u64,
 }
 
-/// Reason for which a task is hidden.
+/// Reason a task is hidden.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hidden {
-    /// A delay, or a wait before the next delivery.
+    /// The task is waiting out its initial delay or a retry backoff.
     Waits,
-    /// A worker has it, or had it.
+    /// The task was delivered, and its visibility timeout is running.
     Delivered,
 }
 
-/// A task at a worker.
+/// A task that was delivered to a worker and is not yet acknowledged.
 #[derive(Clone, Copy, Debug)]
 struct Out {
     delivery: u64,
@@ -50,40 +50,40 @@ struct Out {
     until: Option<Time>,
 }
 
-/// A worker that consumes.
+/// The leader's record of a connected worker.
 #[derive(Clone, Copy, Debug)]
 struct Worker {
     life: u32,
     heard: Time,
-    /// Number of its deliveries without an end.
+    /// Number of unacknowledged deliveries.
     load: u32,
 }
 
 impl Dispatch {
-    /// The state of a new leader. Numbers of its deliveries are greater than those of all leaders before it.
+    /// Creates the state of a new leader. Delivery numbers start above those of all earlier epochs.
     pub(super) fn new(tasks: &Tasks, epoch: u64) -> Dispatch {
         let mut dispatch = Dispatch { delivery: epoch << 32, ..Dispatch::default() };
         tasks.all.iter().for_each(|(id, task)| _ = dispatch.ready.insert((Reverse(task.priority), *id)));
         dispatch
     }
 
-    /// Whether a task is at a worker, or its end is being recorded.
+    /// Returns whether a task is in flight or its removal is being replicated.
     #[cfg(test)]
     fn is_out(&self, id: u64) -> bool {
         self.out.contains_key(&id) || self.ending.contains(&id)
     }
 
-    /// Number of tasks that wait for a worker.
+    /// Returns the number of tasks waiting for a worker.
     pub(super) fn ready(&self) -> usize {
         self.ready.len()
     }
 
-    /// Number of tasks at workers.
+    /// Returns the number of tasks delivered and not yet acknowledged.
     pub(super) fn unacknowledged(&self) -> usize {
         self.out.len()
     }
 
-    /// A task is ready, at once or at a time.
+    /// Makes a task ready for delivery at time `at`, or immediately if `at` is `None`.
     pub(super) fn show(&mut self, id: u64, priority: u32, at: Option<Time>) {
         match at {
             Some(at) => _ = self.hidden.insert((at, id), Hidden::Waits),
@@ -91,12 +91,13 @@ impl Dispatch {
         }
     }
 
-    /// Time at which the next hidden task is due.
+    /// Returns the time at which the next hidden task becomes visible.
     pub(super) fn due(&self) -> Option<Time> {
         self.hidden.first_key_value().map(|((at, _), _)| *at)
     }
 
-    /// The next hidden task that is due, and why it was hidden. It is at no worker any more.
+    /// Removes the next hidden task that is due, releasing it from its worker. Returns its ID and the reason it was
+    /// hidden.
     pub(super) fn next_due(&mut self, now: Time) -> Option<(u64, Hidden)> {
         let entry = self.hidden.first_entry().filter(|entry| entry.key().0 <= now)?;
         let ((_, id), why) = entry.remove_entry();
@@ -104,7 +105,8 @@ impl Dispatch {
         Some((id, why))
     }
 
-    /// Gives the next task to the next worker that has room. `prefetch` is the most that a worker may have; 0 is no limit.
+    /// Assigns the next ready task, round-robin, to a worker with fewer than `prefetch` unacknowledged deliveries. 0
+    /// means no limit.
     pub(super) fn assign(
         &mut self,
         prefetch: u32,
@@ -128,7 +130,7 @@ impl Dispatch {
         Some((peer, (id, self.delivery)))
     }
 
-    /// A task is at its worker no more.
+    /// Removes a task from the in-flight set and decrements its worker's load.
     fn take_back(&mut self, id: u64) -> Option<Out> {
         let out = self.out.remove(&id)?;
         if let Some(worker) = self.workers.get_mut(&out.worker) {
@@ -137,8 +139,9 @@ impl Dispatch {
         Some(out)
     }
 
-    /// Whether the end of this delivery counts: no other delivery of the task is under way. The task is in no state then.
-    /// A failure counts only while the worker has the task.
+    /// Ends a delivery and returns whether its outcome is accepted; if so, the task is no longer tracked.
+    /// The outcome is ignored if another delivery of the task is in flight. A failure is also ignored once the task has
+    /// been taken from the worker.
     pub(super) fn end(&mut self, (id, delivery): Delivery, well: bool) -> bool {
         let counts = match self.out.get(&id) {
             Some(out) => out.delivery == delivery,
@@ -150,12 +153,12 @@ impl Dispatch {
         counts
     }
 
-    /// Takes a task out of every state.
+    /// Removes a task from the ready, hidden and in-flight sets.
     fn remove(&mut self, id: u64) {
         match self.take_back(id) {
             Some(Out { until: Some(until), .. }) => _ = self.hidden.remove(&(until, id)),
             Some(_) => {}
-            // Rare: the worker was gone for a while.
+            // Rare: the task was requeued while its worker was unreachable.
             None => {
                 self.ready.retain(|(_, other)| *other != id);
                 self.hidden.retain(|(_, other), _| *other != id);
@@ -163,25 +166,26 @@ impl Dispatch {
         }
     }
 
-    /// The end of a task is being recorded.
+    /// Notes that a task's removal is being replicated.
     pub(super) fn ends(&mut self, id: u64) {
         self.ending.insert(id);
         self.waits.remove(&id);
     }
 
-    /// The queue has forgotten a task.
+    /// Drops all state for a task that was deleted from the queue.
     pub(super) fn forget(&mut self, id: u64) {
         if !self.ending.remove(&id) {
             self.remove(id);
         }
     }
 
-    /// The last wait of a task, to be replaced by the next.
+    /// Returns the task's previous retry backoff, for the caller to update.
     pub(super) fn wait(&mut self, id: u64) -> &mut Span {
         self.waits.entry(id).or_default()
     }
 
-    /// A worker consumes in this life. Returns the tasks of its earlier life.
+    /// Registers a heartbeat from a worker. If the worker has restarted, returns the tasks of its previous incarnation
+    /// to requeue.
     pub(super) fn hear(&mut self, peer: Peer, life: u32, now: Time) -> Vec<u64> {
         let lost = if self.workers.get(&peer).is_some_and(|worker| worker.life < life) {
             self.lose(peer)
@@ -193,12 +197,12 @@ impl Dispatch {
         lost
     }
 
-    /// Whether the connection to a worker belongs to this life.
+    /// Returns whether the worker is connected with incarnation `life`.
     pub(super) fn is_life(&self, peer: Peer, life: u32) -> bool {
         self.workers.get(&peer).is_some_and(|worker| worker.life == life)
     }
 
-    /// The worker is gone. Returns the tasks that it had; those with a visibility timeout stay hidden until then.
+    /// Removes a worker and returns its tasks to requeue. Tasks with a visibility timeout stay hidden until it expires.
     pub(super) fn lose(&mut self, peer: Peer) -> Vec<u64> {
         self.workers.remove(&peer);
         let of_worker = |(id, out): (&u64, &Out)| (out.worker == peer).then_some((*id, out.until.is_none()));
@@ -207,20 +211,20 @@ impl Dispatch {
         had.into_iter().filter(|(_, returns)| *returns).map(|(id, _)| id).collect_vec()
     }
 
-    /// Workers that have not been heard for this long.
+    /// Returns the workers that have sent nothing for at least `patience`.
     pub(super) fn silent(&self, patience: Span, now: Time) -> Vec<Peer> {
         let is_silent = |worker: &Worker| now.since(worker.heard) >= patience;
         self.workers.iter().filter(|(_, worker)| is_silent(worker)).map(|(peer, _)| *peer).collect_vec()
     }
 
-    /// Deliveries to a worker that it does not have, although they were sent at this time or before.
+    /// Returns the deliveries sent to `peer` at or before `sent` that are missing from the worker's report, `has`.
     pub(super) fn missing(&self, peer: Peer, has: &SortedSet<Delivery>, sent: Time) -> Vec<Delivery> {
         let out = self.out.iter().filter(|(_, out)| out.worker == peer && out.sent <= sent);
         out.map(|(id, out)| (*id, out.delivery)).filter(|delivery| !has.contains(delivery)).collect_vec()
     }
 
-    /// A delivery did not arrive. If the task has a visibility timeout, it stays hidden until then. Returns whether it has
-    /// none, so that the delivery is to be repeated.
+    /// Handles a lost delivery and returns whether to resend it. A task with a visibility timeout is not resent; it
+    /// stays hidden until the timeout expires.
     pub(super) fn repeats(&mut self, (id, _): Delivery, now: Time) -> bool {
         let Some(out) = self.out.get_mut(&id) else { return false };
         out.sent = now;

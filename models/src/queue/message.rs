@@ -1,4 +1,4 @@
-//! Messages between brokers, workers and the store; timers.
+//! Messages and timers of the brokers, workers and store.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,119 +17,119 @@ use crate::raft;
 pub struct View {
     /// Number of the leader's term, from 1 up.
     pub epoch: u64,
-    /// The leader.
+    /// Broker that is the leader in this epoch.
     pub leader: Peer,
-    /// The mirrors, each with its life.
+    /// Mirrors and their incarnation numbers.
     pub mirrors: SortedMap<Peer, u32>,
-    /// Number of the oldest task.
+    /// ID of the oldest task in the leader's queue.
     pub oldest: u64,
 }
 
-/// How fit a broker is to lead, the fittest last.
+/// A broker's eligibility to become leader, ordered from least to most eligible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Standing {
-    /// It must not lead.
+    /// A mirror that is missing tasks and may not be promoted.
     Unfit,
-    /// It restarted as a mirror.
+    /// A broker that restarted as a mirror, or discarded its tasks to rejoin.
     Restarted,
-    /// It led, and restarted.
+    /// A former leader that restarted.
     Returned,
     /// A mirror that lacks tasks.
     Partial,
     /// A mirror with all tasks.
     Whole,
-    /// It leads.
+    /// The current leader.
     Leads,
 }
 
-/// A delivery: number of the task, and number of the delivery, which no other has.
+/// Identifier of a delivery: the task ID and a unique delivery number.
 pub type Delivery = (u64, u64);
 
 /// Messages of a task queue.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// Between the brokers of a quorum queue.
+    /// A Raft message between the brokers of a quorum queue.
     Raft(raft::message::Message),
-    /// A worker consumes, and says what it has. It repeats this at intervals.
+    /// A worker's periodic report: subscribes to the queue and lists the worker's deliveries.
     Consume {
-        /// Life of the worker, from 1 up.
+        /// Incarnation number of the worker, starting at 1.
         life: u32,
-        /// Deliveries without an end.
+        /// Deliveries that are buffered or running.
         held: Vec<Delivery>,
-        /// Deliveries with an end that the broker has not confirmed, and whether they ended well.
+        /// Finished deliveries that the broker has not yet confirmed, each with whether it succeeded.
         ended: Vec<(Delivery, bool)>,
     },
-    /// A broker has heard of the end of these deliveries.
+    /// The broker's confirmation that it received the outcomes of these deliveries.
     Heard(Vec<Delivery>),
-    /// A broker does not lead the queue. It names the leader, if it knows one.
+    /// Redirect from a broker that is not the leader, with the leader if known.
     Elsewhere(Option<Peer>),
     /// A task for a worker.
     Deliver {
-        /// The delivery.
+        /// Task ID and delivery number.
         delivery: Delivery,
         /// Content of the task.
         value: Value,
     },
-    /// A process has ended, and its machine closes its connections.
+    /// The sender's process exited, so its host closed the connection.
     Closed {
-        /// Life of the process.
+        /// Incarnation number of the process that exited.
         life: u32,
     },
     /// A worker writes a result to the store.
     Write {
-        /// Life of the worker.
+        /// Incarnation number of the worker.
         life: u32,
-        /// The delivery.
+        /// Delivery that produced the result.
         delivery: Delivery,
         /// Content of the task.
         value: Value,
     },
-    /// The answer of the store: whether the result is there.
+    /// The store's reply to `Write`.
     Written {
-        /// The delivery.
+        /// Delivery named in the `Write` request.
         delivery: Delivery,
-        /// False if the store rejected it.
+        /// False if the store rejected the write.
         taken: bool,
     },
-    /// A broker of a classic queue is up.
+    /// Heartbeat between the brokers of a classic queue.
     Tick {
-        /// Its life.
+        /// Incarnation number of the sender.
         life: u32,
-        /// Leader and mirrors, as it knows them.
+        /// Leader and mirrors known to the sender.
         view: Arc<View>,
-        /// Whether it leads, or how fit it is to lead.
+        /// The sender's eligibility to become leader.
         standing: Standing,
     },
-    /// A broker wants to be a mirror.
+    /// A broker's request to become a mirror.
     Join {
-        /// Its life.
+        /// Incarnation number of the sender.
         life: u32,
-        /// Whether it is to have all tasks, because it was a mirror of the leader before.
+        /// Whether the sender needs all existing tasks, because it was a mirror of the previous leader.
         whole: bool,
     },
-    /// The leader takes in a mirror.
+    /// The leader's reply to `Join`, accepting a mirror.
     Welcome {
         /// Epoch of the leader.
         epoch: u64,
-        /// Number of the latest change that the mirror needs no more.
+        /// Sequence number of the leader's last change. The mirror continues from the next change.
         number: u64,
-        /// The tasks that it begins with.
+        /// Initial tasks of the mirror.
         tasks: Arc<Tasks>,
     },
-    /// Changes for a mirror.
+    /// Changes replicated from the leader to a mirror.
     Copy {
         /// Epoch of the leader.
         epoch: u64,
-        /// Number of the first change.
+        /// Sequence number of the first entry in `changes`.
         number: u64,
-        /// The changes.
+        /// Consecutive changes, oldest first.
         changes: Vec<Change>,
     },
-    /// A mirror has all changes up to this number.
+    /// A mirror's acknowledgement of all changes up to `number`.
     Copied {
         /// Epoch of the leader.
         epoch: u64,
-        /// The number.
+        /// Sequence number of the last change that the mirror has applied.
         number: u64,
     },
 }
@@ -137,19 +137,19 @@ pub enum Message {
 /// Timers of a task queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Of the server of a quorum queue.
+    /// A Raft timer of a quorum queue's broker.
     Raft(raft::message::Timer),
-    /// A broker shows hidden tasks again.
+    /// A hidden task's delay or visibility timeout has expired.
     Due,
-    /// A broker looks after its queue.
+    /// A broker's periodic heartbeat and queue check.
     Tick,
     /// A worker reports to its broker.
     Report,
-    /// A worker has carried out the task of this delivery.
+    /// A worker has finished processing this delivery.
     Work(Delivery),
-    /// The store has not answered a worker about this delivery.
+    /// A worker's write to the store has timed out for this delivery.
     Silence(Delivery),
-    /// The store has written the result of this number.
+    /// The store has completed the write with this sequence number.
     Store(u64),
 }
 
@@ -166,7 +166,7 @@ impl From<raft::message::Timer> for Timer {
 }
 
 impl Message {
-    /// Names of the kinds beside those of Raft.
+    /// Names of the message kinds, excluding Raft's.
     pub(super) const KINDS: &'static [&'static str] = &[
         "consume",
         "heard",
@@ -182,7 +182,7 @@ impl Message {
         "copied",
     ];
 
-    /// The name of its kind.
+    /// Returns the name of this message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -202,10 +202,10 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Calls `tell` with each client value in this message.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         match self {
-            // Records of the log are changes of the queue.
+            // Raft log entries contain encoded queue changes.
             Message::Raft(message) => message.carries(&mut |carried| {
                 if let Carried::Value(record) = carried
                     && let Some(Change::Enqueue(task)) = Change::decode(record)
@@ -228,7 +228,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         let list = |length: usize| u32::try_from(length).unwrap_or(u32::MAX).saturating_mul(32);
@@ -242,7 +242,7 @@ impl Message {
         }
     }
 
-    /// What the operating system of a machine answers whose process is down.
+    /// Returns the connection-refused reply that the sender receives if the destination process is down.
     pub(super) fn refusal(&self) -> Option<Message> {
         match self {
             Message::Consume { .. } => Some(Message::Elsewhere(None)),
@@ -251,7 +251,7 @@ impl Message {
     }
 }
 
-/// `t3#7`: task and delivery.
+/// Formats a delivery as `t3#7`: task 3, delivery 7.
 fn told((task, number): &Delivery) -> String {
     format!("t{task}#{number}")
 }
@@ -261,7 +261,7 @@ fn list<'d>(deliveries: impl Iterator<Item = &'d Delivery>) -> String {
 }
 
 impl fmt::Debug for Message {
-    /// One line: `deliver t3#7 235`.
+    /// Formats the message on one line, such as `deliver t3#7 235`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Raft(message) => write!(f, "{message:?}"),
@@ -294,7 +294,7 @@ impl fmt::Debug for Message {
 }
 
 impl fmt::Debug for View {
-    /// `epoch 2, n1 leads, mirrors n2`.
+    /// Formats the view as `epoch 2, n1 leads, mirrors n2`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mirrors: Vec<String> = self.mirrors.keys().map(Peer::to_string).collect_vec();
         write!(f, "epoch {}, {} leads, mirrors {}", self.epoch, self.leader, mirrors.join(" "))

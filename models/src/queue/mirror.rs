@@ -1,9 +1,11 @@
-//! Classic queues: one broker leads, and mirrors apply its changes. A queue at a single broker is one without mirrors.
+//! Replication for classic mirrored queues: one broker is the leader, and mirrors apply its changes. A single broker is
+//! a queue without mirrors.
 //!
-//! Brokers tell each other at intervals who leads, and how fit they are to lead. When nobody leads, the fittest takes over.
-//! A broker that has restarted, or that hears of a newer leader, discards its tasks and joins as an empty mirror. It has
-//! all tasks once those that were in the queue before are done. (RabbitMQ 3.13's guide on mirroring; after a partition,
-//! one side discards its tasks, as with `autoheal`.)
+//! Brokers periodically exchange the current leader and their eligibility to lead. If there is no leader, the most
+//! eligible broker takes over. A broker that restarts, or a leader that learns of a newer leader, discards its tasks
+//! and joins as an empty mirror. That mirror is synchronised once all tasks that predate it are done.
+//!
+//! Source: RabbitMQ 3.13's guide on mirroring. After a partition, one side discards its tasks, as with `autoheal`.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -22,16 +24,16 @@ use super::message::{Message, Standing, Timer, View};
 use super::task::{Change, Tasks};
 use crate::wal::Journal;
 
-/// Something that waits for the disk.
+/// An action deferred until the journal is synced.
 #[derive(Debug)]
 enum Wait {
-    /// A mirror's confirmation.
+    /// Send a mirror's acknowledgement to the leader.
     Copied { to: Peer, epoch: u64, number: u64 },
-    /// A change of the leader.
+    /// Mark the leader's change with this sequence number as durable.
     Own(u64),
 }
 
-/// What a broker knows of another one.
+/// Last heartbeat received from another broker.
 #[derive(Clone, Copy, Debug)]
 struct Other {
     at: Time,
@@ -39,7 +41,7 @@ struct Other {
     epoch: u64,
 }
 
-/// The part of a broker that copies a classic queue.
+/// A broker's replication state for a classic queue.
 #[derive(Debug)]
 pub struct Mirrors {
     me: Peer,
@@ -53,21 +55,21 @@ pub struct Mirrors {
     view: Arc<View>,
     standing: Standing,
     others: SortedMap<Peer, Other>,
-    /// Number of the latest change.
+    /// Sequence number of the last change.
     number: u64,
-    /// As the leader: the last changes, which a mirror may lack.
+    /// Leader only: recent changes that some mirror has not yet acknowledged.
     log: VecDeque<Change>,
-    /// As the leader: changes that mirrors have, now and at the last tick.
+    /// Leader only: each mirror's acknowledged sequence number, as (current, at the previous tick).
     copied: SortedMap<Peer, (u64, u64)>,
-    /// As the leader: latest change on its own disk.
+    /// Leader only: sequence number of the last change synced to the local disk.
     durable: u64,
-    /// Publishers that wait for a change.
+    /// Publish requests awaiting confirmation, with the sequence numbers of their changes.
     waiting: VecDeque<(u64, RequestId)>,
-    /// It has asked the leader for its tasks; whether for all of them.
+    /// `Some` while a `Join` request is pending; true if the request is for all existing tasks.
     joining: Option<bool>,
-    /// As a mirror: number of its first task.
+    /// Mirror only: ID of the oldest task that this mirror received.
     first: u64,
-    /// As a mirror: changes that overtook others.
+    /// Mirror only: changes that arrived out of order.
     early: SortedMap<u64, Change>,
 }
 
@@ -82,12 +84,12 @@ pub(super) struct Terms {
 }
 
 impl Mirrors {
-    /// Number of the latest change.
+    /// Returns the sequence number of the last change.
     pub(super) fn progress(&self) -> u64 {
         self.number
     }
 
-    /// Boots from the disk. Returns the tasks that are there.
+    /// Recovers from the journal. Returns the replication state and the recovered tasks.
     pub(super) fn boot(terms: &Terms, ctx: &mut Ctx<'_>) -> (Mirrors, Tasks) {
         let (mut tasks, mut led, mut epoch) = (Tasks::default(), false, 1);
         let journal = Journal::open(ctx, |record| {
@@ -115,7 +117,7 @@ impl Mirrors {
             _ if led => Standing::Returned,
             _ => Standing::Restarted,
         };
-        // All boot at the beginning, so each is there.
+        // On first boot all brokers start together, so assume that all are up.
         let at = |peer: Peer| Other {
             at: ctx.now(),
             standing: if peer.index() == 0 { Standing::Leads } else { Standing::Whole },
@@ -153,24 +155,23 @@ impl Mirrors {
         (mirrors, tasks)
     }
 
-    /// Whether this broker leads.
     pub(super) fn leads(&self) -> bool {
         self.standing == Standing::Leads
     }
 
-    /// The leader, as far as this broker knows.
+    /// Returns the leader known to this broker.
     pub(super) fn leader(&self) -> Option<Peer> {
         let other = self.others.get(&self.view.leader);
         (self.leads() || other.is_some_and(|other| other.standing == Standing::Leads))
             .then_some(self.view.leader)
     }
 
-    /// The epoch of the latest leader that it knows.
+    /// Returns the epoch of the newest leader known to this broker.
     pub(super) fn epoch(&self) -> u64 {
         self.view.epoch
     }
 
-    /// Writes down in which epoch this broker leads, or that it follows.
+    /// Journals the current epoch: positive if this broker is the leader, negative if it is a mirror.
     fn note(&mut self, ctx: &mut Ctx<'_>) {
         let epoch = i64::try_from(self.view.epoch).unwrap_or(i64::MAX);
         self.write(&Value::Int(if self.leads() { epoch } else { -epoch }), ctx);
@@ -180,7 +181,8 @@ impl Mirrors {
         self.journal.append(ctx, |out| crate::wal::bytes::Writer(out).value(record));
     }
 
-    /// As the leader: a change that the tasks have. Its publisher receives a confirmation when all mirrors have it.
+    /// Leader only: journals a change and sends it to the mirrors. The publisher is confirmed once all mirrors
+    /// acknowledge it.
     pub(super) fn record(&mut self, change: Change, publisher: Option<RequestId>, ctx: &mut Ctx<'_>) {
         assert!(self.leads());
         self.number += 1;
@@ -194,7 +196,8 @@ impl Mirrors {
         self.waiting.extend(publisher.map(|id| (self.number, id)));
     }
 
-    /// Publishers whose tasks are at all mirrors and on disk.
+    /// Processes completed syncs, trims the log, and returns the publish requests whose tasks are on disk and at all
+    /// mirrors.
     pub(super) fn confirmed(&mut self, ctx: &mut Ctx<'_>) -> Vec<RequestId> {
         while let Some(wait) = self.journal.released() {
             match wait {
@@ -210,7 +213,7 @@ impl Mirrors {
         self.waiting.drain(..done).map(|(_, id)| id).collect_vec()
     }
 
-    /// Publishers that wait while this broker leads no more.
+    /// Removes and returns all unconfirmed publish requests if this broker has lost leadership.
     pub(super) fn abandoned(&mut self) -> Vec<RequestId> {
         if self.leads() { Vec::new() } else { self.waiting.drain(..).map(|(_, id)| id).collect_vec() }
     }
@@ -220,7 +223,7 @@ impl Mirrors {
         self.journal.synced(sync, result, ctx)
     }
 
-    /// Brokers to which this one tells that it is up.
+    /// Returns the other brokers.
     pub(super) fn peers(&self) -> impl Iterator<Item = Peer> + use<> {
         let me = self.me;
         (0..self.brokers).map(Peer::node).filter(move |peer| *peer != me)
@@ -236,7 +239,7 @@ impl Mirrors {
         }
     }
 
-    /// Looks after the others at intervals.
+    /// Expires silent brokers, retransmits changes or takes over as leader, and sends heartbeats.
     pub(super) fn on_tick(&mut self, tasks: &Tasks, ctx: &mut Ctx<'_>) {
         let (now, tick) = (ctx.now(), self.tick);
         self.others.retain(|_, other| now.since(other.at) < tick);
@@ -269,7 +272,7 @@ impl Mirrors {
         }
     }
 
-    /// Whether nobody leads and nobody is fitter than this broker.
+    /// Returns whether this broker should take over: there is no leader and no more eligible broker.
     fn is_heir(&self, now: Time) -> bool {
         let own = (self.fitness(), self.view.epoch, Reverse(self.me));
         let fitter = |(peer, other): (&Peer, &Other)| (other.standing, other.epoch, Reverse(*peer)) > own;
@@ -278,7 +281,7 @@ impl Mirrors {
         own.0 > Standing::Unfit && knows_all && !self.others.iter().any(fitter)
     }
 
-    /// Repeats changes that mirrors should have by now.
+    /// Retransmits changes to lagging mirrors that made no progress since the previous tick.
     fn repeat(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.leads());
         let kept = self.number - self.log.len() as u64;
@@ -292,12 +295,12 @@ impl Mirrors {
         }
     }
 
-    /// The machine of another broker says that its process has ended.
+    /// Marks a broker as down because its connection closed.
     pub(super) fn on_closed(&mut self, from: Peer) {
         self.others.remove(&from);
     }
 
-    /// Another broker is up.
+    /// Handles a heartbeat from another broker, and joins the sender if it is a new leader.
     pub(super) fn on_heard(
         &mut self,
         from: Peer,
@@ -308,7 +311,7 @@ impl Mirrors {
     ) {
         self.others.insert(from, Other { at: ctx.now(), standing, epoch: view.epoch });
         if self.leads() && self.view.mirrors.get(&from).is_some_and(|own| *own != life) {
-            // It restarted, and has nothing of what it confirmed.
+            // The mirror restarted and lost everything that it had acknowledged.
             self.copied.remove(&from);
         }
         if standing != Standing::Leads || (view.epoch, view.leader) < (self.view.epoch, self.view.leader) {
@@ -318,7 +321,7 @@ impl Mirrors {
         let is_known = view.mirrors.get(&self.me) == Some(&self.life);
         self.view = view;
         if is_new || !is_known {
-            // A mirror of the leader before receives the tasks of the new one. All others begin empty.
+            // A mirror of the previous leader receives the new leader's tasks. All other brokers start empty.
             let whole = self.standing == Standing::Whole && is_new;
             if self.leads() {
                 ctx.mark("leader deposed");
@@ -334,7 +337,7 @@ impl Mirrors {
         }
     }
 
-    /// As the leader: takes in a mirror.
+    /// Leader only: adds a mirror and sends its initial tasks.
     pub(super) fn on_join(&mut self, from: Peer, life: u32, whole: bool, tasks: &Tasks, ctx: &mut Ctx<'_>) {
         if !self.leads() {
             return;
@@ -352,7 +355,7 @@ impl Mirrors {
         ctx.send(from, Message::Welcome { epoch, number, tasks: Arc::new(tasks) });
     }
 
-    /// As a mirror: begins with these tasks.
+    /// Mirror only: replaces the local tasks with the leader's initial tasks, `begin`.
     pub(super) fn on_welcome(
         &mut self,
         (epoch, number): (u64, u64),
@@ -371,7 +374,7 @@ impl Mirrors {
         self.write(&tasks.encode(), ctx);
     }
 
-    /// As a mirror: applies changes in their order.
+    /// Mirror only: applies changes in sequence order and acknowledges them after a sync.
     pub(super) fn on_copy(
         &mut self,
         from: Peer,
@@ -394,7 +397,7 @@ impl Mirrors {
         self.journal.wait(Wait::Copied { to: from, epoch, number: self.number }, ctx);
     }
 
-    /// As the leader: a mirror has changes.
+    /// Leader only: records a mirror's acknowledgement.
     pub(super) fn on_copied(&mut self, from: Peer, epoch: u64, number: u64) {
         if self.leads()
             && epoch == self.view.epoch
@@ -405,7 +408,7 @@ impl Mirrors {
     }
 }
 
-/// A broker begins anew.
+/// Discards all local tasks and records how many were dropped.
 fn discard(tasks: &mut Tasks, ctx: &mut Ctx<'_>) {
     if !tasks.all.is_empty() {
         ctx.mark("tasks discarded");

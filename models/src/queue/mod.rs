@@ -1,22 +1,23 @@
-//! A queue of tasks with the semantics of RabbitMQ and Amazon SQS: acknowledgements, prefetch, visibility timeouts,
-//! redelivery, dead letters, copies at several brokers.
+//! A task queue with the semantics of RabbitMQ and Amazon SQS: acknowledgements, prefetch, visibility timeouts,
+//! redelivery, dead letters and replication.
 //!
 //! | file | content |
 //! |---|---|
 //! | `config` | the settings |
-//! | `task` | tasks, and the changes that all copies apply |
-//! | `broker` | publishers and workers as the leader of a queue sees them |
-//! | `dispatch` | tasks that are ready, hidden, or at a worker |
-//! | `mirror` | classic queues with mirrors; quorum queues host a server of [`crate::raft`] |
-//! | `worker`, `store` | the work, and its results |
-//! | `backlog` | tasks that still wait at the end of a run |
-//! | `view` | what people and programs see of a node |
+//! | `task` | tasks, and the changes that all replicas apply |
+//! | `broker` | the broker node, which serves publishers and workers |
+//! | `dispatch` | the leader's state of ready, hidden and in-flight tasks |
+//! | `mirror` | classic mirrored queues; quorum queues embed a [`crate::raft`] server |
+//! | `worker`, `store` | the nodes that run tasks and store the results |
+//! | `backlog` | tasks still unfinished at the end of a run |
+//! | `view` | node state as text and JSON |
 //!
 //! Sources: RabbitMQ's guides on acknowledgements and confirms, quorum queues (4.3), priorities, heartbeats and classic
-//! queue mirroring (3.13); the developer guide of Amazon SQS on visibility timeouts, dead-letter queues and delay queues.
+//! queue mirroring (3.13); the developer guide of Amazon SQS on visibility timeouts, dead-letter queues and delay
+//! queues.
 //!
-//! There is one queue. Exchanges, expiry of tasks, streams and FIFO queues of SQS are not part of the model. Messages that
-//! a link loses are repeated, as by TCP.
+//! The model has one queue. Exchanges, task expiry, streams and SQS FIFO queues are not modelled. Lost messages are
+//! retransmitted, as with TCP.
 
 mod backlog;
 mod broker;
@@ -46,14 +47,14 @@ pub use self::worker::Worker;
 use crate::model::{Cluster, Model, NodeState, StateView, Words};
 use crate::raft::{self, RaftConfig};
 
-/// What every node is booted with.
+/// Configuration shared by all nodes of the cluster.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
+    /// Task queue settings from the scenario.
     pub settings: TaskQueue,
     /// Number of brokers, which are the first nodes of the cluster. The workers follow them, and then the store.
     pub brokers: u32,
-    /// Settings of the servers in the brokers of a quorum queue.
+    /// Settings of the Raft servers embedded in a quorum queue's brokers.
     raft: Arc<RaftConfig>,
 }
 
@@ -70,19 +71,19 @@ impl Shared {
 sim_core::node_kinds! {
     /// A node of the cluster.
     pub enum Member {
-        /// A broker.
+        /// Stores and delivers tasks.
         Broker(Broker),
-        /// A worker.
+        /// Runs tasks.
         Worker(Worker),
-        /// The store.
+        /// Stores the results of tasks.
         Store(Store),
     }
-    /// Its configuration.
+    /// Boot configuration for each kind of `Member`.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }
 
-/// The words of the queue, and those of the servers in its brokers.
+/// Role, mark and message names of the queue and of its embedded Raft servers.
 const KINDS: &[Option<Words>] = &[
     Some(Words {
         roles: &[],

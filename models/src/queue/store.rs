@@ -14,26 +14,26 @@ use super::message::{Delivery, Message, Timer};
 use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
-/// The store.
+/// The node that stores task results.
 #[derive(Debug)]
 pub struct Store {
     shared: Arc<Shared>,
     journal: Journal<Wait>,
-    /// The results in their order.
+    /// Results in the order they were written.
     pub(super) results: Vec<Value>,
     known: SortedSet<Value>,
-    /// Messages that it has seen, so that a repeated one has no effect.
+    /// Write requests already applied, used to ignore retransmissions.
     seen: SortedSet<Origin>,
-    /// Results that are being written.
+    /// Writes in progress, by sequence number.
     writing: SortedMap<u64, (Origin, Value)>,
-    /// Number of the latest of them.
+    /// Sequence number of the last write started.
     latest: u64,
 }
 
-/// Where a result comes from: the worker, its life, the delivery.
+/// Identifier of a write request: the worker, its incarnation number and the delivery.
 type Origin = (Peer, u32, Delivery);
 
-/// Something that waits for the disk.
+/// A reply deferred until the journal is synced.
 #[derive(Debug)]
 enum Wait {
     Worker(Peer, Delivery),
@@ -103,7 +103,7 @@ impl Node for Store {
 }
 
 impl Store {
-    /// A result is written.
+    /// Completes the write with sequence number `number`: journals the result and replies to the worker.
     fn write(&mut self, number: u64, ctx: &mut Ctx<'_>) {
         let Some((origin, value)) = self.writing.remove(&number) else { return };
         let is_new = self.known.insert(value.clone());
@@ -122,7 +122,7 @@ impl Store {
         self.answer(Wait::Worker(origin.0, origin.2), ctx);
     }
 
-    /// Answers once everything so far is on disk.
+    /// Sends a reply once all earlier journal records are durable.
     fn answer(&mut self, what: Wait, ctx: &mut Ctx<'_>) {
         self.journal.wait(what, ctx);
         self.release(ctx);
@@ -138,7 +138,7 @@ impl Store {
     }
 }
 
-/// Writes the record of a result; none if the store had it.
+/// Encodes the journal record of a write. `value` is `None` for an ignored duplicate.
 fn save((from, life, (task, delivery)): &Origin, value: Option<&Value>, out: &mut Vec<u8>) {
     let mut writer = Writer(out);
     [from.index() as u64, u64::from(*life), *task, *delivery]
@@ -149,7 +149,7 @@ fn save((from, life, (task, delivery)): &Origin, value: Option<&Value>, out: &mu
     }
 }
 
-/// Reads it back; `None` if the bytes are something else.
+/// Decodes a record written by `save`. Returns `None` if the record is malformed.
 fn restore(record: &[u8]) -> Option<(Origin, Option<Value>)> {
     let mut reader = Reader(record);
     let from = Peer::node(u32::try_from(reader.number()?).ok()?);

@@ -1,45 +1,45 @@
-//! Tasks in a queue, and the changes that its copies apply in one order.
+//! Tasks, and the queue changes that all replicas apply in the same order.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
 use sim_core::time::Time;
 use sim_core::value::Value;
 
-/// A task, as publishers enqueued it.
+/// A task in the queue.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Task {
-    /// Its content.
+    /// Payload from the publisher.
     pub value: Value,
-    /// Its priority; the greatest goes first.
+    /// Priority; the highest is delivered first.
     pub priority: u32,
-    /// Time of its arrival, on the clock of the broker that received it.
+    /// Arrival time, on the clock of the broker that received the task.
     pub since: Time,
-    /// Number of deliveries that did not end well.
+    /// Number of times the task has been requeued.
     pub returns: u32,
 }
 
-/// A change of the queue.
+/// A replicated change to the queue.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub enum Change {
     /// A new task.
     Enqueue(Task),
-    /// A delivery of this task did not end well.
+    /// The task with this ID was requeued after an unsuccessful delivery.
     Return(u64),
-    /// This task is done, or a dead letter.
+    /// The task with this ID was completed or dead-lettered.
     Remove(u64),
 }
 
-/// The tasks of a queue, by their numbers. Equal changes in equal order give equal tasks.
+/// The replicated state of a queue. Replicas that apply the same changes in the same order have the same tasks.
 #[derive(Clone, Debug, Default, PartialEq, Hash)]
 pub struct Tasks {
-    /// Number of the next task.
+    /// ID for the next enqueued task.
     pub next: u64,
-    /// The tasks.
+    /// Tasks by ID.
     pub all: SortedMap<u64, Task>,
 }
 
 impl Tasks {
-    /// Applies a change. Returns the number of its task, if the queue has that now.
+    /// Applies a change. Returns the affected task's ID if that task is still in the queue.
     pub fn apply(&mut self, change: &Change) -> Option<u64> {
         match change {
             Change::Enqueue(task) => {
@@ -60,7 +60,7 @@ impl Tasks {
 }
 
 impl Tasks {
-    /// All tasks as a record of a log.
+    /// Encodes all tasks as one log record.
     #[must_use]
     pub fn encode(&self) -> Value {
         let task =
@@ -68,7 +68,7 @@ impl Tasks {
         Value::List(vec![int(self.next), Value::List(self.all.iter().map(task).collect_vec())])
     }
 
-    /// Reads them back; `None` if the record is something else.
+    /// Decodes a record written by `encode`. Returns `None` for any other record.
     #[must_use]
     pub fn decode(record: &Value) -> Option<Tasks> {
         let Value::List(items) = record else { return None };
@@ -91,7 +91,7 @@ fn number(value: &Value) -> Option<u64> {
 }
 
 impl Change {
-    /// The change as a record of a log.
+    /// Encodes the change as a log record.
     #[must_use]
     pub fn encode(&self) -> Value {
         Value::List(match self {
@@ -103,7 +103,7 @@ impl Change {
         })
     }
 
-    /// Reads it back; `None` if it is something else.
+    /// Decodes a record written by `encode`. Returns `None` for any other record.
     #[must_use]
     pub fn decode(record: &Value) -> Option<Change> {
         let Value::List(items) = record else { return None };

@@ -1,4 +1,4 @@
-//! Brokers, workers and the store as people and programs see them.
+//! Text and JSON descriptions of the state of brokers, workers and the store.
 
 use serde_json::{Value as Json, json};
 use sim_core::disk::Disk;
@@ -13,7 +13,7 @@ fn name(peer: Option<Peer>) -> String {
     peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
 }
 
-/// A node in a few lines.
+/// Summarises a node's state as text.
 pub(super) fn text(node: &Member) -> String {
     match node {
         Member::Broker(broker) => {
@@ -33,7 +33,7 @@ pub(super) fn text(node: &Member) -> String {
     }
 }
 
-/// The same for programs.
+/// Summarises a node's state as JSON.
 pub(super) fn object(node: &Member) -> Json {
     match node {
         Member::Broker(broker) => json!({
@@ -47,7 +47,7 @@ pub(super) fn object(node: &Member) -> Json {
     }
 }
 
-/// What a node shows after each of its steps.
+/// Fills in the state snapshot that is recorded after each of the node's steps.
 pub(super) fn glance(node: &Member, glance: &mut Glance) {
     match node {
         Member::Broker(broker) => {
@@ -66,7 +66,7 @@ pub(super) fn glance(node: &Member, glance: &mut Glance) {
     }
 }
 
-/// What a node that is down would boot from.
+/// Describes the disk contents of a node that is down.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let mut records = 0_u64;
     let is_sound = peek(disk, |_| records += 1);

@@ -1,4 +1,4 @@
-//! A worker: it consumes from the leader of the queue, carries out tasks, writes their results to the store, and
+//! The worker node: consumes tasks from the queue's leader, runs them, writes their results to the store, and
 //! acknowledges them.
 
 use std::collections::VecDeque;
@@ -15,37 +15,37 @@ use super::Shared;
 use super::config::Acknowledge;
 use super::message::{Delivery, Message, Timer};
 
-/// Time after which a worker repeats a message to the store.
+/// Time after which a worker retries an unanswered write to the store.
 const SILENCE: Span = Span::secs(1);
 
-/// Number of times that it does so before the task fails.
+/// Maximum number of write attempts before the task fails.
 const TRIES: u32 = 5;
 
-/// A worker.
+/// A node that runs tasks.
 #[derive(Debug)]
 pub struct Worker {
     shared: Arc<Shared>,
     life: u32,
-    /// Broker that it consumes from, and when it last heard from it.
+    /// Broker that this worker consumes from.
     broker: Peer,
     heard: Time,
-    /// Tasks that wait for their turn.
+    /// Prefetched tasks that have not started.
     pub(super) buffer: VecDeque<(Delivery, Value)>,
-    /// Tasks in work.
+    /// Running tasks.
     pub(super) jobs: SortedMap<Delivery, Job>,
-    /// Deliveries with an end that the broker has not confirmed.
+    /// Finished deliveries that the broker has not yet confirmed, each with whether it succeeded.
     ended: SortedMap<Delivery, bool>,
-    /// Time up to which its work has been measured.
+    /// Start of the busy time not yet reported as `task_work_ns`.
     since: Time,
 }
 
-/// A task in work.
+/// A running task.
 #[derive(Debug)]
 pub(super) struct Job {
     pub(super) value: Value,
-    /// Whether the work fails.
+    /// Whether the task will fail when its processing time ends.
     fails: bool,
-    /// Number of messages to the store.
+    /// Number of write attempts to the store.
     tries: u32,
 }
 
@@ -87,7 +87,7 @@ impl Node for Worker {
                     self.heard = ctx.now();
                     self.report(ctx);
                 }
-                // Its next report goes to another broker.
+                // The next report goes to the next broker.
                 _ => self.turn(ctx),
             },
             Message::Written { delivery, taken } if self.jobs.contains_key(&delivery) => {
@@ -131,13 +131,13 @@ impl Node for Worker {
 }
 
 impl Worker {
-    /// Turns to the next broker.
+    /// Switches to the next broker, round-robin.
     fn turn(&mut self, ctx: &Ctx<'_>) {
         self.broker = Peer::node((self.broker.index() as u32 + 1) % self.shared.brokers);
         self.heard = ctx.now();
     }
 
-    /// Tells the broker what it has.
+    /// Sends the broker this worker's outstanding and finished deliveries, and schedules the next report.
     fn report(&mut self, ctx: &mut Ctx<'_>) {
         let held =
             self.jobs.keys().copied().chain(self.buffer.iter().map(|(delivery, _)| *delivery)).collect_vec();
@@ -156,7 +156,7 @@ impl Worker {
         }
     }
 
-    /// Begins with the next tasks, if it has hands free.
+    /// Starts buffered tasks up to the concurrency limit.
     fn begin(&mut self, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         while self.jobs.len() < settings.concurrency as usize
@@ -174,7 +174,7 @@ impl Worker {
         }
     }
 
-    /// Writes a result to the store, for the first time or because that did not answer.
+    /// Sends or resends a result to the store. Fails the task after `TRIES` attempts.
     fn write(&mut self, delivery: Delivery, ctx: &mut Ctx<'_>) {
         let Some(job) = self.jobs.get_mut(&delivery) else { return };
         job.tries += 1;
@@ -187,12 +187,12 @@ impl Worker {
         ctx.arm(Timer::Silence(delivery), SILENCE);
     }
 
-    /// A task has ended.
+    /// Finishes a task, acknowledges it in manual mode, and starts the next task.
     fn finish(&mut self, delivery: Delivery, well: bool, ctx: &mut Ctx<'_>) {
         ctx.disarm(Timer::Silence(delivery));
         let job = self.jobs.remove(&delivery);
         assert!(job.is_some(), "a task finishes once");
-        // Its work so far; the time in which it has none does not count.
+        // Report the busy time since the last measurement; idle time is excluded.
         ctx.measure("task_work_ns", i64::try_from(ctx.now().since(self.since).0).unwrap_or(i64::MAX));
         self.since = ctx.now();
         if self.shared.settings.acknowledge == Acknowledge::Manual {

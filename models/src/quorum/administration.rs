@@ -1,13 +1,14 @@
-//! Changes of membership, as an administrator asks for them: who leads one through its steps, and what everyone else has
-//! to do before the next.
+//! Membership changes: the protocol that adds and removes the nodes listed in the `admin` setting.
 //!
-//! A line of the plan is carried out by the node that joins or leaves; the removal of one that is gone for good, by the first
-//! member that stays. It takes the ring from one [`Epoch`] to the next and waits each time until every node has followed:
-//! until that node has written down the epoch, has answered all that it began under an earlier one, and has handed over what
-//! moves. So no two nodes are more than an epoch apart, and neighbouring epochs are made to fit each other. A node that is
-//! down holds a change up; one that crashes on the way goes on where it was. A node that boots again may have been removed
-//! meanwhile: it coordinates nothing before it has heard from half of the others where the ring is. Not modelled: changes side by side, and
-//! agreement on who leads one: the plan says it.
+//! The joining or leaving node leads its own change. The first remaining member leads the removal of a permanently
+//! failed node. The leader advances the ring one [`Epoch`] at a time and waits for every node to acknowledge. A node
+//! acknowledges once it has persisted the epoch, answered all requests begun in earlier epochs, and streamed the data
+//! that moves. So no two nodes are more than one epoch apart, and adjacent epochs are compatible.
+//!
+//! A node that is down blocks a change; a node that crashes during a change resumes it. A restarted node may have been
+//! removed while it was down, so it coordinates no requests until half of the other nodes have reported their epoch.
+//!
+//! Not modelled: concurrent changes, and electing the leader of a change.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedSet;
@@ -17,19 +18,20 @@ use super::config::Action;
 use super::message::{Epoch, Message, Timer};
 use super::node::{Ctx, QuorumNode};
 
-/// What a node has under way in changes of membership.
+/// A node's state in the membership-change protocol.
 #[derive(Debug, Default)]
 pub(super) struct Administration {
-    /// Who has not yet followed to the present epoch; absent where this node leads nothing.
+    /// Nodes that have not yet acknowledged the current epoch. `None` unless this node is leading a change.
     waits_for: Option<SortedSet<Peer>>,
-    /// To whom it owes word that it has followed.
+    /// Nodes waiting for this node to acknowledge the current epoch.
     owed: SortedSet<Peer>,
-    /// Who has told since it booted again where the ring is; absent once these are enough.
+    /// Nodes that have reported their epoch since this node restarted. `None` once half of the other nodes have
+    /// reported.
     unsure: Option<SortedSet<Peer>>,
 }
 
 impl QuorumNode {
-    /// Goes on with what it had under way before it stopped.
+    /// Resumes any membership change that was in progress before the node restarted.
     pub(super) fn resume(&mut self, ctx: &mut Ctx<'_>) {
         if self.shared.quorum.admin.is_empty() {
             return;
@@ -44,7 +46,7 @@ impl QuorumNode {
         self.lead(ctx);
     }
 
-    /// Whether it knows where the ring is, as far as it can tell.
+    /// Returns false after a restart until half of the other nodes have reported their epoch.
     pub(super) fn is_sure(&self) -> bool {
         self.administration.unsure.is_none()
     }
@@ -56,7 +58,7 @@ impl QuorumNode {
         ctx.arm(Timer::Lead, self.shared.quorum.move_again);
     }
 
-    /// Another node has told where the ring is.
+    /// Counts a node's epoch report towards confirming the ring after a restart.
     fn heard(&mut self, from: Peer, ctx: &mut Ctx<'_>) {
         let others = self.shared.nodes as usize - 1;
         let Some(told) = &mut self.administration.unsure else { return };
@@ -67,7 +69,7 @@ impl QuorumNode {
         }
     }
 
-    /// Takes up the next line of the plan, or the one that is under way, if that is this node's to lead.
+    /// Starts or resumes the current membership change if this node is its leader.
     fn lead(&mut self, ctx: &mut Ctx<'_>) {
         let change = self.epoch.change();
         let Some(line) = self.shared.quorum.admin.get(change).copied() else { return };
@@ -82,7 +84,7 @@ impl QuorumNode {
         self.announce(ctx);
     }
 
-    /// Tells everyone the epoch, until all have followed.
+    /// Broadcasts the current epoch and starts waiting for acknowledgements.
     fn announce(&mut self, ctx: &mut Ctx<'_>) {
         let all = self.shared.followers(self.epoch);
         self.administration.waits_for = Some(all.into_iter().collect());
@@ -98,7 +100,7 @@ impl QuorumNode {
         ctx.arm(Timer::Lead, self.shared.quorum.move_again);
     }
 
-    /// It is time to go on, or to ask again those that have not followed.
+    /// Handles `Timer::Lead`: resends unanswered epoch messages or starts the next change.
     pub(super) fn on_lead(&mut self, ctx: &mut Ctx<'_>) {
         if !self.is_sure() {
             self.ask_around(ctx);
@@ -109,7 +111,7 @@ impl QuorumNode {
         }
     }
 
-    /// Another node tells where the ring is.
+    /// Handles another node's epoch: adopts and acknowledges it, or corrects the sender if it is stale.
     pub(super) fn on_ring(&mut self, from: Peer, epoch: Epoch, ctx: &mut Ctx<'_>) {
         if epoch < self.epoch {
             return ctx.send(from, Message::Ring { epoch: self.epoch });
@@ -121,7 +123,7 @@ impl QuorumNode {
         self.lead(ctx);
     }
 
-    /// The ring is at an epoch from now on.
+    /// Moves to a newer epoch, persists it, and starts any data transfer that it requires.
     fn enter(&mut self, epoch: Epoch, ctx: &mut Ctx<'_>) {
         if epoch <= self.epoch {
             return;
@@ -140,7 +142,8 @@ impl QuorumNode {
         }
     }
 
-    /// Tells those who wait for it that it has followed, once nothing is left to do.
+    /// Acknowledges the current epoch once older requests are answered and, with `move_first`, the data transfer is
+    /// complete.
     pub(super) fn follow(&mut self, ctx: &mut Ctx<'_>) {
         if self.administration.owed.is_empty() {
             return;
@@ -160,7 +163,7 @@ impl QuorumNode {
         }
     }
 
-    /// A node has followed. When all have, the change goes on.
+    /// Handles an epoch acknowledgement. Advances to the next epoch once all nodes have acknowledged.
     pub(super) fn on_followed(&mut self, from: Peer, epoch: Epoch, ctx: &mut Ctx<'_>) {
         self.heard(from, ctx);
         let Some(waits_for) = &mut self.administration.waits_for else { return };
@@ -189,10 +192,10 @@ impl QuorumNode {
         self.announce(ctx);
     }
 
-    /// Whether what was begun under an epoch can be answered here; who is behind is told where the ring is.
+    /// Returns whether this node can serve a request begun in `epoch`, which may be at most one epoch old.
     pub(super) fn fits(&self, from: Peer, epoch: Epoch, ctx: &mut Ctx<'_>) -> bool {
         if self.epoch.0.abs_diff(epoch.0) > 1 {
-            // Whichever of the two is behind is told by the other.
+            // Exchange epochs so that the stale node catches up.
             ctx.send(from, Message::Ring { epoch: self.epoch });
         }
         self.epoch.0 <= epoch.0 + 1

@@ -1,8 +1,8 @@
-//! Anti-entropy: two replicas descend their Merkle trees to the keys in which they differ, and exchange these
-//! (Dynamo §4.7).
+//! Anti-entropy: two replicas compare Merkle trees to find the keys that differ, then exchange those keys (Dynamo
+//! §4.7).
 //!
-//! A tree covers the keys that both replicas are home to. It is worked out when it is asked for: keys are few in a
-//! simulation, and a stored tree would have to be kept at every change.
+//! A tree covers the keys that both nodes replicate. Trees are computed on demand: a simulation has few keys, and a
+//! stored tree would need an update on every write.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -14,10 +14,10 @@ use super::node::{Ctx, QuorumNode};
 use super::ring::place;
 use super::versions::{Cell, Object};
 
-/// How many levels of a tree one message descends.
+/// Number of tree levels that one message descends.
 const STEP: u32 = 4;
 
-/// A hash of what is held under a key: equal where the versions are, in whatever order they came.
+/// Hashes the versions of a key, independently of their order.
 fn hash(object: Object, cell: &Cell) -> u64 {
     cell.0.iter().fold(0, |sum, version| {
         let dot = version.stamp.dot;
@@ -30,7 +30,7 @@ fn hash(object: Object, cell: &Cell) -> u64 {
     })
 }
 
-/// The node of a tree, at a depth, that a key is below.
+/// Returns the index of the tree node at `depth` that covers a key.
 fn branch(object: Object, depth: u32) -> u64 {
     if depth == 0 { 0 } else { place(object) >> (64 - depth) }
 }
@@ -44,7 +44,7 @@ impl QuorumNode {
         is_home(&self.me) && is_home(&other)
     }
 
-    /// The hashes of a tree's nodes at a depth; nodes without keys are absent.
+    /// Computes the Merkle tree hashes at `depth` over the keys shared with `other`. Empty tree nodes are omitted.
     fn tree(&self, other: Peer, depth: u32) -> SortedMap<u64, u64> {
         let mut nodes = SortedMap::new();
         for (object, held) in self.held.iter().filter(|(object, _)| self.shares(**object, other)) {
@@ -53,7 +53,7 @@ impl QuorumNode {
         nodes
     }
 
-    /// Turns to another node on the ring.
+    /// Starts an anti-entropy round by sending the root hash to a random ring member.
     pub(super) fn compare(&mut self, ctx: &mut Ctx<'_>) {
         let Some(settings) = self.shared.quorum.anti_entropy else { return };
         let shared = self.shared.clone();
@@ -91,7 +91,7 @@ impl QuorumNode {
         ctx.send(from, Message::Tree { number: self.number(), depth: deeper, nodes });
     }
 
-    /// What is held below some leaves.
+    /// Returns the keys shared with `other` that fall under `leaves`, with their versions.
     fn below(&self, leaves: &[u64], other: Peer) -> Vec<(Object, Cell)> {
         let depth = self.shared.quorum.anti_entropy.map_or(0, |settings| settings.depth);
         self.held

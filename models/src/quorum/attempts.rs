@@ -1,49 +1,53 @@
-//! A client's attempts at one write, told apart by the replicas, so that a write that is tried again through another
-//! coordinator takes effect once. Only under [`super::versions::Versions::Numbered`], whose registers are linearizable.
+//! Deduplication of retried writes, so that a write retried through another coordinator takes effect once. It applies
+//! only under [`super::versions::Versions::Numbered`], whose registers are linearizable.
 //!
-//! A replica remembers of each process its latest write of a key, the latest attempt at it, and whether one arrived. A later
-//! attempt asks all replicas first, and each promises to take in no earlier attempt from then on. If one has arrived
-//! anywhere, what was read holds the write or something newer, and is written back; nothing new is written. If it has
-//! arrived nowhere it never will, and the attempt writes. Where a silent replica may have it, nobody can tell without
-//! consensus, and the attempt fails. An attempt whose predecessors were all refused needs none of this, for they did nothing.
-//! Not modelled: attempts that only a node which was removed for good has seen.
+//! For each client process and key, a replica stores the latest write, its latest attempt, and whether any attempt
+//! arrived. A retry first queries all replicas, and each promises to reject earlier attempts. There are three outcomes:
+//!
+//! - An earlier attempt reached some replica. The value read contains that write or a newer one, so the retry only
+//!   writes it back.
+//! - No earlier attempt reached any replica. None ever will, so the retry writes.
+//! - An unresponsive replica may have an earlier attempt. Deciding this requires consensus, so the retry fails.
+//!
+//! A retry skips the query if all earlier attempts were rejected, because they had no effect. Not modelled: attempts
+//! seen only by a permanently removed node.
 
 use sim_core::sorted::SortedMap;
 
 use super::versions::Object;
 
-/// One attempt of a client at a write.
+/// Identifier of one attempt at a client's write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Attempt {
-    /// The client's process, which has one operation at a time.
+    /// Client process; each process runs one operation at a time.
     pub process: u32,
-    /// The operation's number there.
+    /// Sequence number of the operation within its process.
     pub serial: u32,
-    /// Which attempt at it, from 1.
+    /// Attempt number, starting at 1.
     pub number: u32,
 }
 
-/// What a replica remembers of a process's latest write of a key.
+/// A replica's record of a client process's latest write to a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Latest {
-    /// The latest attempt that it heard of.
+    /// Highest attempt that the replica has seen.
     pub(super) attempt: Attempt,
-    /// Whether this or an earlier one arrived.
+    /// Whether this attempt or an earlier attempt at the same write was applied here.
     pub(super) arrived: bool,
 }
 
-/// What a replica remembers of all.
+/// A replica's deduplication table, keyed by object and client process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Attempts(SortedMap<(Object, u32), Latest>);
 
 impl Attempts {
-    /// Goes on from what is on the disk.
+    /// Restores an entry from disk.
     pub(super) fn restore(&mut self, object: Object, latest: Latest) {
         self.0.insert((object, latest.attempt.process), latest);
     }
 
-    /// An attempt arrives, or a later one asks for those before it. What is remembered from now on; `None` if a later one
-    /// was here before, so that this one comes too late.
+    /// Records an attempt's write (`arrives`) or its query for earlier attempts. Returns the updated entry, or `None`
+    /// if a later attempt has superseded `attempt`.
     pub(super) fn hear(&mut self, object: Object, attempt: Attempt, arrives: bool) -> Option<Latest> {
         let place = (object, attempt.process);
         let known = self.0.get(&place).copied();

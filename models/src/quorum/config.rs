@@ -26,7 +26,7 @@ pub struct Quorum {
     /// can replace a newer write, or become a sibling.
     #[serde(default = "last_write_wins")]
     pub versions: Versions,
-    /// Treatment of stale replicas by a read. Default: `Repair`.
+    /// Action of a read that finds stale replicas. Default: `Repair`.
     #[serde(default)]
     pub reads: Reads,
     /// Replicas that receive each request. Default: `All`.
@@ -46,9 +46,9 @@ pub struct Quorum {
     /// Anti-entropy: replicas compare their data by Merkle trees (§4.7). Default: none.
     #[serde(default)]
     pub anti_entropy: Option<AntiEntropy>,
-    /// Age at which a replica purges a tombstone, as Cassandra's `gc_grace_seconds`. The age counts from the deletion,
-    /// by the replica's wall clock. Under `Numbered`, whose versions have no time, it counts from the tombstone's
-    /// arrival. Default: never.
+    /// Age at which a replica purges a tombstone, like Cassandra's `gc_grace_seconds`. The age counts from the
+    /// deletion, by the replica's wall clock. Under `Numbered`, whose versions have no timestamp, it counts from the
+    /// tombstone's arrival. Default: never.
     #[serde(default, alias = "tombstone_ttl")]
     #[describe(prefer_alias)]
     pub purge: Option<Span>,
@@ -59,41 +59,42 @@ pub struct Quorum {
     #[serde(default = "points", alias = "virtual_nodes")]
     #[describe(prefer_alias)]
     pub points: u32,
-    /// Nodes that store a key's replicas. Default: `Ring`.
+    /// Strategy for choosing the nodes that store a key. Default: `Ring`.
     #[serde(default)]
     pub placement: Placement,
-    /// Number of nodes on the ring at the start, the first by index. The others only coordinate. Default: all nodes.
+    /// Number of nodes on the ring at the start, beginning with node 0. The other nodes only coordinate requests.
+    /// Default: all nodes.
     #[serde(default)]
     #[describe(size)]
     pub members: Option<u32>,
-    /// Number of replicas in each region, with regions from `cluster.zones`. Times the number of regions, it must
-    /// equal `n`. Default: any placement.
+    /// Number of replicas in each region, with regions from `cluster.zones`. This value times the number of regions
+    /// must equal `n`. Default: placement ignores regions.
     #[serde(default)]
     #[describe(size)]
     pub per_region: Option<u32>,
     /// Administrative commands in order: nodes that join or leave the ring. Default: none.
     #[serde(default)]
     pub admin: Vec<Admin>,
-    /// Whether a change of membership moves the data before clients read from new nodes. Without it, they read from new
-    /// nodes at once, which is a deliberate bug. Default: true.
+    /// Whether a membership change streams the data before clients read from new nodes. False is a deliberate bug:
+    /// clients read from new nodes immediately. Default: true.
     #[serde(default = "yes", alias = "stream_before_serving")]
     #[describe(prefer_alias)]
     pub move_first: bool,
-    /// Interval at which a node sends a moving key again until the new node acknowledges it. Default: 200 ms.
+    /// Interval at which a node resends a streamed key until the new replica acknowledges it. Default: 200 ms.
     #[serde(default = "move_again", alias = "stream_retry_interval")]
     #[describe(prefer_alias)]
     pub move_again: Span,
-    /// Timeout of a coordinator. Default: 1 s.
+    /// Time that a coordinator waits for a quorum. Default: 1 s.
     #[serde(default = "patience")]
     pub timeout: Span,
-    /// Measurement of the time until a write is visible (PBS, VLDB'12, §5.2). After each acknowledged write, a
-    /// coordinator starts a measuring read as of the same instant. `visibility_ns` records by how much that read was
-    /// too early to see the write. Default: `Off`.
+    /// Measures the time until a write is visible (Probabilistically Bounded Staleness, VLDB'12, §5.2). A coordinator
+    /// starts a probe read at the instant each write is acknowledged. `visibility_ns` records how much later that read
+    /// had to start to see the write. Default: `Off`.
     #[serde(default)]
     pub probe: Probe,
 }
 
-/// Nodes that store a key's replicas.
+/// Strategy for choosing the nodes that store a key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Placement {
@@ -102,10 +103,11 @@ pub enum Placement {
     Ring,
     /// Random nodes for each key.
     Random,
-    /// Copysets (Cidon et al., USENIX ATC 2013): few different groups of nodes, so that few combinations of failures lose data.
+    /// Copysets (Cidon et al., USENIX ATC 2013): keys use a small number of fixed node groups, so few combinations of
+    /// failures lose data.
     Copysets {
-        /// Scatter width: number of other nodes that have copies of a node's data, if no two of its groups overlap. More of them
-        /// restore a lost node faster.
+        /// Scatter width: number of other nodes that have copies of a node's data, assuming its groups do not overlap.
+        /// A larger width restores a lost node faster.
         scatter: u32,
     },
 }
@@ -119,16 +121,16 @@ pub enum Probe {
     Off,
     /// The coordinator of the write.
     Writer,
-    /// A random coordinator: one of the nodes that only coordinate, or of all nodes if there are none. It learns of the
-    /// write later, and its measurement corrects for that delay. Requires perfect clocks.
+    /// A random coordinator: a node outside the ring, or any node if all are on it. The measurement corrects for the
+    /// delay until that node learns of the write. Requires perfect clocks.
     Anyone,
 }
 
-/// Treatment of stale replicas by a read.
+/// Action of a read that finds stale replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
-    /// None.
+    /// Leave stale replicas unchanged.
     Plain,
     /// Read repair: after its reply, the coordinator sends the value to stale replicas (§5).
     #[default]
@@ -145,7 +147,7 @@ pub enum Contact {
     /// All replicas; the fastest replies count.
     #[default]
     All,
-    /// Only as many random replicas as must reply: a partial quorum that never expands.
+    /// Only the required number of replicas, chosen at random: a partial quorum that never expands.
     Needed,
 }
 
@@ -166,11 +168,11 @@ pub enum Context {
 pub struct Sloppy {
     /// Time without a reply after which another node stands in for a replica.
     pub after: Span,
-    /// Interval at which a stand-in offers its hints to their replicas.
+    /// Interval at which a substitute node sends its hints to the intended replicas (hinted handoff).
     #[serde(alias = "handoff_interval")]
     #[describe(prefer_alias)]
     pub handoff: Span,
-    /// Whether the acknowledgement of a stand-in counts towards the consistency level, as in Dynamo. In Cassandra it
+    /// Whether a substitute node's acknowledgement counts towards the consistency level, as in Dynamo. In Cassandra it
     /// does not: levels other than `ANY` count replicas only. Default: true.
     #[serde(default = "yes", alias = "hints_count_toward_quorum")]
     #[describe(prefer_alias)]
@@ -181,7 +183,8 @@ pub struct Sloppy {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Liveness {
-    /// Interval at which each node with data sends heartbeats to all others, at multiples of its clock.
+    /// Interval at which each node with data sends heartbeats to all others. They are sent at multiples of the interval
+    /// on the sender's clock.
     #[serde(alias = "interval")]
     #[describe(prefer_alias)]
     pub every: Span,
@@ -219,15 +222,15 @@ pub enum Persistence {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Admin {
-    /// Earliest time, on the clock of the node that executes the command. It also waits for the previous command to
-    /// complete.
+    /// Earliest start time, on the clock of the node that executes the command. The command also waits for the previous
+    /// command to complete.
     pub at: Span,
     /// Command to execute.
     #[serde(rename = "do")]
     pub action: Action,
 }
 
-/// Change of the ring's membership; nodes are indexes. Data moves while clients read and write.
+/// Change to the ring's membership; the argument is a node index. Data moves while clients read and write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Action {
@@ -235,8 +238,8 @@ pub enum Action {
     Join(u32),
     /// Decommission: this node hands over its data and leaves the ring. It stays up and coordinates.
     Leave(u32),
-    /// This node is removed from the ring for good. The remaining replicas copy its data to its successors. No command
-    /// waits for the node: if it is alive, it can serve its old data until it learns of its removal.
+    /// Permanently removes this node from the ring. The remaining replicas copy its data to its successors. No command
+    /// waits for the node: if it is alive, it can serve old data until it learns of its removal.
     Remove(u32),
 }
 
@@ -264,7 +267,7 @@ fn patience() -> Span {
     Span::secs(1)
 }
 
-/// Minimum of intervals and timeouts, which bounds the number of messages.
+/// Lower bound on intervals and timeouts. It limits the message rate.
 const SHORTEST: Span = Span::us(10);
 
 type Wrong = (String, String);
@@ -274,7 +277,7 @@ fn fail<T>(field: &str, why: impl Into<String>) -> Result<T, Wrong> {
 }
 
 impl Quorum {
-    /// `n` replicas of each key, of which `r` must reply to a read and `w` must store a write.
+    /// Creates default settings with `n` replicas of each key, read level `r` and write level `w`.
     #[must_use]
     pub fn new(n: u32, r: Level, w: Level) -> Quorum {
         Quorum {
@@ -318,7 +321,7 @@ impl Quorum {
             self.check_level(level, regions).map_err(|why| (field.to_string(), why))?;
         }
         if self.probe == Probe::Anyone && !true_clocks {
-            return fail("probe", "Anyone compares clocks of two nodes, so it takes true ones; use Writer");
+            return fail("probe", "Anyone compares the clocks of two nodes, so it requires perfect clocks; use Writer");
         }
         if let Some(each) = self.per_region
             && u64::from(each) * u64::from(regions) != u64::from(self.n)
@@ -339,7 +342,7 @@ impl Quorum {
         if let Some(sloppy) = self.sloppy
             && (sloppy.after < SHORTEST || sloppy.handoff < SHORTEST)
         {
-            return fail("sloppy", format!("both lengths are {SHORTEST} at least"));
+            return fail("sloppy", format!("after and handoff must be {SHORTEST} at least"));
         }
         self.check_liveness()?;
         if let Some(compare) = self.anti_entropy
@@ -363,7 +366,7 @@ impl Quorum {
                 Err(format!("1 to {}, the number of replicas n, found {k}", self.n))
             }
             Level::LocalOne | Level::LocalQuorum | Level::EachQuorum if regions < 2 => {
-                Err("consistency levels by region need cluster.zones in two regions at least".to_string())
+                Err("consistency per-region levels require cluster.zones in at least two regions".to_string())
             }
             _ => Ok(()),
         }
@@ -377,7 +380,7 @@ impl Quorum {
         if let Detector::Timeout(silence) = liveness.detector
             && silence <= liveness.every
         {
-            return fail("liveness.detector.Timeout", "longer than the time between heartbeats");
+            return fail("liveness.detector.Timeout", "must be longer than the time between heartbeats");
         }
         let under = |(path, why)| (format!("liveness.detector.{path}"), why);
         liveness.detector.validate(liveness.every).map_err(under)
@@ -393,7 +396,7 @@ impl Quorum {
                 return fail(&field, format!("there is no node {node}; there are 0 to {}", nodes - 1));
             }
             if removed.contains(&node) {
-                return fail(&field, format!("node {node} was removed for good"));
+                return fail(&field, format!("node {node} was permanently removed by an earlier command"));
             }
             match (line.action, on.contains(&node)) {
                 (Action::Join(_), true) => {

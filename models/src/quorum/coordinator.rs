@@ -1,7 +1,8 @@
-//! A node as a coordinator: whom it asks, how many answers it waits for, and what it tells the client (Dynamo §4.5).
+//! The coordinator role: sends a request to a key's replicas, waits for a quorum and replies to the client (Dynamo
+//! §4.5).
 //!
-//! An operation has up to two rounds: reads ask, and write back if so set; writes write, after asking where their
-//! version depends on what there is.
+//! An operation has up to two rounds, a read and a write. A read operation adds a write round if write-back is
+//! configured. A write operation starts with a read round if its new version depends on the existing versions.
 
 use sim_core::client::level::Level;
 use sim_core::history::Answer;
@@ -17,62 +18,63 @@ use super::node::{Ctx, QuorumNode};
 use super::storage::{known, token};
 use super::versions::{Cell, Dot, Object, Past, Stamp, Version, Versions};
 
-/// An operation under way.
+/// State of a client operation that this node is coordinating.
 #[derive(Debug)]
 pub(super) struct Coordination {
     id: RequestId,
     object: Object,
-    /// What is to be written, and `None` for a tombstone; absent for a read.
+    /// `None` for a read, `Some(None)` for a delete, otherwise the value to write.
     write: Option<Option<Value>>,
-    /// How many answers it waits for when it asks, and when it writes.
+    /// Consistency levels of the read round and the write round.
     levels: (Level, Level),
-    /// What its session knows, as it told.
+    /// Causal context that the client's session sent with the request.
     session: Past,
     round: Round,
-    /// The epoch under which it began.
+    /// Ring epoch in which the operation began.
     pub(super) epoch: Epoch,
-    /// The homes that are read and written, and those that are written besides.
+    /// Replicas that serve reads and writes. During a membership change, writes also go to `also`.
     homes: Vec<Peer>,
     also: Vec<Peer>,
-    /// Who was asked in this round, and who has answered.
+    /// Nodes contacted in the current round.
     pub(super) asked: Vec<Peer>,
     answered: Vec<Peer>,
-    /// Homes that are thought down, each with who stands in for it.
+    /// Pairs of a replica considered down and its sloppy-quorum substitute.
     pub(super) stand_ins: Vec<(Peer, Peer)>,
-    /// What each has answered, and all of it together.
+    /// Versions returned by each replica; `merged` combines them.
     cells: Vec<(Peer, Cell)>,
     merged: Cell,
-    /// The client has its answer.
+    /// Whether the client has been sent a reply.
     done: bool,
-    /// Which attempt at a write it is, where replicas tell these apart, and whether an earlier one arrived somewhere.
+    /// Identifier of this write attempt, if replicas deduplicate retries. `arrived` is set if a replica has an earlier
+    /// attempt.
     of: Option<Attempt>,
     arrived: bool,
-    /// An earlier attempt may have written, as far as the client knows.
+    /// Whether the client believes that an earlier attempt may have taken effect.
     may_repeat: bool,
 }
 
 impl Coordination {
-    /// How many answers it waits for in this round.
+    /// Returns the consistency level of the current round.
     pub(super) fn level(&self) -> Level {
         if self.round == Round::Ask { self.levels.0 } else { self.levels.1 }
     }
 
-    /// Whether its client has its answer.
+    /// Returns whether the client has been sent a reply.
     pub(super) fn is_done(&self) -> bool {
         self.done
     }
 
-    /// Whether it asks what there is.
+    /// Returns whether the operation is in its read round.
     pub(super) fn asks(&self) -> bool {
         self.round == Round::Ask
     }
 
-    /// The attempt, if it still asks for earlier ones that may have written.
+    /// Returns the attempt if this is a retry that is still checking whether an earlier attempt took effect.
     fn again(&self) -> Option<Attempt> {
         self.of.filter(|_| self.may_repeat && self.asks())
     }
 
-    /// The home that a node stands in for.
+    /// Returns the replica for which `node` is the substitute.
     fn stands_in_for(&self, node: Peer) -> Option<Peer> {
         self.stand_ins.iter().find(|(_, other)| *other == node).map(|(home, _)| *home)
     }
@@ -145,7 +147,7 @@ impl QuorumNode {
         self.keep_or_end(number, under_way, ctx);
     }
 
-    /// Chooses whom to turn to in a round, and waits for answers; nobody, if too few are thought up.
+    /// Selects the nodes to contact in this round. Rejects the request if too few nodes are considered up.
     fn choose(&mut self, number: Number, op: &mut Coordination, ctx: &mut Ctx<'_>) {
         op.asked = op.homes.clone();
         op.answered.clear();
@@ -153,7 +155,7 @@ impl QuorumNode {
             op.asked.extend(op.also.iter().filter(|node| !op.homes.contains(node)));
         }
         if op.again().is_some() {
-            // Only all of them together can say that nothing arrived, so those that are thought down are asked too.
+            // Proving that no earlier attempt arrived takes every replica, so include those considered down.
             op.asked = self.shared.witnesses(op.object, op.epoch);
         } else if !self.turn_to_the_living(op, ctx) {
             ctx.mark("too few thought up");
@@ -172,14 +174,14 @@ impl QuorumNode {
         }
     }
 
-    /// Leaves only as many as are needed, at random, where no more are sent a request.
+    /// Under `Contact::Needed`, reduces `asked` to a random minimal quorum.
     pub(super) fn narrow(&self, asked: &mut Vec<Peer>, enough: impl Fn(&[Peer]) -> bool, ctx: &mut Ctx<'_>) {
         if self.shared.quorum.contact == Contact::All {
             return;
         }
         ctx.rng().shuffle(asked);
         asked.truncate((0..asked.len()).find(|count| enough(&asked[..*count])).unwrap_or(asked.len()));
-        // While membership changes, one that serves the quorums before and after may make an earlier one superfluous.
+        // During a membership change, a node in both the old and the new quorum can make an earlier pick redundant.
         for place in (0..asked.len()).rev() {
             let node = asked.remove(place);
             if !enough(asked) {
@@ -188,7 +190,7 @@ impl QuorumNode {
         }
     }
 
-    /// Sends a node what this round asks of it.
+    /// Sends the current round's read or write request to `node`.
     fn turn_to(&self, number: Number, op: &Coordination, node: Peer, home: Option<Peer>, ctx: &mut Ctx<'_>) {
         let (object, epoch, of) = (op.object, op.epoch, op.of);
         match op.round {
@@ -208,7 +210,7 @@ impl QuorumNode {
         }
     }
 
-    /// The second round, or the only one of a write: what is to be written goes to the homes.
+    /// Starts the write round: creates the new version, if any, and sends it to the replicas.
     fn write(&mut self, number: Number, op: &mut Coordination, ctx: &mut Ctx<'_>) {
         assert_eq!(op.round, Round::Ask, "an operation writes once");
         op.round = Round::Write;
@@ -216,7 +218,8 @@ impl QuorumNode {
             let version = self.version(op, value, ctx);
             let rule = self.shared.quorum.versions;
             if rule == Versions::Dotted {
-                // All it wrote that nothing has replaced goes along: whoever has one of its dots has those before it.
+                // Include this coordinator's earlier unsuperseded versions, so that a replica with one of its dots has
+                // all earlier dots.
                 let written = self.written.entry(op.object).or_default();
                 written.add(version, rule);
                 op.merged.merge(written, rule);
@@ -230,7 +233,7 @@ impl QuorumNode {
         }
     }
 
-    /// A new version, named by this coordinator.
+    /// Creates a new version, identified by a dot of this coordinator.
     fn version(&mut self, op: &mut Coordination, value: Option<Value>, ctx: &mut Ctx<'_>) -> Version {
         let (versions, context) = (self.shared.quorum.versions, self.shared.quorum.context);
         let past = match context {
@@ -245,13 +248,13 @@ impl QuorumNode {
         let dot = Dot { node: self.me, life: self.life, count: self.number() };
         match versions {
             Versions::Vectors => op.session.add(dot),
-            // Those before it here may be others' that this session has not seen.
+            // This coordinator's earlier dots may be other sessions' writes, which this session has not seen.
             _ => op.session.add_single(dot),
         }
         Version { stamp: Stamp { at, dot }, past, value }
     }
 
-    /// Answers the client, and gives its session what it knows now to bring along.
+    /// Replies to the client, attaching an updated session token if the versioning scheme needs one.
     fn answer(&self, op: &Coordination, value: Value, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.quorum;
         let reply = if settings.versions.are_causal() && settings.context == Context::Session {
@@ -264,12 +267,13 @@ impl QuorumNode {
         ctx.reply(op.id, reply);
     }
 
-    /// Whether these are enough: of the homes, and in a write also of those it has besides.
+    /// Returns whether the nodes in `who` form a quorum at `level`. During a membership change, a write needs a quorum
+    /// of both replica sets.
     pub(super) fn enough(&self, op: &Coordination, level: Level, who: &[Peer]) -> bool {
         let region = self.shared.region(self.me);
         let stand_ins_count = self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count);
         let of = |homes: &[Peer]| {
-            // Who is home to neither stands in for one who is.
+            // A node in neither replica set is a sloppy-quorum substitute.
             let stands_in = |node: &Peer| !(op.homes.contains(node) || op.also.contains(node));
             let counts = |node: &&Peer| homes.contains(node) || (stand_ins_count && stands_in(node));
             let answers: Vec<Peer> = who.iter().filter(counts).copied().collect_vec();
@@ -288,7 +292,7 @@ impl QuorumNode {
     ) {
         let Some(mut op) = self.operations.remove(&number) else { return };
         if op.round != Round::Ask || op.answered.contains(&from) {
-            // Its answer comes after the question was settled: all that can be done with it is to repair.
+            // Ignore duplicates, and responses that arrive after the write round has begun.
             self.operations.insert(number, op);
             return;
         }
@@ -306,7 +310,7 @@ impl QuorumNode {
         self.keep_or_end(number, op, ctx);
     }
 
-    /// A read quorum has answered.
+    /// Continues an operation that has a read quorum: starts the write round, or replies and repairs.
     fn settle(&mut self, number: Number, op: &mut Coordination, ctx: &mut Ctx<'_>) {
         assert_eq!(op.round, Round::Ask);
         assert!(!op.done);
@@ -325,7 +329,7 @@ impl QuorumNode {
         self.repair(number, op, true, ctx);
     }
 
-    /// Sends what was read to those that answered with less; to the latest only, unless it brought something new.
+    /// Sends the merged versions to stale replicas (read repair). Checks only the latest responder unless `all` is set.
     fn repair(&self, number: Number, op: &Coordination, all: bool, ctx: &mut Ctx<'_>) {
         assert!(op.done, "read repair follows the reply");
         if self.shared.quorum.reads != Reads::Repair {
@@ -368,7 +372,7 @@ impl QuorumNode {
         self.keep_or_end(number, op, ctx);
     }
 
-    /// A write quorum has acknowledged.
+    /// Completes an operation that has a write quorum.
     fn acknowledged(&mut self, op: &mut Coordination, ctx: &mut Ctx<'_>) {
         assert_eq!(op.round, Round::Write);
         assert!(!op.done);
@@ -388,7 +392,7 @@ impl QuorumNode {
         }
     }
 
-    /// An operation whose client is answered and from which nothing more can come is over.
+    /// Stores the operation again, or drops it if the client has its reply and all contacted nodes have responded.
     fn keep_or_end(&mut self, number: Number, op: Coordination, ctx: &mut Ctx<'_>) {
         let more = op.asked.len() > op.answered.len();
         if !op.done || more {
@@ -402,7 +406,7 @@ impl QuorumNode {
         self.follow(ctx);
     }
 
-    /// Some have not answered in time: the next nodes on the ring stand in for them.
+    /// Contacts the next nodes on the ring as substitutes for replicas that have not responded in time.
     pub(super) fn on_silence(&mut self, number: Number, ctx: &mut Ctx<'_>) {
         let Some(sloppy) = self.shared.quorum.sloppy else { return };
         let Some(mut op) = self.operations.remove(&number) else { return };
@@ -421,8 +425,9 @@ impl QuorumNode {
         self.operations.insert(number, op);
     }
 
-    /// A node is thought down from now on. What waits for its answer turns to another; where too few are left, the client is
-    /// told at once that nothing happened, if that is certain, or if the node is gone for good, which no timeout tells better.
+    /// Redirects the operations that wait for `down`, a node now considered down, to other nodes.
+    /// If too few nodes remain, an operation fails immediately when it certainly had no effect or when `down` was
+    /// permanently removed.
     pub(super) fn wait_no_more(&mut self, down: Peer, ctx: &mut Ctx<'_>) {
         let is_gone = self.shared.is_gone(down, self.epoch.begun());
         let waits = |op: &Coordination| {
@@ -444,7 +449,7 @@ impl QuorumNode {
         }
     }
 
-    /// Those that were asked and have answered, or may.
+    /// Returns the contacted nodes that have responded or are still considered up.
     fn hoped(&self, op: &Coordination, ctx: &Ctx<'_>) -> Vec<Peer> {
         let hoped = |node: &&Peer| op.answered.contains(node) || self.trusts(**node, ctx);
         op.asked.iter().filter(hoped).copied().collect_vec()
@@ -474,7 +479,7 @@ impl QuorumNode {
         }
     }
 
-    /// The next nodes on the ring that are not asked already and are thought up.
+    /// Returns up to `count` substitutes: the next nodes on the ring that are considered up and not yet contacted.
     pub(super) fn fallbacks(&self, op: &Coordination, count: usize, ctx: &Ctx<'_>) -> Vec<Peer> {
         let ring = self.shared.rings(op.epoch).0;
         let taken = |node: &Peer| op.asked.contains(node) || op.also.contains(node);
@@ -482,7 +487,7 @@ impl QuorumNode {
         ring.walk(op.object).filter(free).take(count).collect_vec()
     }
 
-    /// Too few have answered, or too late.
+    /// Handles an operation's timeout by dropping the operation.
     pub(super) fn on_deadline(&mut self, number: Number, ctx: &mut Ctx<'_>) {
         let Some(op) = self.operations.remove(&number) else { return };
         self.follow(ctx);
@@ -490,7 +495,8 @@ impl QuorumNode {
             return;
         }
         ctx.mark("quorum not reached");
-        // A read did nothing, nor did a write that still asks; of a write that was sent nobody can tell.
+        // A read, or a write still in its read round, had no effect. The outcome of a sent write is unknown, so it gets
+        // no reply.
         if op.write.is_none() || op.round == Round::Ask {
             ctx.reply(op.id, Reply::Rejected);
         }

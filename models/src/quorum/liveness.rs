@@ -1,9 +1,10 @@
-//! Whom a node thinks up: heartbeats between nodes, judged by a failure detector ([`crate::detector`]), and what a
-//! coordinator makes of it. With it a request goes to "the first N healthy nodes" (Dynamo §4.6) without waiting for those
-//! that are thought down; where nobody may stand in for them and too few are left, it is refused at once.
+//! Failure detection for quorum nodes: heartbeats, evaluated by a [`crate::detector`].
 //!
-//! Suspicions are measured as [`crate::detector::measured`] does it. Not modelled: agreement on who is down; each
-//! node has its own view, and may be wrong.
+//! A coordinator sends each request to "the first N healthy nodes" (Dynamo §4.6) and does not wait for suspected nodes.
+//! If too few remain and no substitutes are allowed, it rejects the request immediately.
+//!
+//! Suspicions are recorded in the same way as in [`crate::detector::measured`]. Not modelled: agreement on which nodes
+//! are down. Each node has its own view, which may be wrong.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -15,7 +16,7 @@ use super::node::{Ctx, QuorumNode};
 use crate::detector::Watch;
 
 impl QuorumNode {
-    /// Begins to send heartbeats, if it holds data, and to watch all others that do.
+    /// Starts monitoring all other nodes that store data, and starts sending heartbeats if this node stores data.
     pub(super) fn start_watching(&mut self, ctx: &mut Ctx<'_>) {
         let shared = self.shared.clone();
         let Some(liveness) = &shared.quorum.liveness else { return };
@@ -31,7 +32,8 @@ impl QuorumNode {
         }
     }
 
-    /// Tells all others that it is there. Heartbeats are numbered by the clock, so that numbers rise over restarts.
+    /// Sends a heartbeat to all other nodes. Sequence numbers come from the clock, so they keep increasing across
+    /// restarts.
     pub(super) fn beat(&mut self, ctx: &mut Ctx<'_>) {
         let shared = self.shared.clone();
         let Some(liveness) = &shared.quorum.liveness else { return };
@@ -63,7 +65,7 @@ impl QuorumNode {
         }
     }
 
-    /// No heartbeat came in time.
+    /// Marks `node` as suspected if its heartbeat is overdue.
     pub(super) fn on_suspicion(&mut self, node: Peer, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         let Some((watch, suspected)) = self.watches.get_mut(&node) else { return };
@@ -75,13 +77,14 @@ impl QuorumNode {
         }
     }
 
-    /// Whether a node is thought up: where nobody watches, all but those that an administrator said are gone for good.
+    /// Returns whether `node` is considered up: neither permanently removed nor suspected by the failure detector.
     pub(super) fn trusts(&self, node: Peer, ctx: &Ctx<'_>) -> bool {
         !self.shared.is_gone(node, self.epoch.begun())
             && self.watches.get(&node).is_none_or(|(watch, _)| !watch.suspects(ctx.now()))
     }
 
-    /// Turns from those that are thought down to those that may stand in for them. Whether those asked could be enough.
+    /// Drops suspected nodes from the operation's targets, adding substitutes if allowed. Returns whether the targets
+    /// can still form a quorum.
     pub(super) fn turn_to_the_living(&self, op: &mut Coordination, ctx: &Ctx<'_>) -> bool {
         op.stand_ins.clear();
         let down: Vec<Peer> = op.asked.iter().filter(|node| !self.trusts(**node, ctx)).copied().collect_vec();
@@ -89,7 +92,7 @@ impl QuorumNode {
             return true;
         }
         op.asked.retain(|node| !down.contains(node));
-        // Who stands in holds little: a read turns there only where too few homes are left.
+        // Substitutes store little data, so a read uses them only if too few replicas remain.
         let left = op.asks() && self.enough(op, op.level(), &op.asked);
         if self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count || !op.asks()) && !left {
             let others = self.fallbacks(op, down.len(), ctx);
@@ -100,12 +103,12 @@ impl QuorumNode {
     }
 }
 
-/// The number of intervals that the clock is nearest to; it may be a hair early.
+/// Returns the current time in heartbeat intervals, rounded to the nearest because a timer may fire slightly early.
 fn nearest(every: Span, ctx: &Ctx<'_>) -> u64 {
     (ctx.now().0 + every.0 / 2) / every.0
 }
 
-/// Until the next multiple of the interval.
+/// Arms the heartbeat timer for the next multiple of the interval.
 fn arm_heartbeat(every: Span, ctx: &mut Ctx<'_>) {
     let next = (nearest(every, ctx) + 1) * every.0;
     ctx.arm(Timer::Heartbeat, Span(next - ctx.now().0));

@@ -1,7 +1,8 @@
-//! Who holds what, and since when: the rings before and after each change of membership, and during a change both.
+//! Replica placement and quorum sizes, for the ring before, during and after each membership change.
 //!
-//! A change has three parts. First writes need a quorum of the old and of the new homes; then data moves; then reads turn
-//! to the new homes while writes still need both, for those who are behind; then the old homes are forgotten.
+//! During a change, writes need a quorum of both the old and the new replicas. Data is then streamed to the new
+//! replicas. Next, reads switch to the new replicas, while writes still need both sets for the sake of lagging
+//! coordinators. Finally the old replicas are dropped.
 
 use sim_core::client::level::Level;
 use sim_core::lists::CollectVec as _;
@@ -12,30 +13,30 @@ use super::message::Epoch;
 use super::ring::Ring;
 use super::versions::Object;
 
-/// What every node is booted with.
+/// Configuration shared by all nodes of the cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuorumConfig {
-    /// The settings.
+    /// Quorum settings from the scenario.
     pub quorum: Quorum,
     /// The ring at the start, and after each change.
     rings: Vec<Ring>,
-    /// How many nodes there are, on a ring or not.
+    /// Total number of nodes, including those outside the ring.
     pub nodes: u32,
     /// The region of each node.
     regions: Vec<u16>,
 }
 
-/// The homes of a key at present.
+/// The replicas of a key in one epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Homes {
-    /// Those that are read, and written.
+    /// Replicas that serve reads and writes.
     pub now: Vec<Peer>,
-    /// Those that are written besides, while membership changes.
+    /// Second replica set that writes must also reach during a membership change.
     pub also: Option<Vec<Peer>>,
 }
 
 impl QuorumConfig {
-    /// The configuration of a cluster whose nodes are in these regions; all in one if the list is empty.
+    /// Creates the configuration for nodes in `regions`. An empty list puts all nodes in one region.
     #[must_use]
     pub fn new(quorum: &Quorum, nodes: u32, regions: Vec<u16>) -> QuorumConfig {
         let mut members: Vec<Peer> = (0..quorum.members.unwrap_or(nodes)).map(Peer::node).collect_vec();
@@ -53,7 +54,7 @@ impl QuorumConfig {
         QuorumConfig { quorum: quorum.clone(), rings, nodes, regions }
     }
 
-    /// All nodes that are ever on a ring, by index.
+    /// Returns every node that is on the ring at some point, sorted by index.
     #[must_use]
     pub fn holders(&self) -> Vec<Peer> {
         let mut all: Vec<Peer> =
@@ -63,7 +64,7 @@ impl QuorumConfig {
         all
     }
 
-    /// Whether each region has enough nodes for its share of the replicas, before and after each change.
+    /// Checks that each region has at least `per_region` nodes on the ring, before and after each change.
     pub(super) fn check_regions(&self) -> Result<(), (String, String)> {
         let Some(each) = self.quorum.per_region else { return Ok(()) };
         let regions = self.regions.iter().copied().max().unwrap_or_default();
@@ -73,7 +74,7 @@ impl QuorumConfig {
                 if there < each as usize {
                     let first = (0..self.nodes).map(Peer::node).find(|node| self.region(*node) == region);
                     let one =
-                        first.map_or_else(|| "one".into(), |node| format!("that of node {}", node.index()));
+                        first.map_or_else(|| "one".into(), |node| format!("the region of node {}", node.index()));
                     let when =
                         if changes == 0 { String::new() } else { format!(" after admin[{}]", changes - 1) };
                     let why = format!(
@@ -86,13 +87,14 @@ impl QuorumConfig {
         Ok(())
     }
 
-    /// The region of a node, by number.
+    /// Returns the index of a node's region.
     #[must_use]
     pub fn region(&self, node: Peer) -> u16 {
         if self.regions.is_empty() { 0 } else { self.regions[node.index() % self.regions.len()] }
     }
 
-    /// The ring that is read at an epoch, and the one that is written besides.
+    /// Returns the ring used for reads and writes in `epoch` and, during a change, the second ring that writes must
+    /// also reach.
     #[must_use]
     pub fn rings(&self, epoch: Epoch) -> (&Ring, Option<&Ring>) {
         let (before, after) = (epoch.change(), epoch.change() + 1);
@@ -103,7 +105,7 @@ impl QuorumConfig {
         }
     }
 
-    /// The preference list of a key on a ring (Dynamo §4.3).
+    /// Returns the preference list of a key on a ring (Dynamo §4.3).
     #[must_use]
     pub fn preference(&self, ring: &Ring, object: Object) -> Vec<Peer> {
         let n = self.quorum.n as usize;
@@ -121,15 +123,15 @@ impl QuorumConfig {
         list
     }
 
-    /// A key's homes at an epoch.
+    /// Returns a key's replicas in `epoch`.
     #[must_use]
     pub fn homes(&self, object: Object, epoch: Epoch) -> Homes {
         let (ring, other) = self.rings(epoch);
         Homes { now: self.preference(ring, object), also: other.map(|other| self.preference(other, object)) }
     }
 
-    /// Who may hold a write that was begun under this epoch or an earlier one: all homes that the key has had, but for those
-    /// that are gone for good.
+    /// Returns the nodes that may store a write begun in `epoch` or earlier: all past and current replicas of the key,
+    /// except permanently removed nodes.
     #[must_use]
     pub fn witnesses(&self, object: Object, epoch: Epoch) -> Vec<Peer> {
         let begun = epoch.begun();
@@ -141,13 +143,13 @@ impl QuorumConfig {
         all
     }
 
-    /// Whether a node is gone for good once so many changes have begun.
+    /// Returns whether any of the first `begun` membership changes permanently removes `node`.
     pub(super) fn is_gone(&self, node: Peer, begun: usize) -> bool {
         let removed = Action::Remove(node.index() as u32);
         self.quorum.admin.iter().take(begun).any(|line| line.action == removed)
     }
 
-    /// Whether these answers are enough at a level, of homes that a coordinator in `region` asked.
+    /// Returns whether `answers` satisfy `level` for the replica set `homes` and a coordinator in `region`.
     #[must_use]
     pub fn enough(&self, level: Level, answers: &[Peer], homes: &[Peer], region: u16) -> bool {
         let in_region =
@@ -161,7 +163,7 @@ impl QuorumConfig {
         }
     }
 
-    /// How many answers a level asks for; `None` where it depends on who answers.
+    /// Returns the number of replies that `level` requires, or `None` for the per-region levels.
     #[must_use]
     pub fn needed(&self, level: Level) -> Option<usize> {
         let n = self.quorum.n as usize;
@@ -174,7 +176,8 @@ impl QuorumConfig {
         }
     }
 
-    /// Who carries a line of the plan out: the node itself, or, where it is gone, the first member that stays.
+    /// Returns the node that leads a membership change: the joining or leaving node or, for a removal, the first
+    /// remaining member.
     #[must_use]
     pub fn leader(&self, change: usize) -> Peer {
         match self.quorum.admin[change].action {
@@ -183,15 +186,16 @@ impl QuorumConfig {
         }
     }
 
-    /// Who has to follow to an epoch: all but those that are gone for good.
+    /// Returns the nodes that must acknowledge `epoch`: all except permanently removed nodes.
     #[must_use]
     pub fn followers(&self, epoch: Epoch) -> Vec<Peer> {
         let stays = |node: &Peer| !self.is_gone(*node, epoch.change() + 1);
         (0..self.nodes).map(Peer::node).filter(stays).collect_vec()
     }
 
-    /// To whom a node sends a key it holds in a change: the home that is one no longer to those that take its place. Where
-    /// none goes the first home does it, where one is gone for good all that stay do.
+    /// Returns the new replicas to which `me` must stream a key during a membership change.
+    /// The sender is the outgoing replica, or the first replica if none is outgoing. After a permanent removal, all
+    /// remaining replicas send.
     #[must_use]
     pub fn newcomers(&self, change: usize, object: Object, me: Peer) -> Vec<Peer> {
         let before = self.preference(&self.rings[change], object);

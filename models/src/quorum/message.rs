@@ -1,7 +1,7 @@
-//! What nodes of a quorum system send each other, and what they are reminded of.
+//! Messages and timers of quorum nodes.
 //!
-//! The kinds `write`, `ack`, `read` and `response` are PBS's four (Bailis et al., VLDB'12, §4.1), so that a link can
-//! give each a latency of its own.
+//! The kinds `write`, `ack`, `read` and `response` are the four messages of the PBS latency model (Bailis et al.,
+//! VLDB'12, §4.1). A link can give each kind its own latency.
 
 use std::hash::{Hash, Hasher};
 
@@ -15,16 +15,16 @@ use sim_core::value::Value;
 use super::attempts::Attempt;
 use super::versions::{Cell, Object, Version};
 
-/// A coordinator's number for an operation.
+/// Identifier that a coordinator assigns to an operation.
 pub type Number = u64;
 
-/// How far changes of membership have come, four steps a change: nothing is under way; writes go to the homes before and
-/// after it; besides, data moves; besides, reads go to the homes after it. Then the next number, and nothing is under way.
+/// Progress of membership changes, with four epochs per change. Modulo 4: 0 is stable; 1 writes to both the old and the
+/// new replicas; 2 also streams data; 3 switches reads to the new replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Epoch(pub u32);
 
 impl Hash for Epoch {
-    /// Where membership never changes nothing is added to a message's hash.
+    /// Skips epoch 0, so epochs do not affect message hashes in runs without membership changes.
     fn hash<H: Hasher>(&self, state: &mut H) {
         if self.0 > 0 {
             self.0.hash(state);
@@ -33,197 +33,198 @@ impl Hash for Epoch {
 }
 
 impl Epoch {
-    /// The change that is under way, or the next one.
+    /// Returns the index of the membership change in progress, or of the next change.
     #[must_use]
     pub fn change(self) -> usize {
         self.0 as usize / 4
     }
-    /// Whether no change is under way.
+    /// Returns whether no membership change is in progress.
     #[must_use]
     pub fn is_settled(self) -> bool {
         self.0.is_multiple_of(4)
     }
-    /// How many changes have begun.
+    /// Returns the number of membership changes that have begun.
     #[must_use]
     pub fn begun(self) -> usize {
         self.change() + usize::from(!self.is_settled())
     }
-    /// The change whose data moves in this step.
+    /// Returns the index of the current change if this is its data-streaming epoch.
     #[must_use]
     pub fn moves(self) -> Option<usize> {
         (self.0 % 4 == 2).then(|| self.change())
     }
-    /// Whether reads have turned to the homes after the change.
+    /// Returns whether reads have switched to the new replicas.
     #[must_use]
     pub fn has_turned(self) -> bool {
         self.0 % 4 == 3
     }
-    /// The next step.
+    /// Returns the following epoch.
     #[must_use]
     pub fn next(self) -> Epoch {
         Epoch(self.0 + 1)
     }
 }
 
-/// Why versions are sent to a replica.
+/// Reason for sending versions to a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Cause {
-    /// A client writes, or a reading client's coordinator writes back what it read.
+    /// A client write, or the write-back of a read.
     Write,
-    /// A read found the replica behind (Dynamo §5).
+    /// Read repair of a stale replica (Dynamo §5).
     Repair,
-    /// It is home again, and this was kept for it (§4.6).
+    /// Hinted handoff to a replica that was unreachable (§4.6).
     Handoff,
-    /// It is to hold the key from now on.
+    /// Streaming to a new replica during a membership change.
     Transfer,
 }
 
-/// What nodes send each other.
+/// Messages between quorum nodes.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// Versions to take in.
+    /// Request to merge versions into a replica's copy of a key.
     Write {
-        /// The coordinator's operation.
+        /// ID of the sender's operation.
         number: Number,
-        /// The key.
+        /// Key to write.
         object: Object,
-        /// The versions.
+        /// Versions to merge.
         cell: Cell,
-        /// The replica they are kept for, if that is another.
+        /// Intended replica, if the receiver is a substitute that must store a hint.
         home: Option<Peer>,
-        /// Why.
+        /// Reason for the write.
         cause: Cause,
-        /// Under which epoch it was begun.
+        /// Ring epoch in which the operation began.
         epoch: Epoch,
-        /// The client's attempt that it belongs to, where replicas tell these apart.
+        /// The client's write attempt, if replicas deduplicate retries.
         of: Option<Attempt>,
     },
-    /// They are taken in, and durable as far as the settings ask.
+    /// Acknowledgement of a `Write`, sent once the versions are as durable as the settings require.
     Ack {
-        /// The coordinator's operation.
+        /// Operation ID from the `Write`.
         number: Number,
-        /// The key.
+        /// Key that was written.
         object: Object,
-        /// As it was asked.
+        /// Copied from the `Write`.
         home: Option<Peer>,
-        /// As it was asked.
+        /// Copied from the `Write`.
         cause: Cause,
     },
-    /// What is held under a key?
+    /// Request for a replica's versions of a key.
     Read {
-        /// The coordinator's operation.
+        /// ID of the coordinator's operation.
         number: Number,
-        /// The key.
+        /// Key to read.
         object: Object,
-        /// Under which epoch it was begun.
+        /// Ring epoch in which the operation began.
         epoch: Epoch,
-        /// A later attempt at a write asks whether an earlier one arrived.
+        /// Set by a retried write to check whether an earlier attempt reached the replica.
         again: Option<Attempt>,
     },
-    /// This is held.
+    /// A replica's reply to `Read`.
     Response {
-        /// The coordinator's operation.
+        /// Operation ID from the `Read`.
         number: Number,
-        /// The versions.
+        /// The replica's versions of the key.
         cell: Cell,
-        /// An earlier attempt at this write arrived here.
+        /// Whether an earlier attempt at the retried write reached this replica.
         arrived: bool,
     },
-    /// A measuring read: has this version arrived?
+    /// A probe read, which asks when a version reached the replica.
     Probe {
-        /// The reader's number for it.
+        /// ID of the probe at the reader.
         number: Number,
-        /// The key.
+        /// Key to check.
         object: Object,
-        /// What is looked for.
+        /// Version to look for.
         version: Version,
-        /// How much later this read began than it stands for, in nanoseconds.
+        /// Delay between the write's acknowledgement and the actual start of the probe, in nanoseconds.
         behind: u64,
     },
-    /// How long after the read the version came, in nanoseconds; `None` if it has not come yet.
+    /// A replica's reply to `Probe`.
     Probed {
-        /// The reader's number.
+        /// ID of the probe at the reader.
         number: Number,
-        /// The time; 0 if it was there.
+        /// Nanoseconds by which the version arrived after the probe; 0 if it arrived first, `None` if it has not
+        /// arrived yet.
         late: Option<u64>,
     },
-    /// It has now, so long after the measuring read.
+    /// Follow-up to `Probed`: the version has now reached the replica.
     Late {
-        /// The reader's number.
+        /// ID of the probe at the reader.
         number: Number,
-        /// The time in nanoseconds.
+        /// Nanoseconds by which the version arrived after the probe.
         by: u64,
     },
     /// Hashes of a Merkle tree's nodes at a depth; absent nodes are empty.
     Tree {
-        /// Tells it from its copies.
+        /// Message ID, used to drop duplicates.
         number: Number,
-        /// How far below the root.
+        /// Depth of the tree nodes; the root is at 0.
         depth: u32,
         /// Index and hash of each node that is compared.
         nodes: Vec<(u64, u64)>,
     },
-    /// All keys below these leaves; `back` asks for the other side's.
+    /// All keys under the Merkle tree leaves that differ.
     Leaves {
-        /// Tells it from its copies.
+        /// Message ID, used to drop duplicates.
         number: Number,
-        /// The leaves.
+        /// Indexes of the differing leaves.
         leaves: Vec<u64>,
         /// The keys with their versions.
         cells: Vec<(Object, Cell)>,
-        /// Whether the other side's are asked for.
+        /// Whether the receiver should reply with its own keys.
         back: bool,
     },
-    /// Measure when this version becomes visible to you.
+    /// Request to start a probe read that measures when a version becomes visible.
     Measure {
-        /// The key.
+        /// Key that was written.
         object: Object,
-        /// The version.
+        /// Version that was written.
         version: Version,
-        /// When its write ended.
+        /// Time at which the write was acknowledged.
         ended: Time,
     },
-    /// I am here.
+    /// Heartbeat for the failure detector.
     Heartbeat {
-        /// At so many intervals on the sender's clock.
+        /// Sequence number: the sender's clock divided by the heartbeat interval.
         number: u64,
     },
-    /// The ring is at this epoch; tell me when you have followed.
+    /// Announcement of the sender's ring epoch, to be acknowledged with `Followed`.
     Ring {
-        /// The epoch.
+        /// The sender's current epoch.
         epoch: Epoch,
     },
-    /// I have followed to this epoch: nothing begun before it is left here, and what it moves has moved.
+    /// Acknowledgement of an epoch: the sender has answered its older operations and streamed its data.
     Followed {
-        /// The epoch.
+        /// Epoch being acknowledged.
         epoch: Epoch,
     },
 }
 
-/// What a node is reminded of.
+/// Timers of a quorum node.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Replicas that have not answered are taken to be down: fallbacks are asked.
+    /// Contact substitutes for the replicas that have not responded to this operation.
     Fallback(Number),
-    /// An operation is given up.
+    /// This operation has timed out.
     Deadline(Number),
-    /// Hints are tried again.
+    /// Retry the delivery of hints.
     Handoff,
-    /// The trees of another replica are compared.
+    /// Start an anti-entropy round with another replica.
     AntiEntropy,
-    /// Old tombstones are removed.
+    /// Purge old tombstones.
     Purge,
-    /// A change of membership begins, or is urged on.
+    /// Start a membership change, or resend its epoch announcement.
     Lead,
-    /// Keys that move are sent again to those that have not acknowledged them.
+    /// Resend streamed keys that have not been acknowledged.
     Move,
-    /// A measuring read is given up.
+    /// This probe read has timed out.
     Unseen(Number),
-    /// The others are told that it is there.
+    /// Send heartbeats to the other nodes.
     Heartbeat,
-    /// A node has been silent for too long, unless a heartbeat came.
+    /// This node's heartbeat is overdue.
     Suspect(Peer),
-    /// Every clock is past the timestamp of this client's write.
+    /// Commit wait is over: every clock has passed the timestamp of this request's write.
     Committed(RequestId),
 }
 
@@ -232,7 +233,7 @@ fn cell_bytes(cell: &Cell) -> u32 {
 }
 
 impl Message {
-    /// The values of clients in it.
+    /// Calls `tell` with each client value in this message.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         let (cells, is_answer): (Vec<&Cell>, bool) = match self {
             Message::Write { cell, .. } => (vec![cell], false),
@@ -247,7 +248,7 @@ impl Message {
         versions.filter_map(|version| version.value.as_ref()).for_each(|value| tell(Carried::Value(value)));
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         32 + match self {
@@ -260,7 +261,7 @@ impl Message {
         }
     }
 
-    /// The name of its kind.
+    /// Returns the name of this message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {

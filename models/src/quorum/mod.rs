@@ -1,21 +1,21 @@
-//! Quorum replication after Dynamo (DeCandia et al., SOSP'07): N replicas of each key on a consistent-hash ring, of
-//! which R answer a read and W a write; any node coordinates.
+//! Quorum replication after Dynamo (DeCandia et al., SOSP'07). Each key has N replicas on a consistent-hash ring; a
+//! read needs R replies and a write W. Any node can coordinate a request.
 //!
-//! | file | owns |
+//! | file | content |
 //! |---|---|
 //! | `config` | the settings |
-//! | `versions` | which version replaces which: time stamps, numbers, vectors, dots; siblings, tombstones |
-//! | `ring`, `membership` | where a key lives, before and after each change; how many answers are enough |
-//! | `administration` | how a change of membership is carried out, step by step |
-//! | `attempts` | a write that its client tries again |
+//! | `versions` | conflict resolution: timestamps, version numbers, vectors, dots; siblings, tombstones |
+//! | `ring`, `membership` | replica placement before and after each change; quorum sizes |
+//! | `administration` | the membership-change protocol |
+//! | `attempts` | deduplication of retried writes |
 //! | `coordinator` | an operation's rounds, read repair, write-back (ABD), sloppy quorums |
-//! | `replica`, `storage` | what a node holds, hints, purging of tombstones, the disk |
+//! | `replica`, `storage` | a node's data, hints, tombstone purging, the disk |
 //! | `anti_entropy` | Merkle trees |
-//! | `liveness` | heartbeats, and whom a coordinator thinks up |
-//! | `probe` | measuring reads |
-//! | `replicas` | whether all replicas hold the same, as the run's judge asks |
+//! | `liveness` | heartbeats and failure detection |
+//! | `probe` | probe reads that measure write visibility |
+//! | `replicas` | the convergence test used by a run's checks |
 //!
-//! Not modelled: compare-and-set and transactions, which no quorum of this kind can offer; gossip of membership.
+//! Not modelled: compare-and-set and transactions, which this kind of quorum cannot provide; membership gossip.
 
 mod administration;
 mod anti_entropy;
@@ -56,7 +56,8 @@ pub use message::{Cause, Epoch, Message, Timer};
 pub use node::QuorumNode;
 pub use replica::{Held, Hint};
 
-/// The regions of a cluster's places in turn, numbered in the order in which they come.
+/// Returns the region index of each of the cluster's zones, and the number of regions. Regions are numbered in order of
+/// first appearance.
 fn regions(cluster: &Cluster) -> (Vec<u16>, u32) {
     let mut names: Vec<&str> = Vec::new();
     let mut numbers = Vec::new();
@@ -119,7 +120,7 @@ impl Model for Quorum {
         QuorumConfig::new(self, cluster.nodes, numbers).check_regions()
     }
 
-    /// The ring is shared; where nodes watch each other, each has a detector of each.
+    /// Estimates memory use: one shared ring, plus a failure detector per pair of nodes if `liveness` is set.
     fn memory(&self, cluster: &Cluster) -> u64 {
         let watches = if self.liveness.is_some() { cluster.squared(128) } else { 0 };
         watches.saturating_add(u64::from(cluster.nodes) * u64::from(self.points) * 16)

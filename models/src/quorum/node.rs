@@ -1,7 +1,6 @@
-//! One node of a quorum system: what it holds as a replica, what it does as a coordinator, and which part of the
-//! protocol handles what.
+//! The quorum node: its state as replica and coordinator, and the dispatch of messages and timers.
 //!
-//! The parts are methods in files of their own: `coordinator`, `replica`, `anti_entropy`, `liveness`.
+//! The handlers are in `coordinator`, `replica`, `anti_entropy` and `liveness`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,48 +25,48 @@ use super::versions::{Cell, Object};
 use crate::detector::Watch;
 use crate::life::{Heard, first_number};
 
-/// One node.
+/// A node of a quorum system. It acts as both replica and coordinator.
 #[derive(Debug)]
 pub struct QuorumNode {
     pub(super) shared: Arc<QuorumConfig>,
     pub(super) me: Peer,
     pub(super) storage: Storage,
-    /// What it holds as a replica.
+    /// Keys that this node stores as a replica.
     pub(super) held: SortedMap<Object, Held>,
-    /// What it keeps for other replicas.
+    /// Hinted writes, keyed by intended replica and object.
     pub(super) hints: SortedMap<(Peer, Object), Hint>,
-    /// What clients tried here, where replicas tell attempts apart.
+    /// Write attempts seen here, used to deduplicate retries.
     pub(super) attempts: Attempts,
-    /// The latest messages by which replicas compared what they hold.
+    /// IDs of recent anti-entropy messages, used to drop duplicates.
     pub(super) compared: Heard,
-    /// What it coordinates.
+    /// Operations that this node is coordinating.
     pub(super) operations: SortedMap<Number, Coordination>,
-    /// Names this life of it among all that it has: the number before the first that it gives.
+    /// Random ID of this incarnation. Operation IDs count up from this value.
     pub(super) life: u64,
-    /// The latest timestamp that it has given or seen, where clocks are hybrid.
+    /// Highest hybrid logical clock timestamp issued or seen.
     pub(super) latest_stamp: u64,
-    /// What it wrote as a coordinator in this life and has not replaced itself; kept where versions have dots.
+    /// Unsuperseded versions that this incarnation created as a coordinator. Used only with dotted version vectors.
     pub(super) written: SortedMap<Object, Cell>,
-    /// How far changes of membership have come, as far as it knows, and its part in them.
+    /// Latest ring epoch known to this node.
     pub(super) epoch: Epoch,
     pub(super) administration: Administration,
-    /// Keys on their way to newcomers, each by the number under which it was sent.
+    /// Unacknowledged keys being streamed to new replicas, with the ID of each transfer.
     pub(super) moving: SortedMap<(Peer, Object), Number>,
-    /// The last number given to anything.
+    /// Last ID assigned to an operation, message or version.
     pub(super) last_number: Number,
-    /// Measuring reads of its own.
+    /// Probe reads that this node has started.
     pub(super) measuring: SortedMap<Number, Measuring>,
-    /// Measuring reads of others that wait for their version here.
+    /// Other nodes' probe reads that are waiting for a version to arrive here.
     pub(super) waiting: Vec<Waiting>,
-    /// When what was held under a key came to be; kept while anybody measures.
+    /// Recent states of each key with their arrival times. Recorded only if `probe` is enabled.
     pub(super) arrivals: SortedMap<Object, VecDeque<(Time, Cell)>>,
-    /// What the heartbeats of others say, and whether each is suspected; empty where nobody watches.
+    /// Failure detector for each monitored node, and whether the node is suspected. Empty without `liveness`.
     pub(super) watches: SortedMap<Peer, (Watch, bool)>,
 }
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// How many of the versions kept for others a glance shows.
+/// Maximum number of hints shown in a state snapshot.
 const HINTS_GLANCED: usize = 4;
 
 impl Node for QuorumNode {
@@ -204,10 +203,10 @@ impl Node for QuorumNode {
 }
 
 impl QuorumNode {
-    /// Arms what recurs, and goes on with what was under way.
+    /// Arms the periodic timers and resumes any membership change.
     fn start(&mut self, ctx: &mut Ctx<'_>) {
         let shared = self.shared.clone();
-        // Nodes that start together do not go on together.
+        // A random phase staggers the timers of nodes that start together.
         let phase = ctx.rng().unit();
         if let Some(sloppy) = shared.quorum.sloppy {
             ctx.arm(Timer::Handoff, sloppy.handoff.times(phase));
@@ -222,13 +221,13 @@ impl QuorumNode {
         self.resume(ctx);
     }
 
-    /// A number that no life of this node has used.
+    /// Returns a new ID, unique across this node's incarnations.
     pub(super) fn number(&mut self) -> Number {
         self.last_number += 1;
         self.last_number
     }
 
-    /// The objects of interest as it holds them, and what it keeps for others.
+    /// Adds the tracked keys, the first few hints and the suspected nodes to a state snapshot.
     pub(super) fn glance(&self, glance: &mut Glance) {
         for key in glance.keys().to_vec() {
             match self.held.get(&key) {
@@ -245,37 +244,37 @@ impl QuorumNode {
         }
     }
 
-    /// What it holds under a key.
+    /// Returns this replica's versions of a key.
     #[must_use]
     pub fn held(&self, object: Object) -> Option<&Held> {
         self.held.get(&object)
     }
 
-    /// How far changes of membership have come, as far as it knows.
+    /// Returns the latest ring epoch known to this node.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// What it keeps for other replicas, by home and key.
+    /// Returns the hinted writes, keyed by intended replica and object.
     #[must_use]
     pub fn kept_for_others(&self) -> &SortedMap<(Peer, Object), Hint> {
         &self.hints
     }
 
-    /// What everyone was booted with.
+    /// Returns the configuration shared by all nodes.
     #[must_use]
     pub fn shared(&self) -> &QuorumConfig {
         &self.shared
     }
 
-    /// All that it holds.
+    /// Returns all keys that this node stores as a replica.
     #[must_use]
     pub fn all_held(&self) -> &SortedMap<Object, Held> {
         &self.held
     }
 
-    /// How many versions it keeps for other replicas.
+    /// Returns the number of stored hints.
     #[must_use]
     pub fn hints(&self) -> usize {
         self.hints.len()

@@ -1,8 +1,9 @@
-//! Measuring reads: when a version becomes visible, as PBS counts it (Bailis et al., VLDB'12, §4.1, §5.2).
+//! Probe reads, which measure when a write becomes visible, as in Probabilistically Bounded Staleness (Bailis et al.,
+//! VLDB'12, §4.1, §5.2).
 //!
-//! A measuring read stands for one that begins at the instant at which a write was acknowledged. Each replica tells how
-//! long after it the version came; of the R that answer first, the earliest counts. A reader other than the writer hears
-//! of the write some time later, and begins that much behind: all instants of its read are put back by as much.
+//! A probe simulates a read that starts at the instant a write is acknowledged. Each replica reports how long after the
+//! probe the version arrived. The result is the minimum over the first R replies. A reader other than the writer starts
+//! late, so all of its times are shifted back by that delay.
 
 use std::collections::VecDeque;
 
@@ -15,33 +16,33 @@ use super::message::{Message, Number, Timer};
 use super::node::{Ctx, QuorumNode};
 use super::versions::{Cell, Object, Version};
 
-/// How many states of a key a replica keeps the times of.
+/// Number of recent states per key whose arrival times a replica stores.
 const STATES_KEPT: usize = 16;
 
-/// A measuring read under way.
+/// A probe read in progress at the reader.
 #[derive(Debug)]
 pub(super) struct Measuring {
-    /// The instant it stands for.
+    /// Nominal start time: the instant the write was acknowledged.
     began: Time,
-    /// Who has answered, in this order.
+    /// Replicas that have replied, in order of arrival.
     answered: Vec<Peer>,
-    /// How late the version was at whom.
+    /// Nanoseconds by which the version arrived after the probe, per replica.
     late: Vec<(Peer, u64)>,
 }
 
-/// A measuring read that waits for its version at a replica.
+/// A probe read that is waiting at a replica for its version to arrive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Waiting {
     reader: Peer,
     number: Number,
     object: Object,
     version: Version,
-    /// When it would have come, had it begun at the instant it stands for.
+    /// Time at which the probe would have arrived, had it started when the write was acknowledged.
     since: Time,
 }
 
 impl QuorumNode {
-    /// A write has ended here: somebody measures when it becomes visible.
+    /// Picks a reader to measure when a just-acknowledged write becomes visible.
     pub(super) fn measure(&mut self, object: Object, version: Version, ctx: &mut Ctx<'_>) {
         let ended = ctx.now();
         let reader = match self.shared.quorum.probe {
@@ -60,7 +61,7 @@ impl QuorumNode {
         }
     }
 
-    /// Begins a measuring read.
+    /// Starts a probe read.
     pub(super) fn on_measure(&mut self, object: Object, version: Version, ended: Time, ctx: &mut Ctx<'_>) {
         let number = self.number();
         let behind = ctx.now().since(ended).0;
@@ -78,7 +79,8 @@ impl QuorumNode {
         self.measuring.insert(number, measuring);
     }
 
-    /// A replica is asked.
+    /// Replies to a probe with the version's delay. If the version has not arrived, also queues the probe for a
+    /// follow-up.
     pub(super) fn on_probe(
         &mut self,
         from: Peer,
@@ -98,7 +100,7 @@ impl QuorumNode {
         }
     }
 
-    /// What is held under a key has changed: keeps the time, and tells the measuring reads that waited for it.
+    /// Records when a key changed, and notifies the probes that were waiting for the new version.
     pub(super) fn note_arrival(&mut self, object: Object, cell: &Cell, ctx: &mut Ctx<'_>) {
         if self.shared.quorum.probe == Probe::Off {
             return;
@@ -125,7 +127,7 @@ impl QuorumNode {
             return;
         }
         own.answered.push(from);
-        // The news of its arrival may have overtaken this answer.
+        // `late` may be `None` although the follow-up `Late` message has already overtaken this reply.
         if let Some(late) = late {
             own.late.push((from, late));
         }
@@ -138,7 +140,7 @@ impl QuorumNode {
         self.visible(number, ctx);
     }
 
-    /// Once the first R answers are there and it is known how late each was, the least counts.
+    /// Records the minimum delay among the first R replicas to reply, once that minimum is known.
     fn visible(&mut self, number: Number, ctx: &mut Ctx<'_>) {
         let needed = self.shared.needed(self.shared.quorum.r).unwrap_or(1);
         let Some(own) = self.measuring.get(&number) else { return };
@@ -153,7 +155,7 @@ impl QuorumNode {
         }
     }
 
-    /// It was not seen in time: it counts with the time that has passed, which is the least it can be.
+    /// Handles a probe's timeout by recording the elapsed time, a lower bound on the visibility delay.
     pub(super) fn on_unseen(&mut self, number: Number, ctx: &mut Ctx<'_>) {
         let Some(own) = self.measuring.remove(&number) else { return };
         let passed: Span = ctx.now().since(own.began);

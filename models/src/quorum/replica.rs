@@ -1,5 +1,5 @@
-//! A node as a replica: taking versions in, answering what it holds, keeping hints for others, forgetting tombstones,
-//! and handing keys over when membership changes.
+//! The replica role: merging writes, serving reads, storing hints, purging tombstones, and streaming keys during
+//! membership changes.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -10,21 +10,21 @@ use super::message::{Cause, Message, Number, Timer};
 use super::node::{Ctx, QuorumNode};
 use super::versions::{Cell, Object, Versions};
 
-/// What is held under a key.
+/// A replica's stored state for one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Held {
-    /// The versions.
+    /// Current versions of the key.
     pub cell: Cell,
-    /// Since when, by the node's own clock.
+    /// Time of the last change, on this node's clock.
     pub since: Time,
 }
 
-/// What is kept for another replica.
+/// Writes stored on behalf of an unreachable replica (hinted handoff).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hint {
-    /// The versions.
+    /// Versions to deliver to that replica.
     pub cell: Cell,
-    /// Names the present state of it, so that an acknowledgement of an earlier one is told apart.
+    /// ID that changes whenever the hint does, so that stale acknowledgements are ignored.
     pub number: Number,
 }
 
@@ -63,7 +63,8 @@ impl QuorumNode {
         }
     }
 
-    /// Takes versions in, with the attempt that brought them; whether anything was new.
+    /// Merges versions into the local copy of a key and persists them with `latest`. Returns whether the versions
+    /// changed.
     pub(super) fn take_in(
         &mut self,
         object: Object,
@@ -73,7 +74,7 @@ impl QuorumNode {
     ) -> bool {
         let rule = self.shared.quorum.versions;
         let since = ctx.now();
-        // A tombstone that would be forgotten at once must not go round among replicas for ever.
+        // Reject expired tombstones, or replicas would pass them back and forth forever.
         if !self.held.contains_key(&object) && self.is_expired(cell, since, ctx) {
             return false;
         }
@@ -130,11 +131,11 @@ impl QuorumNode {
                 cell.merge(&hint.cell, rule);
             }
         }
-        // What is told must not be undone by a crash: it waits for the disk like an acknowledgement.
+        // Wait for the disk, as for an acknowledgement: a crash must not undo a value that was returned.
         self.storage.send(from, Message::Response { number, cell, arrived }, ctx);
     }
 
-    /// Offers what is kept for others to those that are thought up, or to this one.
+    /// Sends stored hints to their intended replicas that are considered up; only to `to` if it is set.
     pub(super) fn offer_hints(&self, to: Option<Peer>, ctx: &mut Ctx<'_>) {
         let epoch = self.epoch;
         for ((home, object), hint) in &self.hints {
@@ -147,7 +148,7 @@ impl QuorumNode {
         }
     }
 
-    /// It is time to offer all hints again.
+    /// Retries all hints and re-arms the handoff timer.
     pub(super) fn on_handoff(&self, ctx: &mut Ctx<'_>) {
         self.offer_hints(None, ctx);
         if let Some(sloppy) = self.shared.quorum.sloppy {
@@ -155,7 +156,7 @@ impl QuorumNode {
         }
     }
 
-    /// A home has what was kept for it.
+    /// Deletes a hint that its replica has acknowledged, unless the hint has changed since.
     pub(super) fn hint_arrived(&mut self, home: Peer, object: Object, number: Number, ctx: &mut Ctx<'_>) {
         if self.hints.get(&(home, object)).is_some_and(|hint| hint.number == number) {
             self.hints.remove(&(home, object));
@@ -163,9 +164,9 @@ impl QuorumNode {
         }
     }
 
-    /// Whether there is nothing but tombstones whose time is over. It runs from the deletion on, which the tombstone tells,
-    /// by the own wall clock, as Cassandra's `gc_grace_seconds` from its `localDeletionTime`. Numbered versions tell no
-    /// time; there it runs from when the tombstone came.
+    /// Returns whether `cell` contains only tombstones older than `purge`.
+    /// Age is the local wall clock minus the deletion's timestamp, like Cassandra's `gc_grace_seconds` and
+    /// `localDeletionTime`. Numbered versions have no timestamp, so their age counts from arrival.
     fn is_expired(&self, cell: &Cell, since: Time, ctx: &Ctx<'_>) -> bool {
         let Some(age) = self.shared.quorum.purge else { return false };
         let numbered = self.shared.quorum.versions == Versions::Numbered;
@@ -176,7 +177,7 @@ impl QuorumNode {
         })
     }
 
-    /// Forgets tombstones that are old enough.
+    /// Deletes expired tombstones.
     pub(super) fn purge(&mut self, ctx: &mut Ctx<'_>) {
         let Some(age) = self.shared.quorum.purge else { return };
         let old = |held: &Held| self.is_expired(&held.cell, held.since, ctx);
@@ -190,7 +191,7 @@ impl QuorumNode {
         ctx.arm(Timer::Purge, sim_core::time::Span(age.0 / 4 + 1));
     }
 
-    /// Sends what it holds to those that are to hold it from now on, until they have it.
+    /// Starts streaming this node's keys to their new replicas for a membership change.
     pub(super) fn hand_over(&mut self, change: usize, ctx: &mut Ctx<'_>) {
         let number = self.number();
         let shared = self.shared.clone();
@@ -202,7 +203,7 @@ impl QuorumNode {
         self.move_keys(ctx);
     }
 
-    /// Sends the keys that move and have not arrived.
+    /// Sends all unacknowledged streamed keys and schedules a retry.
     pub(super) fn move_keys(&mut self, ctx: &mut Ctx<'_>) {
         for ((newcomer, object), number) in &self.moving {
             let Some(held) = self.held.get(object) else { continue };
@@ -215,7 +216,7 @@ impl QuorumNode {
         }
     }
 
-    /// A newcomer has a key.
+    /// Handles a new replica's acknowledgement of a streamed key.
     pub(super) fn key_arrived(&mut self, newcomer: Peer, object: Object, number: Number, ctx: &mut Ctx<'_>) {
         if self.moving.get(&(newcomer, object)) == Some(&number) {
             self.moving.remove(&(newcomer, object));

@@ -1,7 +1,7 @@
-//! Whether the replicas of each key hold the same: the states themselves, compared from outside.
+//! Convergence test: compares the states of all replicas of each key.
 //!
-//! What is kept for a silent replica counts as known: a key whose homes agree while somebody keeps news for one of them
-//! has not settled.
+//! Hints count as data. A key has not converged while an undelivered hint is newer than its replicas, even if the
+//! replicas agree.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -13,7 +13,7 @@ use super::node::QuorumNode;
 use super::versions::{Cell, Object};
 use crate::model::{Held, ReplicaState, Replicas};
 
-/// Compares live nodes.
+/// Compares the replicas of every key across the live nodes.
 pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     let mut found = Replicas::default();
     let Some((_, first)) = nodes.first() else { return found };
@@ -48,7 +48,7 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     found
 }
 
-/// What the replicas will converge to.
+/// Returns the values that the replicas will converge to.
 pub(super) fn held(nodes: &[(Peer, &QuorumNode)]) -> Held {
     merged(nodes).iter().map(|(object, cell)| (*object, values(cell))).collect()
 }
@@ -61,7 +61,7 @@ fn values(cell: &Cell) -> Vec<Value> {
     cell.0.iter().map(|version| version.value.clone().unwrap_or_default()).collect()
 }
 
-/// Each object, merged from all replicas and hints.
+/// Returns each object's versions, merged from all replicas and hints.
 fn merged(nodes: &[(Peer, &QuorumNode)]) -> SortedMap<Object, Cell> {
     let mut known: SortedMap<Object, Cell> = SortedMap::new();
     let Some((_, first)) = nodes.first() else { return known };
@@ -71,7 +71,7 @@ fn merged(nodes: &[(Peer, &QuorumNode)]) -> SortedMap<Object, Cell> {
     let is_member =
         |node| ring.members().contains(node) || other.is_some_and(|ring| ring.members().contains(node));
     for (peer, node) in nodes {
-        // What only a node has that has left is no replica's any more.
+        // Ignore the data of nodes that have left the ring.
         let held = node.all_held().iter().filter(|_| is_member(peer));
         let held = held.map(|(object, held)| (*object, &held.cell));
         let kept = node.kept_for_others().iter().map(|((_, object), hint)| (*object, &hint.cell));

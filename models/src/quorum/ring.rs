@@ -1,7 +1,7 @@
-//! Where a key lives: a consistent-hash ring with virtual nodes (Karger et al., STOC'97; Dynamo §4.2), whose walk from
-//! the key's place gives the preference list, and behind it the fallbacks of a sloppy quorum (§4.6).
+//! Consistent-hash ring with virtual nodes (Karger et al., STOC'97; Dynamo §4.2).
 //!
-//! Other placements begin with other nodes, and go on along the ring.
+//! Walking the ring from a key's position yields its preference list, followed by the substitutes for a sloppy quorum
+//! (§4.6). Other placement strategies choose the first nodes differently, then continue along the ring.
 
 use sim_core::lists::Order as _;
 use sim_core::peer::Peer;
@@ -10,33 +10,34 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::config::Placement;
 use super::versions::Object;
 
-/// A ring of some nodes.
+/// A consistent-hash ring with virtual nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ring {
-    /// The points, sorted.
+    /// Virtual nodes as (position, owner), sorted by position.
     points: Vec<(u64, Peer)>,
     members: Vec<Peer>,
     first: First,
 }
 
-/// The nodes that come before all others on a walk.
+/// Strategy for choosing the nodes that precede the ring order in a key's preference list.
 #[derive(Clone, Debug, PartialEq)]
 enum First {
     None,
-    /// So many random ones.
+    /// This many nodes, chosen pseudo-randomly per key.
     Random(usize),
-    /// Those of one of these groups.
+    /// One of these copysets, chosen per key.
     Groups(Vec<Vec<Peer>>),
 }
 
-/// A key's place on the ring.
+/// Returns a key's position on the ring.
 #[must_use]
 pub fn place(object: Object) -> u64 {
     xxh3_64_with_seed(&object.map_or(u64::MAX, |key| key.0).to_le_bytes(), 1)
 }
 
 impl Ring {
-    /// A ring of these nodes, each with so many points; a node's points do not depend on the others.
+    /// Creates a ring with `points_each` virtual nodes per member. A member's positions do not depend on the other
+    /// members.
     #[must_use]
     pub fn new(members: &[Peer], points_each: u32) -> Ring {
         let mut points = Vec::with_capacity(members.len() * points_each as usize);
@@ -50,7 +51,7 @@ impl Ring {
         Ring { points, members: members.to_vec(), first: First::None }
     }
 
-    /// The ring with another placement of this many replicas.
+    /// Sets the placement strategy for keys with `replicas` copies.
     #[must_use]
     pub fn placed(self, placement: Placement, replicas: u32) -> Ring {
         let size = replicas as usize;
@@ -62,7 +63,7 @@ impl Ring {
         Ring { first, ..self }
     }
 
-    /// The nodes that come before all others on the walk from a key's place.
+    /// Returns the nodes that the placement strategy puts first for a key at position `from`.
     fn first(&self, from: u64) -> Vec<Peer> {
         match &self.first {
             First::None => Vec::new(),
@@ -84,13 +85,13 @@ impl Ring {
         }
     }
 
-    /// The nodes on it.
+    /// Returns the nodes on the ring.
     #[must_use]
     pub fn members(&self) -> &[Peer] {
         &self.members
     }
 
-    /// All its nodes in the order in which a walk from the key's place meets them.
+    /// Returns all members in preference order for a key.
     pub fn walk(&self, object: Object) -> impl Iterator<Item = Peer> {
         let from = place(object);
         let start = self.points.partition_point(|(point, _)| *point < from);
@@ -106,8 +107,8 @@ impl Ring {
     }
 }
 
-/// Groups of nodes: several permutations of all, each cut into pieces of the size of a group. What does not fill a piece joins
-/// others of its permutation.
+/// Builds copysets by cutting several permutations of the members into groups of `size`. A short last group is filled
+/// with the preceding nodes of its permutation.
 fn copysets(members: &[Peer], size: usize, scatter: u32) -> Vec<Vec<Peer>> {
     let permutations = (scatter as usize).div_ceil(size.saturating_sub(1).max(1)).max(1);
     let mut groups = Vec::new();
@@ -143,7 +144,7 @@ mod tests {
         }
     }
 
-    /// How many keys of `keys` are lost on average when 1% of 5,000 nodes fail at once, with three replicas.
+    /// Returns the mean number of keys lost when 1% of 5,000 nodes fail at once, with three replicas per key.
     fn lost(placement: Placement, keys: u32, trials: u64) -> f64 {
         let ring = ring(5_000, 1).placed(placement, 3);
         let places: Vec<[usize; 3]> = (0..keys)

@@ -1,5 +1,5 @@
-//! Timestamps of writes, where the later one wins: by the coordinator's wall clock, by a hybrid logical clock (Kulkarni et al.,
-//! "Logical Physical Clocks", OPODIS 2014), or with commit wait (Corbett et al., "Spanner", OSDI 2012, §4.1.2).
+//! Timestamps for last-write-wins: the coordinator's wall clock, a hybrid logical clock (Kulkarni et al., "Logical
+//! Physical Clocks", OPODIS 2014), or commit wait (Corbett et al., "Spanner", OSDI 2012, §4.1.2).
 
 use std::sync::Arc;
 
@@ -11,22 +11,22 @@ use super::node::{Ctx, QuorumNode};
 use super::versions::{Cell, Versions};
 
 impl QuorumNode {
-    /// The timestamp of a new write.
+    /// Returns the timestamp for a new write.
     pub(super) fn stamp(&mut self, ctx: &Ctx<'_>) -> u64 {
         let wall = ctx.wall().0;
         match self.shared.quorum.versions {
-            // Later than all that this node has seen, even if its clock is behind.
+            // Exceed every timestamp that this node has seen, even if its clock is behind.
             Versions::HybridClocks => {
                 self.latest_stamp = wall.max(self.latest_stamp + 1);
                 self.latest_stamp
             }
-            // No clock is past this yet.
+            // Upper bound on true time, like Spanner's `TT.now().latest`.
             Versions::CommitWait => (ctx.wall() + ctx.uncertainty()).0,
             _ => wall,
         }
     }
 
-    /// Versions come here, or a client that knows of later ones.
+    /// Advances the hybrid logical clock to the newest timestamp in `cell`.
     pub(super) fn see(&mut self, cell: &Cell) {
         if self.shared.quorum.versions == Versions::HybridClocks {
             let stamps = cell.0.iter().map(|version| version.stamp.at);
@@ -34,18 +34,19 @@ impl QuorumNode {
         }
     }
 
-    /// The same from a session, which brings the latest timestamp that it was told.
+    /// Advances the hybrid logical clock to the timestamp in a client's session token.
     pub(super) fn hear_session(&mut self, token: Option<&Token>) {
         let told = token.and_then(|bytes| Some(u64::from_le_bytes(bytes.as_ref().try_into().ok()?)));
         self.latest_stamp = told.map_or(self.latest_stamp, |told| told.max(self.latest_stamp));
     }
 
-    /// What a session is told beside an answer.
+    /// Returns a session token containing the current hybrid logical clock value.
     pub(super) fn session_stamp(&self) -> Token {
         Arc::from(self.latest_stamp.to_le_bytes())
     }
 
-    /// Answers a write once every clock is past its timestamp, so that whoever writes next has a later one.
+    /// Delays a write's reply until its timestamp is certainly in the past, so that any later write gets a higher
+    /// timestamp.
     pub(super) fn commit(&self, id: RequestId, merged: &Cell, ctx: &mut Ctx<'_>) {
         let at = merged.0.iter().map(|version| version.stamp.at).max().unwrap_or(0);
         let wait = sim_core::time::Time(at + ctx.uncertainty().0).since(ctx.wall());

@@ -1,7 +1,7 @@
-//! What a node has on disk: each cell as it changed, in a write-ahead log; acknowledgements wait for its syncs. The bytes
-//! that sessions carry are written here too.
+//! A quorum node's write-ahead log, and the encoding of session tokens.
 //!
-//! Not modelled: compaction of the log; the last record of a key is the one that counts.
+//! Every change to a key is logged, and acknowledgements wait for the sync. On recovery, the last record of a key wins.
+//! Log compaction is not modelled.
 
 use sim_core::disk::{FileId, SyncId, SyncResult};
 use sim_core::node::Token;
@@ -22,33 +22,33 @@ use crate::wal::{Recovery, Wal};
 /// The files of the write-ahead log.
 const FILES: [FileId; 2] = [0, 1];
 
-/// The disk of a node.
+/// A node's write-ahead log, and the messages waiting for it to sync.
 #[derive(Debug)]
 pub(super) struct Storage {
-    /// `None` where nothing is written.
+    /// `None` under `Persistence::Memory`.
     wal: Option<Wal>,
-    /// Nobody waits for syncs.
+    /// Whether messages are sent without waiting for a sync.
     hasty: bool,
     deferred: SyncQueue<(Peer, Message)>,
 }
 
-/// What a disk holds.
+/// State recovered from disk at boot.
 pub(super) struct Restored {
     pub(super) storage: Storage,
     pub(super) held: SortedMap<Object, Held>,
     pub(super) hints: SortedMap<(Peer, Object), Hint>,
     pub(super) attempts: Attempts,
     pub(super) epoch: Epoch,
-    /// What had been made durable is damaged: the server must not go on.
+    /// Whether synced data is corrupt, in which case the node must halt.
     pub(super) refused: bool,
 }
 
-/// Where a record has the home that it is kept for: it is no such record, and tells how far membership has changed.
+/// Marker in a record's first field (normally the hint's target) that identifies an epoch record.
 const EPOCH: u64 = u64::MAX;
 
 impl Storage {
-    /// Opens the disk and reads what it holds. Hints get a number of this life, for they may have grown since they were last
-    /// offered.
+    /// Opens the log and recovers its state. Hints get the fresh ID `number`, because they may have changed since they
+    /// were last sent.
     pub(super) fn open(quorum: &Quorum, number: Number, ctx: &mut Ctx<'_>) -> Restored {
         let (mut held, mut hints, mut epoch) = (SortedMap::new(), SortedMap::new(), Epoch(0));
         let mut attempts = Attempts::default();
@@ -60,7 +60,7 @@ impl Storage {
         let opened = Wal::open(FILES, true, ctx);
         let (now, refused) = (ctx.now(), opened.recovery == Recovery::Refused);
         let mut wal = opened.wal;
-        // Opening may have written too, and answers wait for all that was written.
+        // Opening the log may write to it, and replies wait until all writes are synced.
         wal.sync(ctx);
         let bytes = ctx.read(wal.file());
         for range in opened.records {
@@ -83,12 +83,12 @@ impl Storage {
         Restored { storage, held, hints, attempts, epoch, refused }
     }
 
-    /// Writes down what is held under a key from now on, or kept for a home; an empty cell for nothing.
+    /// Logs the current versions of a key, or of a hint if `home` is set. An empty cell deletes the entry.
     pub(super) fn keep(&mut self, home: Option<Peer>, object: Object, cell: &Cell, ctx: &mut Ctx<'_>) {
         self.keep_with(home, object, cell, None, ctx);
     }
 
-    /// The same, in one record with the attempt that brought it: a crash leaves both or neither.
+    /// Logs a key's versions and the write attempt `latest` in one record, so that a crash preserves both or neither.
     pub(super) fn keep_with(
         &mut self,
         home: Option<Peer>,
@@ -112,7 +112,7 @@ impl Storage {
         }
     }
 
-    /// Writes down how far membership has changed.
+    /// Logs the current ring epoch.
     pub(super) fn keep_epoch(&mut self, epoch: Epoch, ctx: &mut Ctx<'_>) {
         if let Some(wal) = &mut self.wal {
             wal.append(ctx, |out| {
@@ -124,7 +124,7 @@ impl Storage {
         }
     }
 
-    /// Sends a message once all that was written is durable, at once if it is.
+    /// Sends a message once all earlier log writes are durable.
     pub(super) fn send(&mut self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         match &self.wal {
             Some(wal) if !self.hasty && wal.ticket() > wal.durable() => {
@@ -134,12 +134,12 @@ impl Storage {
         }
     }
 
-    /// A sync ended; whether the disk could do it.
+    /// Handles a completed sync. Returns false if the disk failed.
     pub(super) fn synced(&mut self, sync: SyncId, result: SyncResult, ctx: &mut Ctx<'_>) -> bool {
         self.wal.as_mut().is_none_or(|wal| wal.synced(sync, result, ctx))
     }
 
-    /// The next message that waits no more.
+    /// Pops the next deferred message whose log writes are durable.
     pub(super) fn released(&mut self) -> Option<(Peer, Message)> {
         self.deferred.pop_durable(self.wal.as_ref()?.durable())
     }
@@ -191,7 +191,7 @@ fn decode(bytes: &[u8]) -> Option<Decoded> {
     Some((home, named.then_some(key), cell, take_latest(&mut reader)))
 }
 
-/// The attempt at the end of a record, if there is one.
+/// Reads the optional write attempt at the end of a record.
 fn take_latest(reader: &mut Reader<'_>) -> Option<Latest> {
     let mut number = || reader.number().and_then(|n| u32::try_from(n).ok());
     let attempt = Attempt { process: number()?, serial: number()?, number: number()? };
@@ -234,14 +234,14 @@ fn take_past(reader: &mut Reader<'_>) -> Option<Past> {
     Some(past)
 }
 
-/// What a session is to bring with its next request about a key.
+/// Encodes a causal context as the token that a session sends with its next request for the key.
 pub(super) fn token(past: &Past) -> Token {
     let mut bytes = Vec::new();
     put_past(&mut Writer(&mut bytes), past);
     bytes.into()
 }
 
-/// What a session knew when it got a token; nothing where it has none, or one that is no token of ours.
+/// Decodes the causal context in a session token. A missing or malformed token yields an empty context.
 pub(super) fn known(token: Option<&Token>) -> Past {
     token.and_then(|bytes| take_past(&mut Reader(bytes))).unwrap_or_default()
 }

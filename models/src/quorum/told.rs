@@ -1,7 +1,6 @@
-//! What nodes of a quorum system say, as traces and pictures print it: `write x1 = 235 #7158`.
+//! Formatting of quorum messages and timers for traces and diagrams, such as `write x1 = 235 #7158`.
 //!
-//! The number at the end joins an answer to its question. It is the end of the coordinator's own number, of which 10,000 in a row
-//! differ.
+//! The trailing number matches a reply to its request. It is the coordinator's operation ID modulo 10,000.
 
 use std::fmt::{self, Debug, Formatter};
 
@@ -22,7 +21,7 @@ fn kept(home: &Option<Peer>) -> String {
     home.map_or_else(String::new, |home| format!(", kept for {home}"))
 }
 
-/// What a client would be told.
+/// Formats a cell's value as a client would see it.
 fn value(cell: &Cell) -> String {
     match cell.0.as_slice() {
         [] => "nothing".into(),

@@ -1,8 +1,8 @@
-//! What a replica holds under a key: one version or several siblings, and which version replaces which: by time stamps,
-//! by version vectors (DeCandia et al., "Dynamo", SOSP'07, §4.4) or by dotted version vectors (Preguiça et al.,
-//! "Dotted Version Vectors", 2010).
+//! Versions of a key and conflict resolution: timestamps, version vectors (DeCandia et al., "Dynamo", SOSP'07, §4.4) or
+//! dotted version vectors (Preguiça et al., "Dotted Version Vectors", 2010).
 //!
-//! Merging is commutative, associative and idempotent under each rule.
+//! A replica stores one version of a key or several concurrent siblings. Merging is commutative, associative and
+//! idempotent under every rule.
 
 use std::hash::{Hash, Hasher};
 
@@ -13,56 +13,58 @@ use sim_core::peer::Peer;
 use sim_core::sorted::{SortedMap, SortedSet};
 use sim_core::value::{Key, Value};
 
-/// The object that an operation names.
+/// The key that an operation targets; `None` in a workload with a single object.
 pub type Object = Option<Key>;
 
-/// Which of two versions of a key survives.
+/// Rule that resolves conflicts between two versions of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Versions {
-    /// The later by the wall clock of the coordinator that wrote it; clocks that differ lose writes.
+    /// The later write wins, by its coordinator's wall clock. Clock skew can lose writes.
     LastWriteWins,
-    /// The later by hybrid logical clocks: a write is later than all that its coordinator and its session have seen. Concurrent
-    /// writes are ordered by wall clocks.
+    /// The later write wins, by hybrid logical clocks: a write follows all writes that its coordinator and session have
+    /// seen. Wall clocks order concurrent writes.
     HybridClocks,
-    /// The later by clocks with an error bound, `cluster.clock.uncertainty`. A write is acknowledged once its timestamp is past on
-    /// every clock, as in Spanner, which takes twice the bound.
+    /// The later write wins, by clocks with the error bound `cluster.clock.uncertainty`. As in Spanner, a write is
+    /// acknowledged once every clock has passed its timestamp, which takes twice the bound.
     CommitWait,
-    /// The one with the larger number; a write first asks a read quorum for the largest there is and takes the next,
-    /// as in ABD for several writers (Lynch & Shvartsman, FTCS'97).
+    /// The higher version number wins. A write first reads the highest number from a quorum and adds 1, as in
+    /// multi-writer ABD (Lynch & Shvartsman, FTCS'97).
     Numbered,
-    /// Whichever knew of the other; both, as siblings, if neither did. One counter a coordinator: two writes through
-    /// one coordinator that did not know of each other look ordered, and the earlier is lost.
+    /// Version vectors: a causally later write wins, and concurrent writes become siblings. There is one counter per
+    /// coordinator, so concurrent writes through the same coordinator look ordered and the earlier is lost.
     Vectors,
-    /// Likewise, but each write is a dot beside what it knew of, so that no concurrent write is lost. A coordinator sends
-    /// all that it wrote and that was not replaced, so that whoever has a dot has those before it from there.
+    /// Dotted version vectors: like `Vectors`, but each write has a unique ID (a dot) separate from its causal context,
+    /// so no concurrent write is lost. A coordinator sends all its unsuperseded writes, so that replicas see its dots
+    /// without gaps.
     Dotted,
 }
 
 impl Versions {
-    /// Whether a version says what its writer knew of.
+    /// Returns whether versions carry a causal context.
     #[must_use]
     pub fn are_causal(self) -> bool {
         matches!(self, Versions::Vectors | Versions::Dotted)
     }
 }
 
-/// One life of a coordinator, by a number of its own: what it wrote before a crash it does not know any more.
+/// A coordinator and its incarnation ID. Each incarnation is a separate actor, because a crash erases the coordinator's
+/// record of its writes.
 pub type Actor = (Peer, u64);
 
-/// The name of one write: its coordinator in one of its lives, and a number that rises there.
+/// Unique identifier of a write: its coordinator, the coordinator's incarnation and a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Dot {
-    /// The coordinator.
+    /// Coordinator of the write.
     pub node: Peer,
-    /// Which of its lives.
+    /// Incarnation ID of the coordinator.
     pub life: u64,
-    /// The coordinator's number, which no other of its lives gives.
+    /// The coordinator's counter, unique across its incarnations.
     pub count: u64,
 }
 
 impl Hash for Dot {
-    /// Node and number tell all writes apart.
+    /// Omits the incarnation, because node and counter already identify a write.
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.node, self.count).hash(state);
     }
@@ -74,21 +76,21 @@ impl Dot {
     }
 }
 
-/// A version's place in a total order: time or number first, then the dot.
+/// Total order of versions: by timestamp or version number, then by dot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stamp {
-    /// The wall clock in nanoseconds, or the number.
+    /// Timestamp in nanoseconds, or the version number under `Versions::Numbered`.
     pub at: u64,
-    /// The write itself.
+    /// Identifier of the write; breaks ties.
     pub dot: Dot,
 }
 
-/// What somebody knows of a key: for each coordinator up to which of its writes, and single writes beyond.
+/// Causal context of a key: a version vector, plus individual writes (dots) beyond it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Past {
-    /// All writes up to these are known.
+    /// Version vector: each actor's writes up to this counter are included.
     pub upto: SortedMap<Actor, u64>,
-    /// These are known too, but not all before them.
+    /// Individual writes that are included although some of their predecessors are not.
     pub dots: SortedSet<Dot>,
 }
 
@@ -102,25 +104,25 @@ impl Hash for Past {
 }
 
 impl Past {
-    /// Whether a write is known.
+    /// Returns whether the context includes a write.
     #[must_use]
     pub fn has(&self, dot: Dot) -> bool {
         self.upto.get(&dot.actor()).is_some_and(|count| *count >= dot.count) || self.dots.contains(&dot)
     }
-    /// Knows of one write more, and of all before it there.
+    /// Adds a write and all earlier writes of the same actor.
     pub fn add(&mut self, dot: Dot) {
         let count = self.upto.entry(dot.actor()).or_default();
         *count = dot.count.max(*count);
         let upto = &self.upto;
         self.dots.retain(|dot| upto.get(&dot.actor()).is_none_or(|count| *count < dot.count));
     }
-    /// Knows of this one write more.
+    /// Adds one write without its predecessors.
     pub fn add_single(&mut self, dot: Dot) {
         if !self.has(dot) {
             self.dots.insert(dot);
         }
     }
-    /// Knows all that the other knows.
+    /// Adds all writes in `other`.
     pub fn join(&mut self, other: &Past) {
         for ((node, life), count) in &other.upto {
             self.add(Dot { node: *node, life: *life, count: *count });
@@ -129,7 +131,7 @@ impl Past {
             self.add_single(*dot);
         }
     }
-    /// Whether the other knows as much.
+    /// Returns whether `other` includes every write in this context.
     #[must_use]
     pub fn within(&self, other: &Past) -> bool {
         let upto = |((node, life), count): (&Actor, &u64)| {
@@ -137,7 +139,7 @@ impl Past {
         };
         self.upto.iter().all(upto) && self.dots.iter().all(|dot| other.has(*dot))
     }
-    /// Whether nothing is known.
+    /// Returns whether the context includes no writes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.upto.is_empty() && self.dots.is_empty()
@@ -147,16 +149,16 @@ impl Past {
 /// One version of a key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Version {
-    /// Its name, and its place in time.
+    /// Identifier and timestamp of the write.
     pub stamp: Stamp,
-    /// The writes that its writer knew of; empty where time stamps decide.
+    /// Writes that the writer had seen. Empty under the timestamp-based rules.
     pub past: Past,
     /// The value; `None` for a tombstone.
     pub value: Option<Value>,
 }
 
 impl Version {
-    /// Whether `other` makes this version superfluous.
+    /// Returns whether `other` is the same write or supersedes this version.
     #[must_use]
     pub fn replaced_by(&self, other: &Version, rule: Versions) -> bool {
         if self.stamp.dot == other.stamp.dot {
@@ -176,12 +178,12 @@ impl Version {
     }
 }
 
-/// What is known of a key: its versions, none of which replaces another, in the order of their stamps.
+/// The current versions (siblings) of a key, sorted by stamp. No version supersedes another.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Cell(pub Vec<Version>);
 
 impl Cell {
-    /// Takes in a version; whether anything changed.
+    /// Adds a version and drops those that it supersedes. Returns whether the cell changed.
     pub fn add(&mut self, version: Version, rule: Versions) -> bool {
         if self.0.iter().any(|own| version.replaced_by(own, rule)) {
             return false;
@@ -192,7 +194,7 @@ impl Cell {
         true
     }
 
-    /// Takes in all versions of another; whether anything changed.
+    /// Adds all versions of `other`. Returns whether the cell changed.
     pub fn merge(&mut self, other: &Cell, rule: Versions) -> bool {
         let mut changed = false;
         for version in &other.0 {
@@ -201,13 +203,13 @@ impl Cell {
         changed
     }
 
-    /// Whether it holds this write or one that replaced it.
+    /// Returns whether the cell contains `version` or a version that supersedes it.
     #[must_use]
     pub fn covers(&self, version: &Version, rule: Versions) -> bool {
         self.0.iter().any(|own| version.replaced_by(own, rule))
     }
 
-    /// All writes that are known here.
+    /// Returns a causal context covering all versions in the cell.
     #[must_use]
     pub fn past(&self) -> Past {
         let mut past = Past::default();
@@ -218,7 +220,7 @@ impl Cell {
         past
     }
 
-    /// What a client is told: the value, nothing, or the list of siblings.
+    /// Returns the result of a read: the value, `Nil`, or a sorted list of sibling values.
     #[must_use]
     pub fn answer(&self) -> Value {
         let mut values: Vec<&Value> =
@@ -257,11 +259,11 @@ mod tests {
 
     #[test]
     fn dots_keep_what_vectors_lose() {
-        // Two clients read the same version and write through one coordinator.
+        // Two clients read the same version and write through the same coordinator.
         let race = [version(0, 1, 1, &[]), version(0, 2, 2, &[(0, 1)]), version(0, 3, 3, &[(0, 1)])];
         assert_eq!(held(Versions::Vectors, &race), [(0, 3)]);
         assert_eq!(held(Versions::Dotted, &race), [(0, 2), (0, 3)]);
-        // Through two coordinators, both see it.
+        // With two different coordinators, both kinds of version vector detect the conflict.
         let race = [version(0, 1, 1, &[]), version(0, 2, 2, &[(0, 1)]), version(1, 1, 3, &[(0, 1)])];
         assert_eq!(held(Versions::Vectors, &race), [(0, 2), (1, 1)]);
         assert_eq!(held(Versions::Dotted, &race), [(0, 2), (1, 1)]);
@@ -277,7 +279,7 @@ mod tests {
         let mut other = past.clone();
         past.add(dot(6));
         assert!(past.has(dot(4)) && past.dots.is_empty() && other.within(&past) && !past.within(&other));
-        // Another life of the same coordinator knew nothing of it.
+        // A different incarnation of the same coordinator does not cover these dots.
         other.join(&Past { upto: [((Peer::node(0), 9), 20)].into(), ..Past::default() });
         assert!(other.has(dot(5)) && !other.has(dot(4)) && !other.has(dot(6)));
     }
@@ -289,8 +291,9 @@ mod tests {
         assert_eq!(held(Versions::Numbered, &[early, late]), [(1, 1)]);
     }
 
-    /// Histories in which each version knows of some earlier ones, of all that their coordinators had written before, and
-    /// of all that these knew: a coordinator passes on its whole cell, so that a count stands for all up to it.
+    /// Generates causally closed histories. A version that has seen another has also seen that version's past and its
+    /// coordinator's earlier writes. This matches real coordinators, which forward all versions of a key, so a count
+    /// covers all lower counts.
     fn histories() -> impl Strategy<Value = Vec<Version>> {
         prop::collection::vec((0_u32..3, prop::collection::vec(0_usize..8, 0..3), 0_u64..4), 1..8).prop_map(
             |steps| {

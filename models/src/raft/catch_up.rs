@@ -1,8 +1,11 @@
-//! New servers catch up before they vote (D 4.2.1), in rounds, each of which is over once the server has what the
-//! leader's log held at the round's start. A short round leaves little enough behind not to hold commitment up.
+//! Catch-up of new servers before they become voters (dissertation §4.2.1).
 //!
-//! The dissertation has a fixed number of rounds, such as 10, of which the last must be short. Here the first short one
-//! is enough, as it must be still short when the vote is given; after 10 in a row that are not the change is given up.
+//! Catch-up proceeds in rounds. A round ends when the server has every entry that the leader had at the round's start.
+//! After a round shorter than an election timeout, the server is close enough not to delay commits.
+//!
+//! The dissertation uses a fixed number of rounds, such as 10, of which the last must be short. Here the first short
+//! round suffices, provided the current round is still short at promotion. The change is aborted after 10 consecutive
+//! long rounds.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -13,51 +16,51 @@ use super::entry::Index;
 use super::membership::Membership;
 use super::node::RaftNode;
 
-/// After so many long rounds in a row the change is given up.
+/// Number of consecutive long catch-up rounds after which a membership change is aborted.
 const ROUNDS_MAX: u32 = 10;
 
-/// So many election time-outs without a word from a new server, and the change is given up.
+/// Number of election timeouts without a reply from a new server after which a membership change is aborted.
 const UNHEARD_TIMEOUTS: f64 = 10.0;
 
-/// A learner's way to the log's end.
+/// A learner's progress in catching up with the leader's log.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Chase {
-    /// Where the present round ends.
+    /// Log index that ends the current round.
     goal: Index,
-    /// When it began.
+    /// Start time of the current round.
     since: Time,
-    /// Whether the one before it was short.
+    /// Whether the previous round finished within an election timeout.
     short: bool,
-    /// How many long ones in a row were finished since the plan waits for it.
+    /// Number of consecutive long rounds since an admin command began waiting for this learner.
     rounds: u32,
 }
 
-/// The plan waits for learners.
+/// An admin command's wait for learners to catch up.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Trial {
-    /// How many lines of the plan were done when it began to.
+    /// Number of admin commands completed when the wait began; identifies the waiting command.
     lines_done: u32,
     since: Time,
 }
 
-/// What can be said of learners that are to vote.
+/// Catch-up status of the learners that are to become voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Trials {
-    /// All have caught up.
+    /// All learners have caught up.
     Passed,
-    /// Some have not yet.
+    /// Some learners are still catching up.
     UnderWay,
-    /// One is too slow, or not there.
+    /// A learner is too slow or unreachable.
     Hopeless,
 }
 
 impl Chase {
-    /// The first round begins.
+    /// Starts the first round, which ends at index `goal`.
     pub(super) fn new(goal: Index, since: Time) -> Chase {
         Chase { goal, since, short: false, rounds: 0 }
     }
 
-    /// It has everything up to `matched`: a round may be over, and the next begins at the log's end.
+    /// Records that the learner matches up to `matched`. If that ends the round, starts a new round ending at `last`.
     pub(super) fn reached(&mut self, matched: Index, last: Index, now: Time, timeout: Span) {
         if matched < self.goal {
             return;
@@ -67,14 +70,14 @@ impl Chase {
         self.rounds = if self.short { 0 } else { self.rounds.saturating_add(1) };
     }
 
-    /// Whether its last round was short and the present one may be so yet.
+    /// Returns whether the previous round was short and the current round is still within `timeout`.
     fn has_caught_up(&self, now: Time, timeout: Span) -> bool {
         self.short && now.since(self.since) <= timeout
     }
 }
 
 impl RaftNode {
-    /// How far these learners are, for whom the line after so many waits.
+    /// Returns the catch-up status of `learners`, on which admin command number `lines_done` is waiting.
     pub(super) fn try_learners(&mut self, learners: &[Peer], lines_done: u32, now: Time) -> Trials {
         let timeout = self.usual_timeout();
         let Some(leading) = self.leading.as_mut() else { return Trials::UnderWay };
@@ -100,7 +103,7 @@ impl RaftNode {
         all
     }
 
-    /// The membership without those who learn only in order to vote.
+    /// Returns the membership without `learners`, except those that an earlier `AddLearner` command added.
     pub(super) fn dismiss(&self, learners: &[Peer], now: &Membership) -> Membership {
         let done = self.shared.raft.admin.iter().take(now.lines_done as usize);
         let asked: Vec<Peer> = done

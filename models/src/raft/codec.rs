@@ -1,6 +1,6 @@
-//! How promises, entries and snapshots are written as records of the log on disk, and read back.
+//! Encoding of Raft's on-disk records: term and vote, entries, and snapshots.
 //!
-//! Reading answers `None` for bytes that are no such record, which only a log without checksums can hold.
+//! Decoding returns `None` for malformed bytes, which can occur only in a log without checksums.
 
 use std::sync::Arc;
 
@@ -16,15 +16,15 @@ use crate::wal::bytes::{Count, Reader, Sink, Writer};
 /// A record of the log on disk.
 #[derive(Debug, PartialEq)]
 pub(super) enum Record {
-    /// The term, and the vote given in it.
+    /// The current term and the vote cast in it (etcd's `HardState`).
     Promise(Term, Option<Peer>),
-    /// An entry; it replaces whatever stood at its place and behind it.
+    /// A log entry. It replaces any earlier record at the same or a higher index.
     Entry(Entry),
-    /// A snapshot; it replaces everything up to its end.
+    /// A snapshot. It replaces all entries up to its last index.
     Snapshot(Snapshot),
 }
 
-/// Writes a promise.
+/// Encodes the current term and vote.
 pub(super) fn write_promise(out: &mut Vec<u8>, term: Term, vote: Option<Peer>) {
     let mut writer = Writer(out);
     writer.byte(1);
@@ -42,7 +42,7 @@ impl wal::Record for Entry {
     }
 }
 
-/// How many bytes an entry takes as a record.
+/// Returns the size of an entry's on-disk record in bytes.
 #[inline(never)]
 fn count(entry: &Entry) -> u32 {
     let mut count = Count::default();
@@ -50,7 +50,6 @@ fn count(entry: &Entry) -> u32 {
     count.0 as u32
 }
 
-/// Writes an entry.
 fn write_entry<S: Sink>(out: &mut S, entry: &Entry) {
     let mut writer = Writer(out);
     writer.byte(2);
@@ -69,7 +68,6 @@ fn write_entry<S: Sink>(out: &mut S, entry: &Entry) {
     }
 }
 
-/// Writes a snapshot.
 pub(super) fn write_snapshot(out: &mut Vec<u8>, snapshot: &Snapshot) {
     let mut writer = Writer(out);
     writer.byte(3);
@@ -88,7 +86,7 @@ fn write_membership<S: Sink>(writer: &mut Writer<'_, S>, membership: &Membership
     writer.number(u64::from(membership.lines_done));
 }
 
-/// Reads a record.
+/// Decodes a record. Returns `None` if it is malformed.
 pub(super) fn read(bytes: &[u8]) -> Option<Record> {
     let mut reader = Reader(bytes);
     let record = match reader.byte()? {
@@ -178,7 +176,7 @@ mod tests {
                 assert_eq!(read(&bytes[..len]), None);
             }
         }
-        // Numbers from 2³¹ on are those of clients.
+        // IDs from 2³¹ upwards belong to clients.
         assert_eq!((peer((1 << 31) - 1).is_some(), peer(1 << 31)), (true, None));
     }
 }

@@ -1,6 +1,6 @@
-//! Settings of Raft in scenario files, with their defaults and validation.
+//! Raft's settings in scenario files, with their defaults and validation.
 //!
-//! The defaults are those of a careful implementation, not of the bare paper: pre-vote, check quorum and leader
+//! The defaults follow production implementations rather than the basic paper: pre-vote, check quorum and leader
 //! stickiness are on.
 
 use serde::{Deserialize, Serialize};
@@ -10,8 +10,8 @@ use sim_core::time::Span;
 
 use super::admin::{Action, Admin, Scheme};
 
-/// Settings of a Raft cluster. § refers to the paper (Ongaro & Ousterhout, USENIX ATC'14), D to Ongaro's dissertation
-/// (2014).
+/// Settings of a Raft cluster. Section numbers refer to the paper (Ongaro & Ousterhout, USENIX ATC'14), unless they
+/// name Ongaro's dissertation (2014).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Raft {
@@ -20,18 +20,21 @@ pub struct Raft {
     pub election_timeout: Distribution,
     /// Interval between a leader's heartbeats. Default: 50 ms.
     pub heartbeat: Span,
-    /// Pre-vote: a server checks that it can win an election before it starts a new term (D 9.6). Default: true.
+    /// Pre-vote: a server checks that it can win an election before it starts a new term (dissertation §9.6). Default:
+    /// true.
     pub pre_vote: bool,
-    /// Check quorum: a leader steps down if no quorum responds within an election timeout (D 6.2). Default: true.
+    /// Check quorum: a leader steps down if no quorum responds within an election timeout (dissertation §6.2). Default:
+    /// true.
     pub check_quorum: bool,
     /// Leader stickiness: a server ignores elections if it heard from a leader within the minimum election timeout.
-    /// Removed or disconnected servers then cannot disrupt the cluster (D 4.2.3). Default: true.
+    /// Removed or disconnected servers then cannot disrupt the cluster (dissertation §4.2.3). Default: true.
     pub leader_stickiness: bool,
     /// A new leader appends an empty entry of its term, to learn which entries are committed (§8). Without it,
     /// `ReadIndex` reads wait for the first write of the term. Default: true.
     pub no_op: bool,
-    /// A candidate requests votes while it still writes its own vote to disk, as a leader does with entries (D 10.2.1).
-    /// Its own vote counts once it is durable. The candidate still waits if its log is not durable. Default: false.
+    /// A candidate requests votes while still writing its own vote to disk, as a leader does with entries (dissertation
+    /// §10.2.1). Its own vote counts once it is durable. The candidate still waits if its log is not durable. Default:
+    /// false.
     pub parallel_vote: bool,
     /// Handling of reads. Default: `Log`.
     pub reads: Reads,
@@ -40,7 +43,8 @@ pub struct Raft {
     pub gather: Span,
     /// Maximum number of entries in one append message. Default: 256.
     pub batch_entries_max: u32,
-    /// Maximum number of append messages in flight to one follower (D 10.2.1). With 1, the leader waits for each reply.
+    /// Maximum number of append messages in flight to one follower (dissertation §10.2.1). With 1, the leader waits for
+    /// each reply.
     /// Default: 16.
     pub in_flight_max: u32,
     /// Durability of terms, votes and entries before a server acknowledges them. Default: `Synced`.
@@ -48,7 +52,8 @@ pub struct Raft {
     /// Checksums for the records of the log on disk. Without them, a server trusts a damaged log as far as it can parse
     /// it. Default: true.
     pub checksums: bool,
-    /// Client sessions: a retried write is applied once (D 6.3). Without them, a retry can be applied again. Default:
+    /// Client sessions: a retried write is applied once (dissertation §6.3). Without them, a retry can be applied
+    /// again. Default:
     /// true.
     pub sessions: bool,
     /// Log compaction by snapshots (§7). Default: none.
@@ -59,16 +64,16 @@ pub struct Raft {
     /// all nodes.
     #[describe(size)]
     pub voters: Option<u32>,
-    /// Indexes of the nodes that can lead. The others vote, but never receive the leadership. Default: all nodes.
+    /// Indexes of the nodes that can become leader. The other nodes only vote. Default: all nodes.
     pub eligible: Option<Vec<u32>>,
     /// Index of the node that starts an election at its first boot, for studies that begin with a leader. Default:
     /// none.
     pub initial_leader: Option<u32>,
     /// Leadership priority of each node, by index. A leader hands over to a voter of higher priority that is up to date
-    /// (D 3.10). Default: 0 for each node.
+    /// (dissertation §3.10). Default: 0 for each node.
     pub priority: Vec<u32>,
-    /// Terms of the log entries with which each node first boots, as figure 7 draws them. The entries themselves are
-    /// empty. Terms must be at least 1 and must not fall. Default: empty logs.
+    /// Each node's initial log as a list of terms, as drawn in the paper's figure 7. The entries are empty. Terms must
+    /// be at least 1 and must not decrease. Default: empty logs.
     pub initial_logs: Vec<Vec<u64>>,
     /// Method of membership changes. Default: `Single`, one server at a time.
     #[serde(alias = "membership_change")]
@@ -84,23 +89,24 @@ pub struct Raft {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
-    /// As a log entry, like a write (§8).
+    /// A read is appended to the log, like a write (§8).
     #[default]
     Log,
-    /// By the leader, after a round of heartbeats confirms that it still leads (D 6.4).
+    /// The leader serves a read after a round of heartbeats confirms its leadership (dissertation §6.4).
     ReadIndex,
-    /// By the leader at once, under a lease: a quorum has promised not to vote for another server (D 6.4.1).
-    /// Linearizable as long as the clocks stay within the drift bound. Requires `leader_stickiness`.
+    /// The leader serves reads immediately under a lease: a quorum has promised not to vote for another server
+    /// (dissertation §6.4.1). Linearizable while clocks stay within the drift bound. Requires `leader_stickiness`.
     Lease {
         /// Bound on the drift of a clock, in parts per million.
         drift_ppm: f64,
     },
-    /// By any server: it requests a read index from the leader, and waits until it has applied the log up to there (D
-    /// 6.4).
+    /// Any server serves a read: it gets a read index from the leader and waits until it has applied the log up to that
+    /// index (dissertation §6.4).
     Follower,
-    /// By any server that believes it leads, at once. A deliberate bug: a deposed leader replies too.
+    /// Any server that believes it is the leader serves reads immediately. A deliberate bug: a deposed leader replies
+    /// too.
     LeaderLocal,
-    /// By any server from its applied state, at once. A deliberate bug.
+    /// Any server serves reads immediately from its applied state. A deliberate bug.
     Local,
 }
 
@@ -111,7 +117,8 @@ pub enum Persistence {
     /// Synced to disk first; one sync covers all writes since the previous one.
     #[default]
     Synced,
-    /// Written, but acknowledged before the sync completes. A deliberate bug: a power loss loses promises.
+    /// Written, but acknowledged before the sync completes. A deliberate bug: a power loss can erase acknowledged votes
+    /// and entries.
     Unsynced,
     /// Not written to disk, so a restarted server has lost everything. For studies without crashes.
     Memory,
@@ -152,9 +159,9 @@ pub enum Bug {
     ForgetsVotes,
     /// Votes for candidates with any log (against §5.4.1). Breaks leader completeness.
     IgnoresLogs,
-    /// Appends entries after any predecessor (against §5.3). Breaks log matching.
+    /// Appends entries without checking the previous entry's term (against §5.3). Breaks log matching.
     SkipsPrevious,
-    /// Truncates the log after every append, even after a late one that matches. Breaks leader completeness.
+    /// Truncates the log on every append, even a delayed append whose entries match. Breaks leader completeness.
     CutsAlways,
     /// Drops a leader's uncommitted entries when it sends heartbeats. Breaks leader append-only.
     LeaderDrops,
@@ -163,15 +170,17 @@ pub enum Bug {
     /// Changes the membership before an entry of the term is committed (against Ongaro's note of 2015). Breaks leader
     /// completeness.
     ChangesEarly,
-    /// Serves `ReadIndex` and `Follower` reads before an entry of the term is committed (against D 6.4). Breaks
+    /// Serves `ReadIndex` and `Follower` reads before an entry of the term is committed (against dissertation §6.4).
+    /// Breaks
     /// linearizability.
     ReadsEarly,
-    /// Keeps its lease while it transfers the leadership (against D 6.4.1). Breaks linearizability.
+    /// Keeps its lease while it transfers the leadership (against dissertation §6.4.1). Breaks linearizability.
     KeepsLease,
-    /// Commits whatever stands in its log up to the leader's commit index, also behind the entries of the append (against
-    /// figure 2). Breaks state machine safety.
+    /// Commits up to the leader's commit index, including local entries that the append did not verify (against figure
+    /// 2). Breaks state machine safety.
     CommitsUnchecked,
-    /// Truncates the log behind the position of a heartbeat, even of a late one. Breaks leader completeness.
+    /// Truncates the log after a heartbeat's previous index, even if the heartbeat was delayed. Breaks leader
+    /// completeness.
     CutsOnHeartbeat,
     /// Keeps an uncommitted membership when it installs a snapshot that replaces the log. Breaks leader completeness.
     KeepsMembership,
@@ -190,7 +199,6 @@ fn chunk_bytes() -> u32 {
 }
 
 impl Default for Raft {
-    /// The defaults that the fields document.
     fn default() -> Raft {
         Raft {
             election_timeout: Distribution::Uniform { min: Span::ms(150), max: Span::ms(300) },
@@ -232,7 +240,7 @@ impl Raft {
             return fail("election_timeout", why);
         }
         if self.election_timeout.mean() == Some(Span::ZERO) {
-            return fail("election_timeout", "a length above 0: elections without a pause never end".into());
+            return fail("election_timeout", "must be above 0, or elections never end".into());
         }
         if self.heartbeat == Span::ZERO {
             return fail("heartbeat", "a length above 0".into());
@@ -272,12 +280,12 @@ impl Raft {
         Ok(())
     }
 
-    /// Mean election timeout, or the minimum if the mean is infinite.
+    /// Returns the mean election timeout, or the minimum if the mean is infinite.
     pub(super) fn usual_timeout(&self) -> Span {
         self.election_timeout.mean().unwrap_or_else(|| self.election_timeout.least())
     }
 
-    /// Whether this node can lead.
+    /// Returns whether the node with index `node` may become leader.
     #[must_use]
     pub fn is_eligible(&self, node: usize) -> bool {
         self.eligible.as_ref().is_none_or(|eligible| eligible.iter().any(|own| *own as usize == node))
@@ -309,7 +317,7 @@ impl Raft {
         let Some(Quorums { election, commit }) = self.quorums else { return Ok(()) };
         let fail = |why: String| Err(("quorums".to_string(), why));
         if election == 0 || commit == 0 || election > voters || commit > voters {
-            return fail(format!("both sizes lie in 1 to {voters}, the number of voters"));
+            return fail(format!("both sizes must be 1 to {voters}, the number of voters"));
         }
         if self.bug == Some(Bug::SmallQuorums) {
             return Ok(());
@@ -325,7 +333,7 @@ impl Raft {
             ));
         }
         if !self.admin.iter().all(|line| line.action.is_transfer()) {
-            return fail("fixed sizes do not go with changes of membership".into());
+            return fail("fixed quorum sizes cannot be combined with membership changes".into());
         }
         Ok(())
     }
@@ -338,11 +346,11 @@ impl Raft {
         }
         if !self.leader_stickiness {
             return fail(
-                "a lease rests on servers that do not vote while they hear from a leader: set leader_stickiness",
+                "Lease requires servers to refuse votes while they hear from a leader: set leader_stickiness",
             );
         }
         if self.election_timeout.least() == Span::ZERO {
-            return fail("a lease lasts as long as the shortest election time-out: give one above 0");
+            return fail("a lease lasts as long as the shortest election timeout: set a minimum election_timeout above 0");
         }
         Ok(())
     }
@@ -354,7 +362,7 @@ impl Raft {
         }
         for (i, terms) in self.initial_logs.iter().enumerate() {
             if terms.first() == Some(&0) || terms.windows(2).any(|pair| pair[0] > pair[1]) {
-                let why = "terms are at least 1 and never fall along a log".to_string();
+                let why = "terms must be at least 1 and must not decrease".to_string();
                 return Err((format!("initial_logs[{i}]"), why));
             }
             if terms.last().is_some_and(|term| *term > INITIAL_TERM_MAX) {

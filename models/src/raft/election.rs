@@ -1,8 +1,8 @@
-//! Elections (§5.2, §5.4.1): time-outs, votes, pre-votes (D 9.6), and servers that are loyal to a leader they have
-//! just heard from (D 4.2.3).
+//! Leader election (§5.2, §5.4.1): timeouts, votes, pre-vote (dissertation §9.6) and leader stickiness (dissertation
+//! §4.2.3).
 //!
-//! The election timer is armed lazily: each word from the leader moves the deadline and leaves the timer, which looks
-//! at the deadline when it fires.
+//! The election timer is re-armed lazily. Each message from the leader only moves the deadline; the timer checks the
+//! deadline when it fires.
 
 use sim_core::node::Context;
 use sim_core::peer::Peer;
@@ -19,7 +19,7 @@ use super::storage::Deferred;
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl RaftNode {
-    /// Draws a new time-out and counts it from now.
+    /// Restarts the election timeout with a new random duration.
     #[inline]
     pub(super) fn reset_deadline(&mut self, ctx: &mut Ctx<'_>) {
         let timeout = self.shared.raft.election_timeout.sample(ctx.rng());
@@ -27,7 +27,7 @@ impl RaftNode {
         self.wait(timeout, ctx);
     }
 
-    /// It stands for election, or gives its leader up, after this time.
+    /// Sets the election deadline to `timeout` from now.
     #[inline]
     pub(super) fn wait(&mut self, timeout: Span, ctx: &mut Ctx<'_>) {
         self.deadline = ctx.now() + timeout;
@@ -39,7 +39,7 @@ impl RaftNode {
 
     pub(super) fn on_election_timer(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        // The change `Timeout` fires it before its time.
+        // The `Timeout` intervention fires the timer early.
         let is_forced = self.armed.take().is_some_and(|due| now < due);
         if self.role == Role::Leader {
             return;
@@ -56,8 +56,8 @@ impl RaftNode {
         if self.shared.raft.pre_vote { self.ask_around(ctx) } else { self.stand(false, ctx) }
     }
 
-    /// Whether it may stand for election. A server that the latest membership leaves out may while that is not
-    /// committed, for the cluster may need it until then (D 4.2.2).
+    /// Returns whether this server may campaign. A removed server may campaign until its removal commits, because the
+    /// cluster may still need it (dissertation §4.2.2).
     fn may_stand(&self) -> bool {
         if !self.is_eligible(self.me) {
             return false;
@@ -66,13 +66,13 @@ impl RaftNode {
         latest.is_voter(self.me) || (*since > self.commit && self.membership_at(since - 1).is_voter(self.me))
     }
 
-    /// Whether this server may lead, by the settings.
+    /// Returns whether the `eligible` setting allows `peer` to become leader.
     pub(super) fn is_eligible(&self, peer: Peer) -> bool {
         let place = self.shared.members.iter().position(|member| *member == peer);
         self.shared.raft.is_eligible(place.unwrap_or(usize::MAX))
     }
 
-    /// Asks whether an election could be won, without beginning a term.
+    /// Starts a pre-vote, which checks whether this server could win without incrementing the term.
     fn ask_around(&mut self, ctx: &mut Ctx<'_>) {
         assert_ne!(self.role, Role::Leader);
         self.role = Role::PreCandidate;
@@ -86,7 +86,7 @@ impl RaftNode {
         self.count_vote(me, ctx);
     }
 
-    /// Begins a term and asks for votes.
+    /// Starts an election: increments the term and requests votes.
     pub(super) fn stand(&mut self, transfer: bool, ctx: &mut Ctx<'_>) {
         assert_ne!(self.role, Role::Leader);
         self.enter(self.term + 1, Some(self.me));
@@ -103,7 +103,7 @@ impl RaftNode {
 
     fn canvass(&mut self, term: Term, pre: bool, transfer: bool, ctx: &mut Ctx<'_>) {
         let (me, last, membership) = (self.me, self.log.last(), self.membership().clone());
-        // Were part of the log lost in a crash, a vote that was given to more of it could elect less.
+        // Wait until the log is durable. Otherwise a crash could shorten the log that the votes were granted for.
         let durable = self.storage.durable_index(last.index) >= last.index;
         let at_once = pre || (self.shared.raft.parallel_vote && durable);
         for peer in membership.all_voters().filter(|peer| *peer != me) {
@@ -117,24 +117,25 @@ impl RaftNode {
         }
     }
 
-    /// Whether a candidate's log is at least as up to date as this one (§5.4.1).
+    /// Returns whether a candidate's log is at least as up to date as the local log (§5.4.1).
     fn is_up_to_date(&self, theirs: (Term, Index)) -> bool {
         let last = self.log.last();
         theirs >= (last.term, last.index) || self.shared.raft.bug == Some(Bug::IgnoresLogs)
     }
 
-    /// Whether it leads, or heard from a leader too recently to help another.
+    /// Returns whether this server is the leader or heard from a leader within the minimum election timeout.
     fn is_loyal(&self, now: Time) -> bool {
         let recent = self.contact.is_some_and(|contact| now.since(contact) < self.least_timeout());
         recent || self.role == Role::Leader
     }
 
-    /// Whether it has a vote to give. A candidate asks only those who vote, and may know more of that than this server.
+    /// Returns whether this server may grant votes. Learners may, because the candidate can have a newer membership in
+    /// which they are voters.
     fn may_vote(&self) -> bool {
         self.shared.raft.bug != Some(Bug::LearnersRefuse) || self.membership().is_voter(self.me)
     }
 
-    /// Whether it would vote for this candidate. Nothing is promised.
+    /// Replies whether this server would vote for the candidate, without changing any state.
     pub(super) fn on_pre_vote(&mut self, from: Peer, term: Term, theirs: (Term, Index), ctx: &mut Ctx<'_>) {
         let willing = self.may_vote() && !self.is_loyal(ctx.now());
         let granted = term > self.term && self.is_up_to_date(theirs) && willing;
@@ -192,7 +193,7 @@ impl RaftNode {
         }
     }
 
-    /// One more vote, or answer to a pre-vote.
+    /// Counts a granted vote or pre-vote. On reaching a quorum, becomes leader or starts the real election.
     pub(super) fn count_vote(&mut self, from: Peer, ctx: &mut Ctx<'_>) {
         if !self.votes.contains(&from) {
             self.votes.push(from);
@@ -209,7 +210,7 @@ impl RaftNode {
         }
     }
 
-    /// It has won.
+    /// Takes over as leader after winning an election.
     fn lead(&mut self, ctx: &mut Ctx<'_>) {
         assert_eq!(self.role, Role::Candidate);
         assert_eq!(self.vote, Some(self.me));
@@ -234,7 +235,7 @@ impl RaftNode {
         self.advance_commit(ctx);
     }
 
-    /// Begins a term: what came from the leader of the one before counts no more.
+    /// Moves to a new term and clears the state received from the previous leader.
     fn enter(&mut self, term: Term, vote: Option<Peer>) {
         assert!(term > self.term, "a server votes once in a term");
         (self.term, self.vote, self.leader) = (term, vote, None);
@@ -243,12 +244,13 @@ impl RaftNode {
         self.early.clear();
     }
 
-    /// It follows from now on, in this term or a later one.
+    /// Becomes a follower, moving to `term` if it is newer.
     pub(super) fn become_follower(&mut self, term: Term, ctx: &mut Ctx<'_>) {
         assert!(term >= self.term);
         if term > self.term {
             self.enter(term, None);
-            // Whatever is answered in this term waits for a sync that covers it, so a vote costs one and not two.
+            // Replies in this term wait for a sync that covers this write, so granting a vote costs one sync instead of
+            // two.
             self.storage.promise(term, None, ctx);
         }
         let led = self.role == Role::Leader;
@@ -261,7 +263,7 @@ impl RaftNode {
         }
     }
 
-    /// A message claims to be from the leader of a term. Whether it is to be believed; if so, its term is followed.
+    /// Returns whether `from` is a valid leader for `term`. If so, follows it and resets the election timeout.
     #[inline(always)]
     pub(super) fn hears_leader(&mut self, from: Peer, term: Term, ctx: &mut Ctx<'_>) -> bool {
         if term < self.term || (term == self.term && self.role == Role::Leader) {
@@ -276,7 +278,7 @@ impl RaftNode {
         true
     }
 
-    /// Whether an answer of this term is for a leader that still leads in it.
+    /// Returns whether this server is the leader of `term`. Steps down if `term` is newer.
     pub(super) fn leads_in(&mut self, term: Term, ctx: &mut Ctx<'_>) -> bool {
         if term > self.term {
             self.become_follower(term, ctx);

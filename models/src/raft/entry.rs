@@ -1,8 +1,8 @@
-//! Entries of the log, and what they carry.
+//! Log entries and their payloads.
 //!
-//! An entry is made once and shared by everyone who holds it: logs, messages and snapshots keep references. It
-//! carries a digest of its content, so a message is hashed without walking its entries, and each place of a log a
-//! digest of everything up to it, so two logs are compared in one step.
+//! An entry is allocated once; logs, messages and snapshots share it by reference. Each entry has a digest, so hashing
+//! a message does not walk payloads. Each log position has a cumulative digest, so two logs are compared in constant
+//! time.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -18,19 +18,18 @@ use super::membership::Membership;
 pub use super::numbers::{Index, Term};
 pub use crate::kit::Command;
 
-/// One entry.
+/// An entry of the Raft log.
 #[derive(Debug)]
 pub struct Entry {
-    /// Its place.
+    /// Position in the log, starting at 1.
     pub index: Index,
-    /// The term of the leader that made it.
+    /// Term of the leader that created the entry.
     pub term: Term,
     /// The hash of index, term and payload.
     digest: u64,
-    /// What it carries.
+    /// A client command, a membership or a no-op.
     pub payload: Payload,
-    /// How many bytes its record on disk has, once somebody has asked; 0 before, for no record is empty. Every server
-    /// writes it.
+    /// Cached size of the on-disk record, shared by all servers that write it. 0 until first computed.
     on_disk: AtomicU32,
 }
 
@@ -40,18 +39,18 @@ impl PartialEq for Entry {
     }
 }
 
-/// Entries on their way, one at least, shared by the messages to all followers. Most batches are of one entry, which needs no
-/// list.
+/// A non-empty list of entries, shared by the append messages to all followers. The common single-entry case needs no
+/// `Vec`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Batch {
     /// One entry.
     One(Arc<Entry>),
-    /// Several.
+    /// Two or more entries.
     Many(Arc<Vec<Arc<Entry>>>),
 }
 
 impl Batch {
-    /// These entries; `None` if there are none.
+    /// Creates a batch, or returns `None` if `entries` is empty.
     #[must_use]
     pub fn of(entries: Vec<Arc<Entry>>) -> Option<Batch> {
         match <[Arc<Entry>; 1]>::try_from(entries) {
@@ -74,36 +73,36 @@ impl Deref for Batch {
 }
 
 impl Hash for Batch {
-    /// As a list.
+    /// Hashes the batch as a slice of entries.
     fn hash<H: Hasher>(&self, state: &mut H) {
         (**self).hash(state);
     }
 }
 
-/// What an entry carries.
+/// Content of a log entry.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub enum Payload {
-    /// Nothing: a new leader's first entry.
+    /// The empty entry that a new leader appends.
     Noop,
     /// A client's operation.
     Command(Command),
-    /// The membership from here on.
+    /// A new membership, in effect from this entry on.
     Membership(Arc<Membership>),
 }
 
-/// A place of a log with everything before it: index, term, and the digest of all entries up to it.
+/// A log position: index, term, and a digest of all entries up to that index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Position {
-    /// The place; 0 before the first entry.
+    /// Log index; 0 before the first entry.
     pub index: Index,
-    /// The term of the entry there; 0 before the first.
+    /// Term of the entry at `index`; 0 before the first entry.
     pub term: Term,
-    /// The digest of every entry up to and with it.
+    /// Digest of all entries up to and including `index`.
     pub chain: u64,
 }
 
 impl Entry {
-    /// A new entry.
+    /// Creates an entry and computes its digest.
     #[must_use]
     #[inline(always)]
     pub fn new(index: Index, term: Term, payload: Payload) -> Entry {
@@ -111,22 +110,22 @@ impl Entry {
         Entry { index, term, digest, payload, on_disk: AtomicU32::new(0) }
     }
 
-    /// The same, to be shared. It is put together where it stays: moving what has just been written in narrower pieces would
-    /// hold the processor up.
+    /// Creates an entry directly inside an `Arc`. Building it in place avoids a store-forwarding stall from copying
+    /// freshly written fields.
     #[must_use]
     #[inline(always)]
     pub fn shared(index: Index, term: Term, payload: Payload) -> Arc<Entry> {
         let on_disk = AtomicU32::new(0);
         let mut shared = Arc::new(Entry { index, term, digest: 0, payload: Payload::Noop, on_disk });
         if let Some(entry) = Arc::get_mut(&mut shared) {
-            // There is nothing to drop.
+            // The placeholder `Noop` needs no drop.
             mem::forget(mem::replace(&mut entry.payload, payload));
             entry.digest = content(&(index, term, &entry.payload));
         }
         shared
     }
 
-    /// How many bytes its record on disk has; `count` counts them if nobody has asked before.
+    /// Returns the size of the on-disk record, computing it with `count` on first use.
     #[inline(always)]
     pub(super) fn bytes_on_disk(&self, count: impl FnOnce(&Entry) -> u32) -> u32 {
         if self.on_disk.load(Ordering::Relaxed) == 0 {
@@ -135,14 +134,14 @@ impl Entry {
         self.on_disk.load(Ordering::Relaxed)
     }
 
-    /// The digest of a log up to this entry, given that of what precedes it.
+    /// Returns the cumulative log digest at this entry, given the digest `before` it.
     #[must_use]
     #[inline]
     pub fn chain(&self, before: u64) -> u64 {
         content(&(before, self.digest))
     }
 
-    /// About how many bytes it takes on the wire.
+    /// Returns the approximate size on the wire.
     #[must_use]
     #[inline]
     pub fn bytes(&self) -> u32 {
@@ -161,14 +160,14 @@ impl Hash for Entry {
 }
 
 impl fmt::Display for Entry {
-    /// `7/3 write x1 5`: index, term, content.
+    /// Formats index, term and payload, such as `7/3 write x1 5`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{} {}", self.index, self.term, self.payload)
     }
 }
 
 impl fmt::Display for Payload {
-    /// What it carries; `-` for nothing.
+    /// Formats the payload; a no-op is `-`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Payload::Noop => f.write_str("-"),
@@ -179,7 +178,7 @@ impl fmt::Display for Payload {
 }
 
 impl fmt::Display for Position {
-    /// `7/3`: index and term.
+    /// Formats index and term, such as `7/3`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.index, self.term)
     }

@@ -1,5 +1,5 @@
-//! The follower's side of replication (§5.3), and what every server does with what is committed: it applies it, and
-//! answers those who asked for it.
+//! The follower's side of log replication (§5.3). Also applies committed entries and replies to waiting clients, on
+//! every server.
 
 use sim_core::history::Answer;
 use sim_core::node::{Context, Reply};
@@ -14,10 +14,10 @@ use super::storage::Deferred;
 
 type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// How many appends wait for those that they overtook.
+/// Maximum number of out-of-order appends that a follower buffers.
 const EARLY_MAX: usize = 64;
 
-/// An append that overtook those before it.
+/// An append that arrived before its predecessors.
 #[derive(Debug)]
 pub(super) struct Early {
     previous: (Index, Term),
@@ -27,7 +27,7 @@ pub(super) struct Early {
 }
 
 impl RaftNode {
-    /// AppendEntries of the leader of this term.
+    /// Handles AppendEntries from the current leader.
     pub(super) fn on_append(
         &mut self,
         from: Peer,
@@ -40,7 +40,7 @@ impl RaftNode {
         assert_eq!(self.role, Role::Follower);
         let (previous_index, previous_term) = previous;
         if let Some((conflict_index, conflict_term)) = self.conflict(previous_index, previous_term) {
-            // Entries that overtook those before them wait a little; a heartbeat finds out if those are lost.
+            // Buffer out-of-order entries. If the missing entries were lost, the next heartbeat detects the gap.
             if let Some(entries) = entries
                 && conflict_term == 0
                 && self.agreed
@@ -64,7 +64,7 @@ impl RaftNode {
         let matched = previous_index + entries.len() as u64;
         let term = self.term;
         self.defer(Deferred::Accept { to: from, term, matched, round }, ctx);
-        // What follows the entries may be another leader's.
+        // Commit only up to `matched`: later local entries may be from another leader.
         let unchecked = self.shared.raft.bug == Some(Bug::CommitsUnchecked);
         let known = commit.min(if unchecked { self.log.last_index() } else { matched });
         if known > self.commit || self.shared.raft.bug == Some(Bug::AppliesEarly) {
@@ -81,11 +81,12 @@ impl RaftNode {
         }
     }
 
-    /// Where the log disagrees with the leader's, if it does at the place before the entries: the first place of the
-    /// term it has there and that term, or its end and 0.
+    /// Checks the local log against the leader's previous `index` and `term`.
+    /// On a mismatch, returns the first index of the conflicting term and that term, or `(last index + 1, 0)` if the
+    /// log is too short.
     fn conflict(&self, index: Index, term: Term) -> Option<(Index, Term)> {
         if index <= self.commit.min(self.log.last_index()) {
-            // What is committed agrees, be it compacted or not.
+            // Committed entries always match, even if they have been compacted.
             return None;
         }
         match self.log.term(index) {
@@ -96,7 +97,7 @@ impl RaftNode {
         }
     }
 
-    /// How many of the entries the log has already.
+    /// Returns how many leading `entries` are already in the log.
     fn first_unknown(&self, entries: &[Arc<Entry>]) -> usize {
         if self.shared.raft.bug == Some(Bug::CutsAlways) {
             return entries.iter().position(|entry| entry.index > self.log.base().index).unwrap_or(0);
@@ -104,11 +105,11 @@ impl RaftNode {
         let known = |entry: &&Arc<Entry>| {
             entry.index <= self.log.base().index || self.log.term(entry.index) == Some(entry.term)
         };
-        // Mostly all are new: the first says so.
+        // Usually all entries are new, so this stops at the first.
         entries.iter().take_while(known).count()
     }
 
-    /// Takes entries over, in place of those that stand there.
+    /// Appends the leader's entries, replacing any existing entries from the first one's index on.
     fn take(&mut self, entries: &[Arc<Entry>], ctx: &mut Ctx<'_>) {
         let first = entries[0].index;
         if first > self.log.last_index() + 1 {
@@ -124,14 +125,14 @@ impl RaftNode {
         self.storage.append(entries.iter(), self.log.last_index(), ctx);
     }
 
-    /// Gives up the entries from a place on, if there are any.
+    /// Deletes the entries from index `first` on.
     fn truncate(&mut self, first: Index, ctx: &mut Ctx<'_>) {
         if first > self.log.last_index() {
             return;
         }
         ctx.mark("log truncated");
         self.cut(first);
-        // Other logs may still hold them; what is committed in their places will tell.
+        // Other servers may still commit the truncated entries, so their clients wait until those indexes commit.
         let kept = self.pending.partition_point(|(index, ..)| *index < first);
         self.orphans.extend(self.pending.drain(kept..));
         while self.memberships.len() > 1 && self.memberships.last().is_some_and(|(at, _)| *at >= first) {
@@ -139,13 +140,13 @@ impl RaftNode {
         }
     }
 
-    /// Applies what is committed, and answers whoever waits for it.
+    /// Applies committed entries and replies to the clients waiting for them.
     pub(super) fn apply(&mut self, ctx: &mut Ctx<'_>) {
         let last = self.log.last_index();
         let early = self.shared.raft.bug == Some(Bug::AppliesEarly);
         let end = if early { last } else { self.commit.min(last) };
         if self.pending.is_empty() && self.orphans.is_empty() {
-            // Nobody is to be told anything: the state is brought up when somebody asks for it.
+            // No client is waiting, so defer applying the entries until the state is read.
             self.applied = self.applied.max(end);
         }
         while self.applied < end {
@@ -171,8 +172,8 @@ impl RaftNode {
         self.compact_if_due(ctx);
     }
 
-    /// Answers those whose entries were cut from this log, once something is committed in their places: if it is
-    /// another entry, theirs never will be.
+    /// Resolves client requests whose entries were truncated, once their index commits. If a different entry committed
+    /// there, redirects the client.
     fn settle_orphans(
         &mut self,
         (settled, in_term): (Index, Term),

@@ -1,12 +1,12 @@
-//! What the servers hold together: the state machine of a leader that has applied all of its log, which by leader
-//! completeness has every committed write (Raft §5.4.3).
+//! Reads the cluster's committed state from a leader that has applied its whole log. By leader completeness, that
+//! leader has every committed write (Raft §5.4.3).
 
 use sim_core::lists::CollectVec as _;
 
 use super::node::{RaftNode, Role};
 use crate::model::Held;
 
-/// The objects and their values; `None` where no leader can tell.
+/// Returns all objects and their values, or `None` unless the current leader has applied its whole log.
 pub(super) fn held(nodes: &[&RaftNode]) -> Option<Held> {
     let leader = nodes.iter().filter(|node| node.role() == Role::Leader).max_by_key(|node| node.term())?;
     let is_deposed = nodes.iter().any(|node| node.term() > leader.term());

@@ -1,7 +1,7 @@
-//! A Raft server inside a node of another model. The nodes of that model agree on one order of records, and each applies
-//! them to a state of its own.
+//! A Raft server embedded in a node of another model (the host). The hosts agree on one order of records, and each
+//! applies the records to its own state.
 //!
-//! The server has the name and the disk of its host, so the host must keep nothing else there.
+//! The server uses its host's identity and disk, so the host must not store anything else on that disk.
 
 use std::sync::Arc;
 
@@ -16,22 +16,22 @@ use super::message::{Message, Timer};
 use super::node::{RaftConfig, RaftNode, Role};
 use crate::kit::Command;
 
-/// The server, and how far its host has taken the records.
+/// An embedded Raft server, and the last log index that its host has consumed.
 #[derive(Debug)]
 pub(crate) struct Hosted {
     server: RaftNode,
     taken: Index,
 }
 
-/// A place in the agreed order, with the term of the leader that proposed a record for it.
+/// Index and term of a proposed log entry.
 pub(crate) type Place = (Index, Term);
 
-/// Settings for these members. Records are applied by the host, so the server's own sessions have no use.
+/// Returns the Raft configuration for `members`. Client sessions are off, because the host applies the records.
 pub(crate) fn config(members: Vec<Peer>) -> Arc<RaftConfig> {
     Arc::new(RaftConfig { raft: Raft { sessions: false, ..Raft::default() }, members })
 }
 
-/// Calls the server, and asks the engine for what it asks for.
+/// Runs `act` in the embedded server's context, and forwards its effects through the host's context.
 fn within<M, T, R>(ctx: &mut Context<'_, M, T>, act: impl FnOnce(&mut Context<'_, Message, Timer>) -> R) -> R
 where
     M: From<Message>,
@@ -44,7 +44,7 @@ where
 }
 
 impl Hosted {
-    /// Boots the server from the host's disk. The host takes all records again.
+    /// Boots the server from the host's disk. The host then replays all records from the start.
     pub(crate) fn boot<M: From<Message>, T: From<Timer>>(
         config: &Arc<RaftConfig>,
         ctx: &mut Context<'_, M, T>,
@@ -52,7 +52,7 @@ impl Hosted {
         Hosted { server: within(ctx, |ctx| RaftNode::boot(config, ctx)), taken: 0 }
     }
 
-    /// A message of another server.
+    /// Handles a message from another Raft server.
     pub(crate) fn on_message<M: From<Message>, T: From<Timer>>(
         &mut self,
         from: Peer,
@@ -62,7 +62,7 @@ impl Hosted {
         within(ctx, |ctx| self.server.on_message(from, message, ctx));
     }
 
-    /// A timer of the server.
+    /// Handles a Raft timer.
     pub(crate) fn on_timer<M: From<Message>, T: From<Timer>>(
         &mut self,
         timer: Timer,
@@ -71,7 +71,7 @@ impl Hosted {
         within(ctx, |ctx| self.server.on_timer(timer, ctx));
     }
 
-    /// The disk has synced.
+    /// Handles a completed disk sync.
     pub(crate) fn on_synced<M: From<Message>, T: From<Timer>>(
         &mut self,
         sync: SyncId,
@@ -81,7 +81,8 @@ impl Hosted {
         within(ctx, |ctx| self.server.on_synced(sync, result, ctx));
     }
 
-    /// Proposes a record, if this server leads. It is agreed on once [`Hosted::next`] returns it at this place.
+    /// Proposes a record, or returns `None` if this server is not the leader. The record is committed once
+    /// [`Hosted::next`] yields the returned index and term.
     pub(crate) fn propose<M: From<Message>, T: From<Timer>>(
         &mut self,
         record: Value,
@@ -100,7 +101,7 @@ impl Hosted {
         Some((index, self.server.term))
     }
 
-    /// The next record that the servers have agreed on, with its place.
+    /// Returns the next committed record with its index and term.
     pub(crate) fn next(&mut self) -> Option<(Place, Value)> {
         while self.taken < self.server.commit {
             self.taken += 1;
@@ -115,7 +116,8 @@ impl Hosted {
         None
     }
 
-    /// Whether this server leads and knows every record that was agreed on before it did.
+    /// Returns whether this server is the leader, has committed an entry in its term, and its host has consumed all
+    /// committed records.
     pub(crate) fn leads(&self) -> bool {
         let Hosted { server, taken } = self;
         server.role == Role::Leader
@@ -123,17 +125,16 @@ impl Hosted {
             && *taken == server.commit
     }
 
-    /// The leader, as far as this server knows.
+    /// Returns the leader known to this server.
     pub(crate) fn leader(&self) -> Option<Peer> {
         self.server.leader
     }
 
-    /// How far its copy is.
+    /// Returns a number that orders servers by how up to date their logs are.
     pub(crate) fn progress(&self) -> u64 {
         self.server.progress()
     }
 
-    /// The current term.
     pub(crate) fn term(&self) -> Term {
         self.server.term
     }

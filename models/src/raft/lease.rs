@@ -1,5 +1,5 @@
-//! A leader's lease as it stands at one moment (D 6.4.1): until when, by which clock, and what the clocks must keep for it
-//! to be good.
+//! A description of a leader's read lease (dissertation §6.4.1) for debugging views: its expiry, the leader's clock,
+//! and the drift bound that it relies on.
 
 use std::fmt;
 
@@ -10,27 +10,27 @@ use super::config::Reads;
 use super::node::RaftNode;
 use crate::model::Moment;
 
-/// A lease, looked at.
+/// State of a leader's read lease at one instant.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lease {
-    /// Until when it holds, on the leader's monotonic clock; [`Time::ZERO`] if it has none.
+    /// Expiry on the leader's monotonic clock; [`Time::ZERO`] if there is no lease.
     pub until: Time,
-    /// What that clock reads.
+    /// Current reading of the leader's monotonic clock.
     pub reading: Time,
-    /// How much faster than true time that clock runs, in parts per billion.
+    /// Rate by which the leader's clock runs faster than true time, in parts per billion.
     pub drift_ppb: i64,
-    /// When it will end in true time, if the clock goes on as it does; [`Time::NEVER`] on a frozen clock.
+    /// Expiry in true time at the clock's current rate; [`Time::NEVER`] if the clock is frozen.
     pub ends: Time,
-    /// How much of true time is left until then.
+    /// True time remaining until `ends`.
     pub left: Span,
-    /// How long it is from the beginning of the round that renewed it, on that clock.
+    /// Lease duration on the leader's clock, counted from the start of the heartbeat round that renewed it.
     pub length: Span,
-    /// How far any clock may run from true time for it to be good, in parts per million.
+    /// Maximum clock drift under which the lease is safe, in parts per million.
     pub bound_ppm: f64,
 }
 
 impl RaftNode {
-    /// The lease of a leader that reads under one.
+    /// Returns the lease, or `None` unless this server is a leader configured with `Reads::Lease`.
     #[must_use]
     pub fn lease(&self, moment: &Moment) -> Option<Lease> {
         let Reads::Lease { drift_ppm } = self.shared.raft.reads else { return None };
@@ -50,19 +50,19 @@ impl RaftNode {
 }
 
 impl Lease {
-    /// Whether it runs.
+    /// Returns whether the lease has not yet expired.
     #[must_use]
     pub fn runs(&self) -> bool {
         self.reading < self.until
     }
 
-    /// Whether its own clock keeps the bound at the moment.
+    /// Returns whether the leader's clock is currently within the drift bound.
     #[must_use]
     pub fn is_within_bound(&self) -> bool {
         self.drift_ppb.unsigned_abs() as f64 <= self.bound_ppm * 1e3
     }
 
-    /// The same for programs.
+    /// Returns the lease as JSON.
     #[must_use]
     pub fn json(&self) -> Value {
         json!({
@@ -96,7 +96,7 @@ impl fmt::Display for Lease {
             (true, Time::NEVER) => write!(f, ": it never ends")?,
             (true, ends) => write!(f, ": for {} more of true time, until {ends}", self.left)?,
         }
-        write!(f, "; good while no clock drifts by more than {} ppm", self.bound_ppm)?;
-        if self.is_within_bound() { Ok(()) } else { write!(f, ", and its own does") }
+        write!(f, "; safe while no clock drifts by more than {} ppm", self.bound_ppm)?;
+        if self.is_within_bound() { Ok(()) } else { write!(f, ", which the leader's clock exceeds") }
     }
 }

@@ -1,4 +1,4 @@
-//! The log in memory: entries behind a snapshot, each place with its term and the digest of everything up to it.
+//! The in-memory Raft log: the entries after the last snapshot, each with a cumulative digest.
 
 use std::sync::Arc;
 
@@ -10,12 +10,12 @@ use super::entry::{Batch, Entry, Index, Position, Term};
 /// A server's log.
 #[derive(Clone, Debug, Default)]
 pub struct Log {
-    /// What the snapshot covers; all zeros before the first.
+    /// Last position covered by the snapshot; all zeros if there is no snapshot.
     base: Position,
     slots: Vec<Slot>,
 }
 
-/// A place of the log.
+/// A log entry and the digest of all entries up to and including it.
 #[derive(Clone, Debug)]
 struct Slot {
     chain: u64,
@@ -23,22 +23,22 @@ struct Slot {
 }
 
 impl Log {
-    /// An empty log behind a snapshot.
+    /// Creates an empty log that follows a snapshot ending at `base`.
     #[must_use]
     pub fn behind(base: Position) -> Log {
         Log { base, slots: Vec::new() }
     }
-    /// What the snapshot covers.
+    /// Returns the last position covered by the snapshot.
     #[must_use]
     pub fn base(&self) -> Position {
         self.base
     }
-    /// The last place; the snapshot's if nothing follows it.
+    /// Returns the index of the last entry, or the snapshot's index if the log is empty.
     #[must_use]
     pub fn last_index(&self) -> Index {
         self.base.index + self.slots.len() as u64
     }
-    /// The last place with its term and digest.
+    /// Returns the index, term and cumulative digest of the last entry.
     #[must_use]
     pub fn last(&self) -> Position {
         self.slots.last().map_or(self.base, |slot| Position {
@@ -51,17 +51,17 @@ impl Log {
         let place = index.checked_sub(self.base.index + 1)?;
         self.slots.get(place as usize)
     }
-    /// The entry at a place, unless it is compacted or beyond the end.
+    /// Returns the entry at `index`, or `None` if it is compacted or beyond the end.
     #[must_use]
     pub fn get(&self, index: Index) -> Option<&Arc<Entry>> {
         self.slot(index).map(|slot| &slot.entry)
     }
-    /// The term at a place; 0 at 0; `None` if it is compacted or beyond the end.
+    /// Returns the term at `index` (0 at index 0), or `None` if it is compacted or beyond the end.
     #[must_use]
     pub fn term(&self, index: Index) -> Option<Term> {
         if index == self.base.index { Some(self.base.term) } else { self.slot(index).map(|s| s.entry.term) }
     }
-    /// A place with its term and digest; `None` if it is compacted or beyond the end.
+    /// Returns the term and cumulative digest at `index`, or `None` if it is compacted or beyond the end.
     #[must_use]
     pub fn position(&self, index: Index) -> Option<Position> {
         if index == self.base.index {
@@ -69,25 +69,25 @@ impl Log {
         }
         self.slot(index).map(|slot| Position { index, term: slot.entry.term, chain: slot.chain })
     }
-    /// The digest of everything up to the last place.
+    /// Returns the cumulative digest of the whole log.
     #[must_use]
     #[inline]
     pub fn chain(&self) -> u64 {
         self.slots.last().map_or(self.base.chain, |slot| slot.chain)
     }
-    /// The digest of everything up to a place; `None` if it is compacted or beyond the end.
+    /// Returns the digest of all entries up to `index`, or `None` if it is compacted or beyond the end.
     #[must_use]
     #[inline]
     pub fn chain_at(&self, index: Index) -> Option<u64> {
         if index == self.base.index { Some(self.base.chain) } else { self.slot(index).map(|slot| slot.chain) }
     }
-    /// The digests of everything up to each place behind this one, which is not compacted.
+    /// Returns the cumulative digest of each entry after `index`, which must not be compacted.
     #[inline(always)]
     pub fn chains_after(&self, index: Index) -> impl Iterator<Item = u64> + '_ {
         let start = index.wrapping_sub(self.base.index) as usize;
         self.slots.get(start..).unwrap_or(&[]).iter().map(|slot| slot.chain)
     }
-    /// The entries from the first that is not compacted.
+    /// Returns all entries that have not been compacted.
     pub fn entries(&self) -> impl Iterator<Item = &Arc<Entry>> {
         self.slots.iter().map(|slot| &slot.entry)
     }
@@ -99,12 +99,12 @@ impl Log {
         room::make(&mut self.slots, 1);
         self.slots.push(Slot { chain: entry.chain(before), entry });
     }
-    /// Removes the entry at a place and all behind it.
+    /// Removes the entries from index `from` on.
     pub fn cut(&mut self, from: Index) {
         let keep = from.saturating_sub(self.base.index + 1);
         self.slots.truncate(keep as usize);
     }
-    /// Up to `most` entries from a place on.
+    /// Returns up to `most` entries starting at index `from`.
     #[must_use]
     pub fn batch(&self, from: Index, most: u32) -> Option<Batch> {
         let start = from.checked_sub(self.base.index + 1)? as usize;
@@ -114,13 +114,13 @@ impl Log {
             slots => Batch::of(slots.iter().map(|slot| slot.entry.clone()).collect_vec()),
         }
     }
-    /// The first place whose term is `term` or later; one beyond the end if there is none.
+    /// Returns the first index whose term is at least `term`, or the last index plus 1 if there is none.
     #[must_use]
     pub fn first_of_term(&self, term: Term) -> Index {
         let before = self.slots.partition_point(|slot| slot.entry.term < term);
         self.base.index + 1 + before as u64
     }
-    /// Forgets everything up to a place, which a snapshot covers.
+    /// Discards the entries up to and including `to`, which a snapshot must cover.
     pub fn compact(&mut self, to: Index) {
         let Some(base) = self.position(to) else { return };
         self.slots.drain(..(to - self.base.index) as usize);

@@ -1,5 +1,5 @@
-//! Who belongs to the cluster: voters, learners, and while a joint change is under way the voters before it (§6,
-//! D 4.2–4.3); and how many of them make a quorum.
+//! Cluster membership and quorum calculation: voters, learners, and the outgoing voters of a joint change (§6,
+//! dissertation §4.2–4.3).
 
 use std::fmt;
 
@@ -9,60 +9,60 @@ use sim_core::peer::Peer;
 use super::config::Quorums;
 use super::numbers::Index;
 
-/// One membership, as an entry of the log carries it.
+/// A cluster configuration, as stored in a log entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Membership {
-    /// Who votes, in rising order.
+    /// Voting members, sorted.
     pub voters: Vec<Peer>,
-    /// Who voted before, while a joint change is under way; else empty.
+    /// Voters of the old configuration during a joint change; otherwise empty.
     pub outgoing: Vec<Peer>,
-    /// Who gets the log without a vote, in rising order.
+    /// Non-voting members that receive the log, sorted.
     pub learners: Vec<Peer>,
-    /// How many lines of the administrator's plan are carried out with this.
+    /// Number of admin commands completed as of this configuration.
     pub lines_done: u32,
 }
 
-/// What a quorum is asked for.
+/// The decision that a quorum is needed for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// To elect a leader.
     Election,
-    /// To commit an entry, and to show that a leader still leads.
+    /// To commit an entry, or to confirm leadership.
     Commit,
 }
 
 impl Membership {
-    /// These voters and nobody else.
+    /// Creates a membership with `voters` and no learners.
     #[must_use]
     pub fn of(voters: Vec<Peer>) -> Membership {
         Membership { voters, ..Membership::default() }
     }
 
-    /// Whether a joint change is under way.
+    /// Returns whether a joint change is in progress.
     #[must_use]
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
 
-    /// Whether this server votes, before or after the change under way.
+    /// Returns whether `peer` is a voter in the new or the outgoing configuration.
     #[must_use]
     pub fn is_voter(&self, peer: Peer) -> bool {
         self.voters.contains(&peer) || self.outgoing.contains(&peer)
     }
 
-    /// Everyone who votes, once each.
+    /// Returns the new and outgoing voters, without duplicates.
     pub fn all_voters(&self) -> impl Iterator<Item = Peer> + '_ {
         let before = self.outgoing.iter().filter(|peer| !self.voters.contains(peer));
         self.voters.iter().chain(before).copied()
     }
 
-    /// Everyone who gets the log, once each.
+    /// Returns all voters and learners, without duplicates.
     pub fn everyone(&self) -> impl Iterator<Item = Peer> + '_ {
         let learners = self.learners.iter().filter(|peer| !self.is_voter(**peer)).copied();
         self.all_voters().chain(learners)
     }
 
-    /// How many of so many voters make a quorum.
+    /// Returns the quorum size for a configuration with `voters` voters.
     pub(super) fn size(voters: usize, quorums: Option<Quorums>, purpose: Purpose) -> usize {
         match (quorums, purpose) {
             (None, _) => voters / 2 + 1,
@@ -71,7 +71,8 @@ impl Membership {
         }
     }
 
-    /// Whether those for whom `agrees` holds make a quorum: of both sides, where a change is under way.
+    /// Returns whether the voters that satisfy `agrees` form a quorum. A joint change needs a quorum of both
+    /// configurations.
     pub fn is_quorum(
         &self,
         quorums: Option<Quorums>,
@@ -85,7 +86,7 @@ impl Membership {
         holds(&self.voters) && (!self.is_joint() || holds(&self.outgoing))
     }
 
-    /// The highest number that a commit quorum has reached, given how far each voter is.
+    /// Returns the highest index that a commit quorum has reached; `of` gives each voter's index.
     pub fn reached(
         &self,
         quorums: Option<Quorums>,
@@ -108,7 +109,7 @@ impl Membership {
 }
 
 impl fmt::Display for Membership {
-    /// `{n0 n1 n2}`, with `+ learners {n3}`, and `{n0 n1}→{n0 n1 n2}` while a joint change is under way.
+    /// Formats as `{n0 n1 n2}`, plus `+ learners {n3}` if there are any. A joint change is `{n0 n1}→{n0 n1 n2}`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_joint() {
             write!(f, "{{{}}}→", names(&self.outgoing))?;
@@ -121,7 +122,7 @@ impl fmt::Display for Membership {
     }
 }
 
-/// Names in brackets: `n0 n3 n4`.
+/// Joins node names with spaces: `n0 n3 n4`.
 fn names(peers: &[Peer]) -> String {
     peers.iter().map(Peer::to_string).collect_vec().join(" ")
 }

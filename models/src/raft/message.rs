@@ -1,7 +1,7 @@
-//! What servers tell each other, and what they remind themselves of.
+//! Raft's messages and timers.
 //!
-//! Requests and answers are separate messages; an answer may come late, twice or never. Every message fits in 64
-//! bytes, for the engine keeps each on its queue.
+//! Requests and replies are separate messages; a reply may be delayed, duplicated or lost. Every message fits in 64
+//! bytes, because the engine stores messages inline in its event queue.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -14,135 +14,135 @@ use sim_core::lists::CollectVec as _;
 use super::entry::{Batch, Index, Payload, Position, Term};
 use super::membership::Membership;
 
-/// A message between servers. Its sender is known.
+/// A message between Raft servers. The engine supplies the sender.
 ///
-/// What tells the kinds apart has a word to itself, so that a message is moved by words: of words that were written as such and
-/// are read as halves of two of them, the processor has to wait until they have left its buffers.
+/// `repr(u64)` gives the discriminant a full word, so that messages are copied in aligned words. Misaligned copies
+/// cause store-forwarding stalls.
 #[derive(Clone, PartialEq)]
 #[repr(u64)]
 pub enum Message {
-    /// RequestVote (§5.2, §5.4.1), and the question whether it would be granted (D 9.6).
+    /// RequestVote (§5.2, §5.4.1) or PreVote (dissertation §9.6).
     Vote {
-        /// The candidate's term; for a pre-vote the term it would begin.
+        /// The candidate's term; for a pre-vote, the term it would start.
         term: Term,
-        /// The place of its last entry.
+        /// Index of the candidate's last log entry.
         last_index: Index,
-        /// The term of its last entry.
+        /// Term of the candidate's last log entry.
         last_term: Term,
-        /// Only a question.
+        /// Whether this is a pre-vote.
         pre: bool,
-        /// The leader asked for it: nobody needs to be loyal to it (D 3.10).
+        /// Whether a leadership transfer started the election, which overrides leader stickiness (dissertation §3.10).
         transfer: bool,
     },
-    /// The answer to it.
+    /// Reply to `Vote`.
     VoteReply {
-        /// The voter's term; for a granted pre-vote the term that was asked about.
+        /// The voter's term; for a granted pre-vote, the term from the request.
         term: Term,
         /// Whether the vote was given.
         granted: bool,
-        /// Whether it was only a question.
+        /// Whether this replies to a pre-vote.
         pre: bool,
     },
-    /// AppendEntries (§5.3); without entries a heartbeat.
+    /// AppendEntries (§5.3). A heartbeat is an append without entries.
     Append {
         /// The leader's term.
         term: Term,
-        /// The place before the entries.
+        /// Index of the entry preceding `entries` (prevLogIndex).
         previous_index: Index,
-        /// The term there.
+        /// Term of the entry at `previous_index` (prevLogTerm).
         previous_term: Term,
-        /// What is committed.
+        /// The leader's commit index.
         commit: Index,
-        /// The leader's latest round of asking whether it still leads.
+        /// The leader's latest heartbeat round, used to confirm leadership for reads.
         round: u64,
-        /// The entries.
+        /// Entries to append; `None` for a heartbeat.
         entries: Option<Batch>,
     },
-    /// The follower's log agrees up to here.
+    /// Successful reply to `Append`.
     Accepted {
         /// The follower's term.
         term: Term,
-        /// The last place at which it is known to agree with the leader.
+        /// Highest index at which the follower's log is known to match the leader's.
         matched: Index,
-        /// The round that the append carried.
+        /// Heartbeat round copied from the `Append`.
         round: u64,
     },
-    /// The follower's log does not agree at the place before the entries, or its term is newer.
+    /// Rejection of `Append`: the follower's log does not match at `previous_index`, or its term is newer.
     Refused {
         /// The follower's term.
         term: Term,
-        /// The place before the entries that were refused.
+        /// Copied from the rejected `Append`.
         previous_index: Index,
-        /// The term of its entry at that place; 0 if its log is shorter (§5.3, at its end).
+        /// Term of the follower's entry at `previous_index`; 0 if its log is shorter (end of §5.3).
         conflict_term: Term,
-        /// The first place of that term in its log; one beyond the end if its log is shorter; beyond all places if the append
-        /// was of an older term, and its log was not looked at.
+        /// First index of `conflict_term` in the follower's log, or its last index plus 1 if the log is shorter.
+        /// `Index::MAX` if the append had a stale term.
         conflict_index: Index,
-        /// The round that the append carried; 0 if it was of an older term.
+        /// Heartbeat round copied from the `Append`; 0 if the append had a stale term.
         round: u64,
     },
     /// A chunk of InstallSnapshot (§7).
     Snapshot(Box<Chunk>),
-    /// The follower has so many bytes of the snapshot.
+    /// Reply to a snapshot chunk.
     SnapshotReply {
         /// The follower's term.
         term: Term,
-        /// Where the snapshot ends in the log.
+        /// Last log index covered by the snapshot.
         index: Index,
-        /// The bytes it has.
+        /// Number of bytes received so far.
         received: u64,
-        /// Whether it has installed it, or needs no more of it.
+        /// Whether the follower has installed the snapshot or does not need it.
         installed: bool,
     },
-    /// The receiver is to stand for election at once (D 3.10).
+    /// Instruction to start an election immediately, for a leadership transfer (dissertation §3.10).
     TimeoutNow {
         /// The leader's term.
         term: Term,
     },
-    /// A server asks the leader for a read index (D 6.4).
+    /// A server asks the leader for a read index (dissertation §6.4).
     ReadIndex {
-        /// The asker's number for it.
+        /// Request ID chosen by the sender.
         number: u64,
     },
-    /// What was applied at this place is recent enough; `None` if the receiver does not lead.
+    /// The leader's reply to `ReadIndex`.
     ReadIndexReply {
-        /// The asker's number for it.
+        /// Request ID from the `ReadIndex`.
         number: u64,
-        /// How far the asker must have applied.
+        /// Index that the requester must apply before serving the read; `None` if the sender is not the leader.
         index: Option<Index>,
     },
 }
 
-/// A part of a snapshot.
+/// One chunk of a snapshot transfer.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Chunk {
     /// The leader's term.
     pub term: Term,
-    /// What the snapshot covers.
+    /// Last log position covered by the snapshot.
     pub position: Position,
-    /// The membership there.
+    /// Membership as of `position`.
     pub membership: Arc<Membership>,
-    /// Where the part begins.
+    /// Byte offset of this chunk in the snapshot.
     pub offset: u64,
-    /// The size of the whole.
+    /// Size of the whole snapshot in bytes.
     pub total: u64,
-    /// The part.
+    /// Content of this chunk.
     pub bytes: Vec<u8>,
 }
 
-/// What a server reminds itself of.
+/// Timers of a Raft server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The leader may be gone; as a candidate, the election has taken too long.
+    /// The election timeout may have expired.
     Election,
-    /// The followers are to hear from their leader.
+    /// The leader's heartbeat interval has elapsed.
     Heartbeat,
-    /// What was gathered is to be sent.
+    /// The batch window has ended, so the leader sends the collected entries.
     Gather,
 }
 
 impl Hash for Message {
-    /// As if derived; the two kinds that nearly all messages are of come first.
+    /// Equivalent to the derived hash, with a fast path for `Append` and `Accepted`, the most common messages.
     #[inline(always)]
     fn hash<H: Hasher>(&self, state: &mut H) {
         mem::discriminant(self).hash(state);
@@ -157,7 +157,7 @@ impl Hash for Message {
 }
 
 impl Message {
-    /// What is hashed of the other kinds.
+    /// Hashes the fields of all variants except `Append` and `Accepted`.
     #[inline(never)]
     fn hash_rarer<H: Hasher>(&self, state: &mut H) {
         match self {
@@ -179,7 +179,7 @@ impl Message {
         }
     }
 
-    /// The name of its kind.
+    /// Returns the name of this message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -198,7 +198,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Calls `tell` with each client value in this message.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         let Message::Append { entries: Some(entries), .. } = self else { return };
         for entry in entries.iter() {
@@ -208,7 +208,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire, headers of the transport left out.
+    /// Returns the message's size on the wire, excluding transport headers.
     #[must_use]
     #[inline(always)]
     pub fn bytes(&self) -> u32 {
@@ -228,7 +228,7 @@ impl Message {
 }
 
 impl fmt::Debug for Message {
-    /// One line in Raft's own words: `append t3 after 4/2 commit 3 [5/3 write x1 7]`.
+    /// Formats the message on one line, such as `append t3 after 4/2 commit 3 [5/3 write x1 7]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Vote { term, last_index, last_term, transfer, .. } => {
@@ -289,7 +289,7 @@ mod tests {
     use sim_core::fingerprint::content;
     use std::sync::Arc;
 
-    /// The same kinds in the same order, hashed as the compiler derives it.
+    /// A copy of the message variants in the same order, with a derived `Hash` to compare against.
     #[derive(Hash)]
     #[repr(u64)]
     enum Twin {

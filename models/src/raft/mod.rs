@@ -64,7 +64,7 @@ pub use self::node::{RaftConfig, RaftNode, Role};
 
 use crate::model::{Cluster, Held, Loop, Model, NodeState, StateView, Words};
 
-/// What servers say of themselves.
+/// Role, mark and message names that Raft servers emit.
 pub(crate) const WORDS: Words = Words {
     roles: &["follower", "pre-candidate", "candidate", "leader"],
     marks: &[
@@ -126,7 +126,7 @@ impl Model for Raft {
         self.check(cluster.nodes)
     }
 
-    /// Each server has its own list of the members.
+    /// Estimates memory use, which is quadratic because each server stores the member list.
     fn memory(&self, cluster: &Cluster) -> u64 {
         cluster.squared(4)
     }
@@ -135,7 +135,7 @@ impl Model for Raft {
         let patience = self.election_timeout.least();
         (self.heartbeat >= patience).then(|| {
             let why = format!(
-                "{} is not below the shortest election_timeout, {patience}: servers stand for election although the leader is up",
+                "{} is not below the shortest election_timeout, {patience}: servers will start elections while the leader is healthy",
                 self.heartbeat
             );
             ("heartbeat", why)

@@ -1,7 +1,7 @@
-//! A Raft server: what it remembers (figure 2), its boot, and which part of the protocol handles what.
+//! The Raft server: its state (figure 2), its boot, and the dispatch of messages and timers.
 //!
-//! The parts are methods in files of their own: `election`, `replication` (the leader's side), `follower` (the other
-//! side, and applying), `read`, `snapshot`, `reconfigure`, `transfer`.
+//! The handlers are in `election`, `replication` (leader side), `follower` (follower side and applying entries),
+//! `read`, `snapshot`, `reconfigure` and `transfer`.
 
 use std::cell::RefMut;
 use std::collections::VecDeque;
@@ -26,25 +26,25 @@ use super::storage::{Deferred, Restored, Storage};
 use crate::kit::{Command, KvStore};
 use crate::wal::Recovery;
 
-/// What every server of a cluster is booted with.
+/// Configuration shared by all servers of a cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RaftConfig {
-    /// The settings.
+    /// Raft settings from the scenario.
     pub raft: Raft,
     /// The nodes of the cluster by index, voters first.
     pub members: Vec<Peer>,
 }
 
-/// What a server is at present (§5.1).
+/// A server's current role (§5.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It follows a leader, or waits for one.
+    /// Follows a leader, or waits for one to be elected.
     Follower,
-    /// It asks whether an election could be won (D 9.6).
+    /// Runs a pre-vote to check whether it could win an election (dissertation §9.6).
     PreCandidate,
-    /// It stands for election.
+    /// Requests votes to become leader.
     Candidate,
-    /// It leads.
+    /// Accepts client requests and replicates the log.
     Leader,
 }
 
@@ -65,25 +65,25 @@ pub struct RaftNode {
     pub(super) commit: Index,
     pub(super) applied: Index,
     pub(super) state: State,
-    /// The memberships in the log with their places, behind the one that holds at its start.
+    /// The membership in effect at the start of the log, then each membership entry in the log, with their indexes.
     pub(super) memberships: Vec<(Index, Arc<Membership>)>,
-    /// When the leader is given up, or the election.
+    /// Time at which the election timeout expires.
     pub(super) deadline: Time,
-    /// When the timer for it is due; at the deadline or before.
+    /// Time at which the armed election timer fires; never later than `deadline`.
     pub(super) armed: Option<Time>,
-    /// When it last heard from a leader of its term or a later one.
+    /// Time of the last message from a valid leader.
     pub(super) contact: Option<Time>,
     pub(super) booted: Time,
     pub(super) votes: Vec<Peer>,
     pub(super) leading: Option<Box<Leading>>,
-    /// Requests in the log that are not answered yet, in the order of their places.
+    /// Client requests that are in the log and await a reply, in index order.
     pub(super) pending: VecDeque<(Index, Term, RequestId)>,
-    /// Likewise, of entries that were cut from its log and may be in others.
+    /// Client requests whose entries were truncated here but may still be committed from other logs.
     pub(super) orphans: Vec<(Index, Term, RequestId)>,
     pub(super) asked: Asked,
-    /// Whether its log has agreed with that of this term's leader somewhere.
+    /// Whether an append from the current term's leader has matched this log.
     pub(super) agreed: bool,
-    /// Appends of this term that overtook those before them.
+    /// Appends of the current term that arrived out of order.
     pub(super) early: Vec<Early>,
     pub(super) scratch: Vec<Index>,
 }
@@ -150,7 +150,8 @@ impl Node for RaftNode {
                     let previous = (previous_index, previous_term);
                     self.on_append(from, previous, entries, commit, round, ctx);
                 } else if term < self.term {
-                    // Of its log it tells nothing, and its sender may lead again by now: rounds of another term count for none.
+                    // The sender may be leader again in a newer term, so send no conflict hint and no round that it
+                    // could misuse.
                     let (term, conflict_term, conflict_index) = (self.term, 0, Index::MAX);
                     let refusal =
                         Message::Refused { term, previous_index, conflict_term, conflict_index, round: 0 };
@@ -228,7 +229,7 @@ impl Node for RaftNode {
         message.bytes()
     }
 
-    /// As elections compare logs: by the last term, then by length.
+    /// Orders logs as elections do: by last term, then by last index.
     fn progress(&self) -> u64 {
         let last = self.log().last();
         last.term << 40 | last.index
@@ -261,7 +262,8 @@ impl RaftNode {
             memberships: vec![(0, Arc::new(first))],
             deadline: Time::ZERO,
             armed: None,
-            // A server that restarts does not know what it promised a lease-holder: it keeps still for a while.
+            // A restarted server may have promised a lease to the leader, so it refuses votes for one minimum election
+            // timeout.
             contact: matches!(config.raft.reads, Reads::Lease { .. }).then_some(now),
             booted: now,
             votes: Vec::new(),
@@ -275,14 +277,14 @@ impl RaftNode {
         }
     }
 
-    /// Whether the settings have it stand at once. Where nothing is kept on disk each boot is a first one, so only the
-    /// run's very beginning counts.
+    /// Returns whether `initial_leader` names this server. Applies only at time zero, because without persistence every
+    /// boot looks like the first.
     fn is_initial_leader(&self) -> bool {
         let chosen = self.shared.raft.initial_leader;
         self.booted == Time::ZERO && chosen.is_some_and(|node| self.shared.members[node as usize] == self.me)
     }
 
-    /// Takes over what the disk held; `false` if its snapshot cannot be read.
+    /// Loads the state recovered from disk. Returns false if the snapshot is unreadable.
     fn restore(&mut self, restored: Restored) -> bool {
         (self.term, self.vote) = (restored.term, restored.vote);
         self.log = restored.log;
@@ -304,7 +306,7 @@ impl RaftNode {
         true
     }
 
-    /// Fills the log of a first boot as the settings say.
+    /// Fills the log from `initial_logs` on first boot.
     fn preload(&mut self, ctx: &mut Ctx<'_>) {
         let shared = self.shared.clone();
         let place = shared.members.iter().position(|member| *member == self.me);
@@ -316,12 +318,12 @@ impl RaftNode {
         if self.term > 0 {
             self.storage.append(self.log.entries(), self.log.last_index(), ctx);
             self.storage.promise(self.term, None, ctx);
-            // It was there before the run began: nobody waits for it.
+            // These entries predate the run, so treat them as already durable.
             self.storage.trust(self.log.last_index());
         }
     }
 
-    /// A client's write, or a read that goes through the log.
+    /// Handles a client write, or a read that goes through the log.
     fn on_write(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         let Request { id, operation, .. } = request;
         if self.role != Role::Leader {
@@ -341,7 +343,7 @@ impl RaftNode {
         self.spread(ctx);
     }
 
-    /// Does something once all that was written is durable, at once if it is.
+    /// Performs an action once all earlier disk writes are durable.
     #[inline(always)]
     pub(super) fn defer(&mut self, what: Deferred, ctx: &mut Ctx<'_>) {
         if self.storage.is_durable(ctx) {
@@ -373,43 +375,43 @@ impl RaftNode {
         }
     }
 
-    /// The state machine, with everything applied.
+    /// Returns the state machine, brought up to the applied index.
     #[inline]
     pub(super) fn machine(&self) -> RefMut<'_, KvStore> {
         self.state.at(&self.log, self.applied)
     }
 
-    /// Removes the entries from a place on, in memory and on disk.
+    /// Removes the entries from index `from` on, in memory and on disk.
     pub(super) fn cut(&mut self, from: Index) {
         self.state.before_cut(&self.log, from, self.applied);
         self.log.cut(from);
         self.storage.cut(from);
     }
 
-    /// The latest membership in the log, committed or not (D 4.1).
+    /// Returns the latest membership in the log, committed or not (dissertation §4.1).
     pub(super) fn membership(&self) -> &Arc<Membership> {
         self.memberships.last().map(|(_, membership)| membership).expect("there is one from the start")
     }
 
-    /// The membership that holds at a place of the log.
+    /// Returns the membership in effect at `index`.
     pub(super) fn membership_at(&self, index: Index) -> Arc<Membership> {
         let place = self.memberships.partition_point(|(at, _)| *at <= index).max(1) - 1;
         self.memberships[place].1.clone()
     }
 
-    /// Forgets memberships that a snapshot covers, but the one that holds at its end.
+    /// Drops the memberships that the snapshot covers, except the last.
     pub(super) fn forget_memberships(&mut self) {
         let base = self.log.base().index;
         let place = self.memberships.partition_point(|(at, _)| *at <= base).max(1) - 1;
         self.memberships.drain(..place);
     }
 
-    /// The time in which nobody stands for election after hearing from a leader.
+    /// Returns the minimum election timeout.
     pub(super) fn least_timeout(&self) -> Span {
         self.shared.raft.election_timeout.least()
     }
 
-    /// The length of a usual election time-out, for what is given up after one.
+    /// Returns the mean election timeout.
     pub(super) fn usual_timeout(&self) -> Span {
         self.shared.raft.usual_timeout()
     }

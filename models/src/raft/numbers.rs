@@ -3,5 +3,5 @@
 /// A period with at most one leader (§5.1).
 pub type Term = u64;
 
-/// A place in the log, from 1 up.
+/// A position in the log, starting at 1.
 pub type Index = u64;

@@ -1,4 +1,4 @@
-//! What a leader keeps while it leads: what it knows of each other server, and what is under way.
+//! Leader-only state, including the replication progress of each follower.
 
 use std::collections::VecDeque;
 
@@ -12,59 +12,60 @@ use super::read::Rounds;
 use super::snapshot::Sending;
 use super::transfer::Transfer;
 
-/// What a leader keeps, for as long as it leads.
+/// State that a server has only while it is the leader.
 #[derive(Debug)]
 pub(super) struct Leading {
     pub(super) progress: Vec<Progress>,
-    /// Where each node stands in `progress`, by its index; past the end for those that do not.
+    /// Maps a node's index to its slot in `progress`; out of range for nodes that have none.
     places: Vec<u32>,
-    /// The place of its first entry: once that is applied, it knows what is committed.
+    /// Index of this leader's first entry. Once that entry is applied, the leader's commit index is known to be
+    /// current.
     pub(super) first_index: Index,
     pub(super) rounds: Rounds,
-    /// Whether requests are being gathered.
+    /// Whether the batch window timer is running.
     pub(super) gathering: bool,
     pub(super) transfer: Option<Transfer>,
-    /// The plan asks to hand over once the entry here is committed.
+    /// Index of the entry whose commit starts a leadership transfer requested by an admin command.
     pub(super) handover: Option<Index>,
-    /// No voter of higher priority is handed over to before this.
+    /// Earliest time for a leadership transfer to a voter of higher priority.
     pub(super) yield_after: Time,
-    /// The learners that the plan waits for.
+    /// The current admin command's wait for learners to catch up.
     pub(super) trial: Option<Trial>,
-    /// How many others have more than is committed; kept up to date, for in large clusters every answer asks.
+    /// Number of followers whose match index exceeds the commit index. Cached because every append reply needs it.
     pub(super) further: usize,
-    /// The latest batch, which most followers need alike.
+    /// Last batch built, cached because most followers need the same entries.
     pub(super) batch: Option<Batch>,
 }
 
-/// What a leader knows of one other server.
+/// The leader's view of one follower's replication progress.
 #[derive(Debug)]
 pub(super) struct Progress {
     pub(super) peer: Peer,
-    /// Its log agrees up to here.
+    /// Highest index known to be replicated on the follower (matchIndex).
     pub(super) matched: Index,
-    /// What it is sent next.
+    /// Index of the next entry to send (nextIndex).
     pub(super) next: Index,
     pub(super) state: Replication,
-    /// The ends of the appends on their way.
+    /// Last index of each unacknowledged append.
     pub(super) in_flight: VecDeque<Index>,
     pub(super) heard: Time,
-    /// The latest round it answered.
+    /// Latest heartbeat round that the follower acknowledged.
     pub(super) round: u64,
-    /// How a learner catches up; nothing for a voter.
+    /// Catch-up progress of a learner; `None` for a voter.
     pub(super) chase: Option<Chase>,
 }
 
-/// How a leader replicates to a follower, under the names of etcd's raft.
+/// Replication state of a follower, named as in etcd's raft.
 #[derive(Debug)]
 pub(super) enum Replication {
     /// The leader searches for the last index at which the logs agree (§5.3), with one append at a time.
     Probe {
-        /// Whether that append is in flight. A reply or the next heartbeat ends the pause.
+        /// Whether a probe is in flight. A reply or the next heartbeat ends the pause.
         is_paused: bool,
     },
-    /// The logs agree, and the leader sends appends without waiting for replies (D 10.2.2).
+    /// The logs agree, and the leader sends appends without waiting for replies (dissertation §10.2.2).
     Replicate,
-    /// The follower needs entries that the leader has compacted, and receives a snapshot (D 5.1).
+    /// The follower needs entries that the leader has compacted, and receives a snapshot (dissertation §5.1).
     Snapshot(Sending),
 }
 
@@ -85,7 +86,7 @@ impl Leading {
         }
     }
 
-    /// What is known of this server. In large clusters every answer asks for that of every voter.
+    /// Returns the progress of `peer` in constant time, which matters because a reply can look up every voter.
     pub(super) fn of(&self, peer: Peer) -> Option<&Progress> {
         self.progress.get(*self.places.get(peer.index())? as usize)
     }
@@ -95,12 +96,12 @@ impl Leading {
         Some((place, self.progress.get_mut(place)?))
     }
 
-    /// How many others have more than this, counted.
+    /// Counts the followers whose match index exceeds `commit`.
     pub(super) fn count_further(&self, commit: Index) -> usize {
         self.progress.iter().filter(|progress| progress.matched > commit).count()
     }
 
-    /// What is committed, or who the others are, is not what it was.
+    /// Recomputes `further` after the commit index or the membership has changed.
     pub(super) fn recount(&mut self, commit: Index) {
         self.further = self.count_further(commit);
     }
@@ -117,7 +118,7 @@ impl Leading {
     }
 }
 
-/// Entries from a place to the log's end or a full batch; the latest one again, for most followers need alike.
+/// Returns up to `most` entries starting at `from`, reusing the cached batch `latest` if it is the same range.
 #[inline(always)]
 pub(super) fn batch(latest: &mut Option<Batch>, log: &Log, from: Index, most: u32) -> Option<Batch> {
     let entries = (log.last_index() + 1 - from).min(u64::from(most)) as usize;
@@ -130,12 +131,12 @@ pub(super) fn batch(latest: &mut Option<Batch>, log: &Log, from: Index, most: u3
 }
 
 impl Progress {
-    /// The snapshot that the follower is receiving.
+    /// Returns the snapshot transfer in progress, if any.
     pub(super) fn sending(&mut self) -> Option<&mut Sending> {
         if let Replication::Snapshot(sending) = &mut self.state { Some(sending) } else { None }
     }
 
-    /// Nothing is known of it yet; it is tried at the log's end.
+    /// Creates the progress of a follower whose log is unknown. Probing starts at the end of the leader's log.
     pub(super) fn unknown(peer: Peer, last: Index, now: Time) -> Progress {
         Progress {
             peer,

@@ -1,8 +1,8 @@
-//! Reads that do not go through the log (D 6.4): by ReadIndex, under a lease, through a follower, and the two wrong
-//! ways that answer at once.
+//! Reads that bypass the log (dissertation §6.4): ReadIndex, lease reads, follower reads, and two deliberately unsafe
+//! local reads.
 //!
-//! A leader shows that it still leads by rounds: every append and heartbeat carries the number of the latest round,
-//! every answer gives it back. Reads that arrive during a round wait for the next one, so that one round serves many.
+//! A leader confirms its leadership in heartbeat rounds. Every append carries the latest round number, and every reply
+//! echoes it. Reads that arrive during a round wait for the next round, so one round serves many reads.
 
 use std::collections::VecDeque;
 
@@ -18,39 +18,40 @@ use super::node::{RaftNode, Role};
 
 type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// A leader's rounds, and the reads that wait for them.
+/// A leader's heartbeat rounds for confirming leadership, and the reads waiting for them.
 #[derive(Debug, Default)]
 pub(super) struct Rounds {
-    /// The latest round that was begun.
+    /// Latest round started.
     begun: u64,
-    /// The latest round that a quorum answered.
+    /// Latest round acknowledged by a quorum.
     answered: u64,
-    /// When the rounds after the latest answered one were begun.
+    /// Start times of the rounds not yet acknowledged.
     starts: VecDeque<(u64, Time)>,
-    /// Nobody else can have been elected before this.
+    /// Lease expiry: no other leader can be elected before this time.
     lease: Time,
     leases: Leases,
-    /// Reads in the order of their rounds.
+    /// Pending reads, in round order.
     waiting: VecDeque<Waiting>,
 }
 
-/// Whether rounds make leases. They rest on followers that vote for nobody else, and a transfer asks for just that.
+/// Whether heartbeat rounds renew the lease. A lease relies on followers refusing votes, and a leadership transfer
+/// overrides that.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Leases {
     #[default]
     Made,
-    /// A transfer is under way.
+    /// A leadership transfer is in progress.
     Paused,
-    /// A server was told to stand out of turn, and may do so at any time in this term.
+    /// `TimeoutNow` was sent, so its target may start an election at any time in this term.
     Over,
 }
 
-/// A read at the leader.
+/// A read that is waiting at the leader.
 #[derive(Debug)]
 struct Waiting {
-    /// The round that must be answered.
+    /// Round that a quorum must acknowledge first.
     round: u64,
-    /// What must be applied.
+    /// Log index that must be applied first.
     index: Index,
     from: Reader,
 }
@@ -61,11 +62,11 @@ enum Reader {
     Server(Peer, u64),
 }
 
-/// Reads for which a follower asked its leader.
+/// A follower's reads that are waiting for a read index, or for that index to be applied.
 #[derive(Debug)]
 pub(super) struct Asked {
-    /// The latest question's number. A life's numbers begin at a drawn one, so that an answer to an earlier life's question
-    /// is none to this one's, whatever the server's clock reads.
+    /// ID of the latest `ReadIndex` request. It starts at a random value, so that replies to a previous incarnation are
+    /// ignored regardless of the clock.
     number: u64,
     reads: VecDeque<AskedRead>,
 }
@@ -81,7 +82,7 @@ struct AskedRead {
 
 impl Asked {
     pub(super) fn new(reads: Reads, ctx: &mut Ctx<'_>) -> Asked {
-        // There is room for more than will ever be asked.
+        // Use 48 bits, so that the counter cannot overflow.
         let number = if reads == Reads::Follower { ctx.rng().bits() >> 16 } else { 0 };
         Asked { number, reads: VecDeque::new() }
     }
@@ -91,14 +92,14 @@ impl Rounds {
     pub(super) fn latest(&self) -> u64 {
         self.begun
     }
-    /// The clients that wait.
+    /// Returns the IDs of the waiting client requests.
     pub(super) fn waiting(&self) -> impl Iterator<Item = RequestId> + '_ {
         self.waiting.iter().filter_map(|read| match read.from {
             Reader::Client(id, _) => Some(id),
             Reader::Server(..) => None,
         })
     }
-    /// Gives the lease up; no round makes another until [`Rounds::resume_leases`].
+    /// Revokes the lease and stops renewing it until [`Rounds::resume_leases`].
     pub(super) fn pause_leases(&mut self) {
         self.lease = Time::ZERO;
         self.starts.clear();
@@ -106,17 +107,17 @@ impl Rounds {
             self.leases = Leases::Paused;
         }
     }
-    /// No round makes a lease any more.
+    /// Stops lease renewal for the rest of the term.
     pub(super) fn end_leases(&mut self) {
         self.leases = Leases::Over;
     }
-    /// Rounds make leases again, unless that is over.
+    /// Resumes lease renewal, unless it has been stopped for the term.
     pub(super) fn resume_leases(&mut self) {
         if self.leases == Leases::Paused {
             self.leases = Leases::Made;
         }
     }
-    /// Until when nobody else can have been elected.
+    /// Returns the lease expiry, before which no other leader can be elected.
     pub(super) fn lease(&self) -> Time {
         self.lease
     }
@@ -128,7 +129,7 @@ impl Rounds {
 }
 
 impl RaftNode {
-    /// A client reads.
+    /// Handles a client read according to the `reads` setting.
     pub(super) fn on_read(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         let Request { id, operation, .. } = request;
         let leads = self.role == Role::Leader;
@@ -155,13 +156,13 @@ impl RaftNode {
         })
     }
 
-    /// A read waits for a round that begins now or later, and for what is committed now.
+    /// Queues a read until a new heartbeat round completes and the current commit index is applied.
     fn await_round(&mut self, from: Reader, ctx: &mut Ctx<'_>) {
         assert_eq!(self.role, Role::Leader);
         let now = ctx.now();
         let commit = self.commit;
         let Some(leading) = self.leading.as_mut() else { return };
-        // Before an entry of its term is committed, a leader does not know what is (§8).
+        // A leader's commit index may be stale until it commits an entry of its own term (§8).
         let early = self.shared.raft.bug == Some(Bug::ReadsEarly);
         let index = if early { commit } else { commit.max(leading.first_index) };
         let rounds = &mut leading.rounds;
@@ -174,7 +175,7 @@ impl RaftNode {
         }
     }
 
-    /// Begins a round with a heartbeat, if leases are renewed by them and none is under way.
+    /// Starts a round with the next heartbeat if leases are enabled and no round is in progress.
     pub(super) fn renew_lease(&mut self, now: Time) {
         let leases = matches!(self.shared.raft.reads, Reads::Lease { .. });
         if let Some(leading) = self.leading.as_mut().filter(|_| leases)
@@ -185,15 +186,15 @@ impl RaftNode {
         }
     }
 
-    /// How long a lease lasts on the leader's clock, so that it ends before the shortest election time-out does on
-    /// any other: the leader's may be slow by the bound and the other's fast by it.
+    /// Returns the lease duration on the leader's clock. The lease must expire before any follower's minimum election
+    /// timeout, even if the leader's clock is slow and the follower's fast by the drift bound.
     pub(super) fn lease_length(&self) -> Span {
         let Reads::Lease { drift_ppm } = self.shared.raft.reads else { return Span::ZERO };
         let drift = drift_ppm / 1e6;
         self.least_timeout().times((1.0 - drift) / (1.0 + drift))
     }
 
-    /// Someone answered: a round may be complete.
+    /// Checks whether a quorum has acknowledged the round in progress, if there is one.
     #[inline(always)]
     pub(super) fn check_rounds(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };
@@ -202,7 +203,8 @@ impl RaftNode {
         }
     }
 
-    /// Whether the round under way is complete.
+    /// If a quorum has acknowledged a new round, extends the lease, serves reads, and starts another round if reads
+    /// still wait.
     #[inline(never)]
     fn check_round(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };
@@ -237,12 +239,12 @@ impl RaftNode {
         if more && rounds.begun == rounds.answered {
             rounds.begin(now);
             self.send_heartbeats(ctx);
-            // A single voter answers its own rounds.
+            // With a single voter, the new round completes immediately.
             self.check_rounds(ctx);
         }
     }
 
-    /// Answers the reads whose round is answered and whose index is applied.
+    /// Serves the reads whose round is acknowledged and whose index is applied.
     #[inline(always)]
     pub(super) fn serve_reads(&mut self, ctx: &mut Ctx<'_>) {
         let some = self.leading.as_ref().is_some_and(|leading| !leading.rounds.waiting.is_empty());
@@ -277,7 +279,7 @@ impl RaftNode {
         }
     }
 
-    /// A follower asks its leader how far it must have applied.
+    /// Queues a follower read and requests a read index from the leader.
     fn ask_leader(&mut self, id: RequestId, operation: Operation, ctx: &mut Ctx<'_>) {
         assert_ne!(self.role, Role::Leader);
         let Some(leader) = self.leader else { return ctx.reply(id, Reply::Redirect(None)) };
@@ -287,7 +289,7 @@ impl RaftNode {
         ctx.send(leader, Message::ReadIndex { number });
     }
 
-    /// A server asks how far it must have applied.
+    /// Handles a follower's request for a read index.
     pub(super) fn on_read_index(&mut self, from: Peer, number: u64, ctx: &mut Ctx<'_>) {
         if self.role == Role::Leader {
             self.await_round(Reader::Server(from, number), ctx);
@@ -296,12 +298,12 @@ impl RaftNode {
         }
     }
 
-    /// The leader says how far.
+    /// Handles the leader's reply to a read index request.
     pub(super) fn on_read_index_reply(&mut self, number: u64, index: Option<Index>, ctx: &mut Ctx<'_>) {
         let Some(place) = self.asked.reads.iter().position(|read| read.number == number) else { return };
         match index {
             Some(_) => {
-                // Answers come mostly in order; one that was overtaken lets those before it be asked again.
+                // Move an out-of-order reply's read to the front, so that earlier unanswered reads do not block it.
                 self.asked.reads[place].index = index;
                 if place > 0
                     && let Some(read) = self.asked.reads.remove(place)
@@ -318,7 +320,7 @@ impl RaftNode {
         }
     }
 
-    /// Reads that were asked for long ago are answered by nobody any more: the clients ask again.
+    /// Drops follower reads older than eight mean election timeouts. Their clients will retry.
     pub(super) fn give_up_asking(&mut self, now: Time) {
         let patience = self.usual_timeout().times(8.0);
         self.asked.reads.retain(|read| now.since(read.at) < patience);

@@ -1,9 +1,11 @@
-//! Changes of membership, as the administrator's plan asks for them: one server at a time (D 4.1) or through a joint
-//! configuration (§6, D 4.3); new servers catch up as learners first (D 4.2.1); a leader that is removed steps down
-//! once that is committed (D 4.2.2).
+//! Membership changes requested by admin commands, either one server at a time (dissertation §4.1) or by joint
+//! consensus (§6, dissertation §4.3).
 //!
-//! The next change is made only when the one before it is committed, and an entry of the leader's own term with it:
-//! without the latter, two leaders could commit by quorums that do not intersect (Ongaro's note of 2015).
+//! New servers first catch up as learners (dissertation §4.2.1). A removed leader steps down once its removal commits
+//! (dissertation §4.2.2).
+//!
+//! A change starts only after the previous change and an entry of the leader's term are committed. Without the second
+//! rule, two leaders could commit with disjoint quorums (Ongaro's note of 2015).
 
 use std::sync::Arc;
 
@@ -22,7 +24,7 @@ use super::node::RaftNode;
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl RaftNode {
-    /// Carries the plan on, as far as it can go now. The leader's heartbeat calls it.
+    /// Takes the next step of the pending admin commands, if one is due. Called on every leader heartbeat.
     pub(super) fn administer(&mut self, ctx: &mut Ctx<'_>) {
         if self.shared.raft.admin.is_empty() || self.leading.is_none() || self.is_transferring() {
             return;
@@ -68,14 +70,14 @@ impl RaftNode {
         }
     }
 
-    /// Whether a change may be made: the latest is committed, and an entry of this term is.
+    /// Returns whether a membership change may start: the previous change and an entry of this term must be committed.
     fn may_change(&self) -> bool {
         let latest = self.memberships.last().map_or(0, |(index, _)| *index);
         let own_term = self.leading.as_ref().is_some_and(|leading| self.commit >= leading.first_index);
         latest <= self.commit && (own_term || self.shared.raft.bug == Some(Bug::ChangesEarly))
     }
 
-    /// Who is to vote in the end; `None` if nobody would.
+    /// Returns the membership that `action` should produce, or `None` if it would have no voters.
     fn target(&self, action: &Action, now: &Membership) -> Option<Membership> {
         let peer = |node: &u32| self.shared.members[*node as usize];
         let mut target = now.clone();
@@ -96,7 +98,7 @@ impl RaftNode {
         (!target.voters.is_empty()).then_some(target)
     }
 
-    /// One step from the present membership to the target: learners first, then votes.
+    /// Takes one step from the current membership towards `target`: adds learners first, then changes the voters.
     fn step_towards(&mut self, target: Membership, now: &Membership, ctx: &mut Ctx<'_>) {
         let missing: Vec<Peer> =
             target.voters.iter().copied().filter(|peer| !now.voters.contains(peer)).collect_vec();
@@ -127,7 +129,7 @@ impl RaftNode {
         }
         let surplus = now.voters.iter().copied().filter(|peer| !next.voters.contains(peer));
         let mut surplus: Vec<Peer> = surplus.collect_vec();
-        // The leader itself goes last, for it cannot lead on.
+        // Remove the leader last, because it must step down once removed.
         surplus.order_by_key(|peer| *peer == self.me);
         if missing.len() + surplus.len() == 1 {
             return self.change(next, ctx);
@@ -142,7 +144,7 @@ impl RaftNode {
         self.change(step, ctx);
     }
 
-    /// Appends a new membership, which holds from then on (D 4.1).
+    /// Appends a membership entry, which takes effect immediately (dissertation §4.1).
     fn change(&mut self, next: Membership, ctx: &mut Ctx<'_>) {
         assert!(self.may_change(), "one membership change at a time (D 4.1)");
         let now = self.membership();
@@ -154,11 +156,11 @@ impl RaftNode {
         self.append_own(Payload::Membership(Arc::new(next)), ctx);
         self.follow_membership(ctx.now());
         self.spread(ctx);
-        // Those who answered the round under way may be a quorum of the new membership.
+        // The acknowledgements of the current read round may already be a quorum of the new membership.
         self.check_rounds(ctx);
     }
 
-    /// Something was committed: a leader that the membership leaves out goes, one that was asked to hand over does.
+    /// Acts on a committed membership entry: steps down if this leader was removed, or starts a requested transfer.
     pub(super) fn after_commit(&mut self, ctx: &mut Ctx<'_>) {
         if self.memberships.len() == 1 && self.shared.raft.admin.is_empty() {
             return;
@@ -169,7 +171,7 @@ impl RaftNode {
         }
         if !membership.is_voter(self.me) {
             ctx.mark("leader removed");
-            // Those who stay learn of it first.
+            // Send the remaining servers the new commit index first.
             self.send_heartbeats(ctx);
             return self.become_follower(self.term, ctx);
         }
@@ -184,7 +186,7 @@ impl RaftNode {
     }
 }
 
-/// Inserts in order, once.
+/// Inserts `peer` into a sorted list unless it is already present.
 fn insert(list: &mut Vec<Peer>, peer: Peer) {
     if let Err(place) = list.binary_search(&peer) {
         list.insert(place, peer);

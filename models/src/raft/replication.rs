@@ -1,8 +1,8 @@
-//! The leader's side of replication (§5.3): what each follower has, appends in batches and in flight several at a
-//! time (D 10.2.1), the way back after a conflict, what is committed (§5.4.2), and the step down of a leader that
-//! hears from no quorum (D 6.2).
+//! The leader's side of log replication (§5.3): batched and pipelined appends (dissertation §10.2.1), backtracking
+//! after a conflict, commitment (§5.4.2) and check quorum (dissertation §6.2).
 //!
-//! Its own entries go to its disk and to the followers at the same time; its own copy counts once it is durable.
+//! The leader writes entries to its disk and sends them to followers in parallel. Its own copy counts towards a quorum
+//! once it is durable.
 
 use sim_core::node::{Context, Reply};
 use sim_core::peer::Peer;
@@ -19,7 +19,7 @@ use super::progress::{Leading, Progress, Replication, batch};
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl RaftNode {
-    /// Takes the followers from the latest membership, keeping what is known of those that stay.
+    /// Updates the set of tracked followers to the latest membership, keeping the progress of those that remain.
     pub(super) fn follow_membership(&mut self, now: Time) {
         let (membership, last) = (self.membership().clone(), self.log.last_index());
         let Some(leading) = self.leading.as_mut() else { return };
@@ -41,7 +41,7 @@ impl RaftNode {
         self.leading.as_mut()?.of_mut(peer)
     }
 
-    /// Appends an entry of its own to its log and its disk.
+    /// Appends a new entry of the current term to the leader's log and disk. Returns its index.
     #[inline(always)]
     pub(super) fn append_own(&mut self, payload: Payload, ctx: &mut Ctx<'_>) -> Index {
         assert_eq!(self.role, Role::Leader);
@@ -58,7 +58,7 @@ impl RaftNode {
         index
     }
 
-    /// What was appended goes to the followers now, or when what arrives shortly has been gathered; and to the disk.
+    /// Syncs newly appended entries and sends them to the followers, immediately or when the batch window ends.
     #[inline(always)]
     pub(super) fn spread(&mut self, ctx: &mut Ctx<'_>) {
         let gather = self.shared.raft.gather;
@@ -74,7 +74,7 @@ impl RaftNode {
         }
     }
 
-    /// Sends every follower what it lacks.
+    /// Sends every follower the entries that it is missing.
     #[inline(always)]
     pub(super) fn replicate(&mut self, ctx: &mut Ctx<'_>) {
         let count = self.leading.as_ref().map_or(0, |leading| leading.progress.len());
@@ -83,7 +83,7 @@ impl RaftNode {
         }
     }
 
-    /// Sends one follower what it lacks, as far as appends may be in flight.
+    /// Sends one follower its missing entries, if any, up to the in-flight limit.
     #[inline(always)]
     pub(super) fn feed(&mut self, place: usize, ctx: &mut Ctx<'_>) {
         let next = self
@@ -96,7 +96,7 @@ impl RaftNode {
         }
     }
 
-    /// It lacks something.
+    /// Sends batches to a follower until it has been sent the whole log or replication pauses.
     #[inline(never)]
     fn feed_more(&mut self, place: usize, ctx: &mut Ctx<'_>) {
         let (last, term, commit) = (self.log.last_index(), self.term, self.commit);
@@ -149,7 +149,7 @@ impl RaftNode {
         ctx.arm(Timer::Heartbeat, self.shared.raft.heartbeat);
         self.renew_lease(now);
         self.send_heartbeats(ctx);
-        // A leader that is a quorum by itself hears no answer that would complete the round.
+        // A leader that is a quorum by itself gets no reply that would complete the read round.
         self.check_rounds(ctx);
         self.check_transfer(ctx);
         self.administer(ctx);
@@ -157,7 +157,7 @@ impl RaftNode {
         self.storage.mark(ctx);
     }
 
-    /// Whether a quorum was heard from within an election time-out.
+    /// Returns whether a quorum has responded within the last election timeout.
     fn has_quorum(&self, now: Time) -> bool {
         let (patience, quorums) = (self.usual_timeout(), self.shared.raft.quorums);
         let Some(leading) = self.leading.as_ref() else { return false };
@@ -168,14 +168,15 @@ impl RaftNode {
         self.membership().is_quorum(quorums, Purpose::Commit, is_near)
     }
 
-    /// A word to every follower: who leads, what is committed, and whether it agrees at the end of what it was sent.
+    /// Sends each follower an empty append, which carries the commit index and checks that the follower has all entries
+    /// sent so far.
     pub(super) fn send_heartbeats(&mut self, ctx: &mut Ctx<'_>) {
         let count = self.leading.as_ref().map_or(0, |leading| leading.progress.len());
         for place in 0..count {
             let Some(leading) = self.leading.as_mut() else { return };
             let round = leading.rounds.latest();
             let progress = &mut leading.progress[place];
-            // What was sent and not answered since the last heartbeat is taken for lost.
+            // Assume that a probe unanswered since the last heartbeat was lost.
             if let Replication::Probe { is_paused } = &mut progress.state {
                 *is_paused = false;
             }
@@ -193,7 +194,7 @@ impl RaftNode {
         }
     }
 
-    /// A follower's log agrees up to `matched`.
+    /// Handles a successful append reply: the follower's log matches up to `matched`.
     #[inline(always)]
     pub(super) fn on_accepted(&mut self, from: Peer, matched: Index, round: u64, ctx: &mut Ctx<'_>) {
         assert_eq!(self.role, Role::Leader);
@@ -201,14 +202,14 @@ impl RaftNode {
         let Some((place, progress)) = self.progress_of(from) else { return };
         progress.heard = now;
         progress.round = progress.round.max(round);
-        // The heartbeat beside a snapshot asks for nothing.
+        // A heartbeat sent during a snapshot transfer checks no log position, so ignore `matched`.
         if progress.sending().is_none() {
             self.follower_has(place, matched, ctx);
         }
         self.check_rounds(ctx);
     }
 
-    /// A follower has everything up to `matched`.
+    /// Advances a follower's match index, sends it more entries, and tries to commit.
     #[inline(always)]
     pub(super) fn follower_has(&mut self, place: usize, matched: Index, ctx: &mut Ctx<'_>) {
         let (now, last) = (ctx.now(), self.log.last_index());
@@ -242,8 +243,8 @@ impl RaftNode {
         }
     }
 
-    /// A follower's log does not agree at `previous`. `conflict` is the first place of the term it has there, and
-    /// that term (§5.3, at its end).
+    /// Handles a rejected append by moving the follower's next index back. `conflict` is the first index of the
+    /// follower's conflicting term, and that term (end of §5.3).
     pub(super) fn on_refused(
         &mut self,
         from: Peer,
@@ -260,7 +261,7 @@ impl RaftNode {
         let expected = matches!(progress.state, Replication::Replicate) || progress.next == previous + 1;
         let forgot = previous <= progress.matched && conflict.1 == 0 && conflict.0 <= progress.matched;
         if forgot {
-            // It had more than it has: its disk was lost.
+            // The follower's log is shorter than what it acknowledged, so it lost its disk.
             progress.matched = 0;
         }
         let stale = previous <= progress.matched || !expected || progress.sending().is_some();
@@ -269,7 +270,8 @@ impl RaftNode {
         }
         if !stale {
             let (first, term) = conflict;
-            // If this log has the term as well, it may agree up to its own last entry of it.
+            // If the leader also has the conflicting term, the logs may match up to the leader's last entry of that
+            // term.
             let end_of_term = self.log.first_of_term(term + 1);
             let has_term = term > 0 && self.log.term(end_of_term - 1) == Some(term);
             let next = if has_term { end_of_term } else { first };
@@ -283,11 +285,11 @@ impl RaftNode {
         self.check_rounds(ctx);
     }
 
-    /// Commits what a quorum stores, if it is of this term (§5.4.2).
+    /// Commits the entries stored by a quorum, provided the last is from the current term (§5.4.2).
     #[inline(always)]
     pub(super) fn advance_commit(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };
-        // Mostly too few have more than is committed, whoever of them votes: that is quick to see.
+        // Fast path: usually too few followers are past the commit index to form a quorum.
         let quorums = self.shared.raft.quorums;
         debug_assert_eq!(leading.further, leading.count_further(self.commit));
         let least = Membership::size(self.membership().voters.len(), quorums, Purpose::Commit);
@@ -296,7 +298,7 @@ impl RaftNode {
         }
     }
 
-    /// Commits what a quorum stores, if one may store more.
+    /// Computes the index stored by a quorum, and commits and applies up to it if it is from the current term.
     #[inline(never)]
     fn advance_to_quorum(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };
@@ -320,7 +322,7 @@ impl RaftNode {
         }
     }
 
-    /// It leads no more; what it was asked to read is for another to answer.
+    /// Drops the leader state, stops the leader's timers and redirects pending reads.
     pub(super) fn stop_leading(&mut self, ctx: &mut Ctx<'_>) {
         assert_ne!(self.role, Role::Leader);
         ctx.mark("stepped down");

@@ -1,8 +1,8 @@
-//! Log compaction and InstallSnapshot (§7, D 5): when a snapshot is taken, how it travels in chunks, how it is
-//! installed.
+//! Log compaction and InstallSnapshot (§7, dissertation §5): taking snapshots, sending them in chunks, and installing
+//! them.
 //!
-//! A follower that gets chunks says how many bytes it has, so a transfer that was interrupted goes on where it
-//! stopped. An installed snapshot that the log already holds keeps what follows it.
+//! A follower replies to each chunk with the number of bytes received, so an interrupted transfer resumes. If the
+//! follower's log contains the snapshot's last entry, the later entries are retained.
 
 use std::sync::Arc;
 
@@ -20,29 +20,30 @@ use super::state::State;
 use super::storage::Deferred;
 use crate::kit::KvStore;
 
-/// The state at a place of the log.
+/// A snapshot of the state machine at one log position.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Snapshot {
-    /// What it covers.
+    /// Last log position included in the snapshot.
     pub position: Position,
-    /// The membership there.
+    /// Membership as of `position`.
     pub membership: Arc<Membership>,
-    /// The state machine, sessions included.
+    /// Serialised state machine, including client sessions.
     pub state: Arc<[u8]>,
 }
 
-/// A snapshot on its way to a follower.
+/// The leader's state of a snapshot transfer to one follower.
 #[derive(Debug)]
 pub(super) struct Sending {
     pub(super) snapshot: Arc<Snapshot>,
     pub(super) offset: u64,
-    /// Whether a chunk is on its way and neither answered nor given up.
+    /// Whether a chunk is in flight.
     pub(super) waiting: bool,
-    /// Whether a heartbeat had the chunk sent again since the last progress: the follower may have lost what it had.
+    /// Whether a chunk was resent since the last progress, in which case the follower may have lost its partial
+    /// snapshot.
     pub(super) doubtful: bool,
 }
 
-/// A snapshot that arrives in chunks.
+/// A snapshot that a follower has partly received.
 #[derive(Debug)]
 pub(super) struct Incoming {
     position: Position,
@@ -52,7 +53,7 @@ pub(super) struct Incoming {
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl RaftNode {
-    /// Takes a snapshot if enough has been applied since the last one.
+    /// Takes a snapshot if `every_entries` entries have been applied since the last snapshot.
     pub(super) fn compact_if_due(&mut self, ctx: &mut Ctx<'_>) {
         let Some(settings) = self.shared.raft.snapshots else { return };
         let covered = self.snapshot.as_ref().map_or(0, |snapshot| snapshot.position.index);
@@ -65,7 +66,7 @@ impl RaftNode {
         let membership = self.membership_at(self.applied);
         let snapshot = Arc::new(Snapshot { position, membership, state: state.into() });
         ctx.mark("snapshot taken");
-        // What a follower that is a little behind may need stays in memory; the disk needs only what follows.
+        // Retain recent entries in memory for lagging followers. The disk needs only the entries after the snapshot.
         let keep = self.applied.saturating_sub(settings.keep_entries);
         let mut tail = self.log.clone();
         tail.compact(self.applied);
@@ -75,7 +76,7 @@ impl RaftNode {
         self.snapshot = Some(snapshot);
     }
 
-    /// A follower needs what is compacted: it is sent the snapshot.
+    /// Starts sending the snapshot to a follower that needs compacted entries.
     pub(super) fn start_snapshot(&mut self, place: usize, ctx: &mut Ctx<'_>) {
         let (Some(snapshot), Some(leading)) = (self.snapshot.clone(), self.leading.as_mut()) else { return };
         let progress = &mut leading.progress[place];
@@ -86,7 +87,7 @@ impl RaftNode {
         self.send_chunk(place, ctx);
     }
 
-    /// Sends the next chunk, unless one is on its way.
+    /// Sends the next chunk, unless a chunk is already in flight.
     pub(super) fn send_chunk(&mut self, place: usize, ctx: &mut Ctx<'_>) {
         let size = self.shared.raft.snapshots.map_or(4096, |snapshots| snapshots.chunk_bytes);
         let term = self.term;
@@ -110,12 +111,12 @@ impl RaftNode {
         ctx.send(progress.peer, Message::Snapshot(Box::new(chunk)));
     }
 
-    /// A chunk arrives from the leader of this term.
+    /// Handles a snapshot chunk from the current leader, and installs the snapshot once it is complete.
     pub(super) fn on_chunk(&mut self, from: Peer, chunk: &Chunk, ctx: &mut Ctx<'_>) {
         assert!(self.leading.is_none());
         let index = chunk.position.index;
         if index <= self.commit {
-            // A snapshot of what is known already, over a newer log.
+            // The snapshot covers only entries that are already committed here, so skip it.
             return self.answer_chunk(from, index, chunk.total, true, ctx);
         }
         let fits = |incoming: &&mut Incoming| incoming.position == chunk.position;
@@ -150,7 +151,8 @@ impl RaftNode {
         }
     }
 
-    /// The state becomes the snapshot's. Entries behind it stay if the log holds its last entry (§7).
+    /// Replaces the state machine with a snapshot. Later entries are retained if the log contains the snapshot's last
+    /// entry (§7).
     fn install(&mut self, snapshot: Arc<Snapshot>, machine: KvStore, ctx: &mut Ctx<'_>) {
         assert!(snapshot.position.index > self.commit, "a snapshot never undoes a commit");
         ctx.mark("snapshot installed");
@@ -184,7 +186,7 @@ impl RaftNode {
         self.apply(ctx);
     }
 
-    /// A follower says how much of the snapshot it has.
+    /// Handles a follower's reply to a snapshot chunk.
     pub(super) fn on_snapshot_reply(
         &mut self,
         from: Peer,
@@ -203,8 +205,9 @@ impl RaftNode {
             return self.follower_has(place, index, ctx);
         }
         let Some(sending) = progress.sending() else { return };
-        // A reply is to the chunk on its way if it tells of more. One that tells of less is an old one, come twice or late, unless
-        // the follower lost what it had: that is believed once for each chunk sent again, so that one chunk at a time is on its way.
+        // A higher byte count acknowledges the chunk in flight. A lower count is a stale reply, unless the follower
+        // lost its partial snapshot.
+        // Accept a lower count once per resend, so that only one chunk is in flight at a time.
         let further = received > sending.offset;
         if sending.snapshot.position.index == index
             && (further || received < sending.offset && sending.doubtful)
@@ -214,7 +217,8 @@ impl RaftNode {
         }
     }
 
-    /// A heartbeat has passed: a chunk that was not answered is sent again, a snapshot that is outdated anew.
+    /// Resends the unacknowledged chunk on a heartbeat. Switches to a newer snapshot if no bytes have been acknowledged
+    /// yet.
     pub(super) fn resend_chunk(&mut self, place: usize, ctx: &mut Ctx<'_>) {
         let newest = self.snapshot.clone();
         let Some(leading) = self.leading.as_mut() else { return };
@@ -229,12 +233,12 @@ impl RaftNode {
         self.send_chunk(place, ctx);
     }
 
-    /// The snapshot that arrives: what it covers, and how many bytes of it are here.
+    /// Returns the position of the snapshot being received, and the number of bytes received so far.
     pub(super) fn arriving(&self) -> Option<(Position, usize)> {
         self.incoming.as_ref().map(|incoming| (incoming.position, incoming.bytes.len()))
     }
 
-    /// What the snapshot covers, for views and tests.
+    /// Returns the index and term of the latest snapshot, for views and tests.
     #[must_use]
     pub fn snapshot_position(&self) -> Option<(Index, Term)> {
         self.snapshot.as_ref().map(|snapshot| (snapshot.position.index, snapshot.position.term))

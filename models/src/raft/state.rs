@@ -1,8 +1,10 @@
-//! A server's state machine, brought up to what the server has applied when somebody looks at it.
+//! Lazy application of committed entries to a server's state machine.
 //!
-//! Of a follower nobody asks anything until it leads, is read from, or takes a snapshot; until then what it has applied stays in the
-//! log, and costs a number. Nothing tells this from applying at once, which is its twin in the tests: the machine is only to be had
-//! brought up, and whoever takes applied entries out of the log has it brought up before.
+//! A follower's state is not needed until it becomes leader, serves a read or takes a snapshot. Until then, applying an
+//! entry only advances an index.
+//!
+//! The result is the same as eager application, which the tests verify. Every access first catches the state machine
+//! up, and so does every removal of applied entries from the log.
 
 use std::cell::{RefCell, RefMut};
 
@@ -12,7 +14,7 @@ use super::entry::{Index, Payload};
 use super::log::Log;
 use crate::kit::KvStore;
 
-/// The state machine, and how far it has been brought.
+/// A state machine that applies log entries only when it is accessed.
 #[derive(Debug)]
 pub(super) struct State(RefCell<Brought>);
 
@@ -23,12 +25,12 @@ struct Brought {
 }
 
 impl State {
-    /// This machine, which has everything up to this place.
+    /// Wraps a state machine that has applied all entries up to index `to`.
     pub(super) fn new(machine: KvStore, to: Index) -> State {
         State(RefCell::new(Brought { machine, to }))
     }
 
-    /// The machine with everything applied up to a place.
+    /// Applies any outstanding entries up to `applied` and returns the state machine.
     #[inline]
     pub(super) fn at(&self, log: &Log, applied: Index) -> RefMut<'_, KvStore> {
         let mut brought = self.0.borrow_mut();
@@ -38,14 +40,14 @@ impl State {
         RefMut::map(brought, |brought| &mut brought.machine)
     }
 
-    /// The entries from a place on are about to leave the log: what is applied of them is applied before.
+    /// Catches up to `applied` if truncating the log at `from` would remove applied entries.
     pub(super) fn before_cut(&self, log: &Log, from: Index, applied: Index) {
         if from <= applied {
             drop(self.at(log, applied));
         }
     }
 
-    /// Applies everything up to a place; answers what the client is to be told whose command is there.
+    /// Applies all entries up to `index` and returns the result of the command at `index`.
     #[inline]
     pub(super) fn answer(&mut self, log: &Log, index: Index) -> Option<Answer> {
         let brought = self.0.get_mut();
@@ -93,7 +95,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The twin applies every command at once.
+        /// Compares lazy application with a reference that applies every command immediately.
         #[test]
         fn when_it_is_looked_at_makes_no_difference(
             steps in proptest::collection::vec(
@@ -113,7 +115,7 @@ mod tests {
                         drop(state.at(&log, index));
                         log.compact(index);
                     }
-                    // Another entry takes its place, which has been applied already.
+                    // Overwrite an entry that has already been applied.
                     "cut" => {
                         state.before_cut(&log, index, index);
                         log.cut(index);

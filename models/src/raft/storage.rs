@@ -1,7 +1,7 @@
-//! What a server has on disk, and what waits for it: terms, votes and entries are durable before they are answered
-//! for (§5, figure 2). One sync covers all that was written while the one before it was under way.
+//! A Raft server's persistent state, stored in a write-ahead log ([`crate::wal`]).
 //!
-//! The bytes are the write-ahead log's ([`crate::wal`]).
+//! Terms, votes and entries must be durable before the server acknowledges them (§5, figure 2). One sync covers
+//! everything written while the previous sync was in progress.
 
 use std::sync::Arc;
 
@@ -21,32 +21,32 @@ use crate::wal::{Recovery, Ticket, Wal};
 /// The files of the write-ahead log.
 const FILES: [FileId; 2] = [0, 1];
 
-/// Something that must not happen before what was written is durable.
+/// An action deferred until earlier writes are durable.
 #[derive(Clone, Debug)]
 pub(super) enum Deferred {
-    /// The answer to an append: all of this term up to `matched` is stored.
+    /// Acknowledge an append: the log matches the leader of `term` up to `matched`.
     Accept { to: Peer, term: Term, matched: Index, round: u64 },
-    /// Another message that promises something; they are rare, and what waits is small without them.
+    /// Send any other message that depends on durable state. Boxed because it is rare and would enlarge the enum.
     Send(Peer, Box<Message>),
-    /// The candidate's vote for itself, in this term.
+    /// Count the candidate's vote for itself in this term.
     OwnVote(Term),
 }
 
-/// The disk of a server.
+/// A server's write-ahead log, and the actions waiting for it to sync.
 #[derive(Debug)]
 pub(super) struct Storage {
-    /// `None` where nothing is written.
+    /// `None` under `Persistence::Memory`.
     wal: Option<Wal<Entry>>,
-    /// Nobody waits for syncs.
+    /// Whether writes are acknowledged without waiting for a sync.
     hasty: bool,
     forgets_votes: bool,
     deferred: SyncQueue<Deferred>,
-    /// The log's end after each append that is not durable yet.
+    /// Last log index after each append that is not yet durable.
     ends: SyncQueue<Index>,
     durable_index: Index,
 }
 
-/// What a boot finds.
+/// State recovered from disk at boot.
 #[derive(Debug, Default)]
 pub(super) struct Restored {
     pub(super) term: Term,
@@ -59,7 +59,7 @@ pub(super) struct Restored {
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl Storage {
-    /// Opens the disk and reads what it holds.
+    /// Opens the write-ahead log and recovers its state.
     pub(super) fn open(raft: &Raft, ctx: &mut Ctx<'_>) -> (Storage, Restored) {
         let mut storage = Storage {
             wal: None,
@@ -84,7 +84,7 @@ impl Storage {
         (storage, restored)
     }
 
-    /// What a boot would find, without booting.
+    /// Reads the state that a boot would recover, without modifying the disk.
     pub(super) fn peek(raft: &Raft, disk: &Disk) -> Option<Restored> {
         if raft.persistence == Persistence::Memory {
             return None;
@@ -97,7 +97,7 @@ impl Storage {
         Some(restored)
     }
 
-    /// Writes the term and the vote given in it.
+    /// Writes the current term and vote.
     pub(super) fn promise(&mut self, term: Term, vote: Option<Peer>, ctx: &mut Ctx<'_>) {
         let vote = vote.filter(|_| !self.forgets_votes);
         if let Some(wal) = &mut self.wal {
@@ -105,7 +105,7 @@ impl Storage {
         }
     }
 
-    /// Writes entries at the end of the log, whose last is at `end` now.
+    /// Writes entries to the end of the log. `end` is the log's new last index.
     #[inline(always)]
     pub(super) fn append<'a>(
         &mut self,
@@ -120,36 +120,36 @@ impl Storage {
         self.ends.push(wal.ticket(), end);
     }
 
-    /// The log is durable so far, for what it is worth before the next sync: it is what a run begins with.
+    /// Treats the log as durable up to `end` without a sync. Used for the initial log of a run.
     pub(super) fn trust(&mut self, end: Index) {
         self.durable_index = end;
     }
 
-    /// The entry at a place and all behind it are to be replaced; the entries that replace them are written next.
+    /// Lowers the durable index because the entries from `from` on are about to be overwritten.
     pub(super) fn cut(&mut self, from: Index) {
         let last = from.saturating_sub(1);
         self.durable_index = self.durable_index.min(last);
         self.ends.iter_mut().for_each(|end| *end = last.min(*end));
     }
 
-    /// How far the log is durable, given where it ends.
+    /// Returns the highest durable log index, or `end` if writes do not wait for syncs.
     pub(super) fn durable_index(&self, end: Index) -> Index {
         if self.hasty { end } else { self.durable_index }
     }
 
-    /// Whether nobody waits for syncs.
+    /// Returns whether writes are acknowledged without waiting for a sync.
     pub(super) fn is_hasty(&self) -> bool {
         self.hasty
     }
 
-    /// Begins a sync unless one is under way or nothing waits for one.
+    /// Starts a sync if there are unsynced writes and no sync is in progress.
     pub(super) fn sync(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(wal) = &mut self.wal {
             wal.sync(ctx);
         }
     }
 
-    /// Whether everything written is durable, or nobody waits for it; begins a sync if something needs one.
+    /// Returns whether all writes are durable, or need not be. Starts a sync if there are unsynced writes.
     #[inline]
     pub(super) fn is_durable(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Some(wal) = &mut self.wal else { return true };
@@ -157,12 +157,12 @@ impl Storage {
         self.hasty || wal.durable() == wal.ticket()
     }
 
-    /// Keeps this until everything written by now is durable.
+    /// Queues an action until all writes so far are durable.
     #[inline(always)]
     pub(super) fn keep(&mut self, what: Deferred) {
         let Some(wal) = &self.wal else { return };
         let (ticket, under_way) = (wal.ticket(), wal.under_way());
-        // Of several appends accepted within one sync, the last says it all.
+        // Of several append acknowledgements waiting for the same sync, only the last is needed.
         if let Deferred::Accept { to, term, .. } = &what {
             self.deferred.drop_last_if(|earlier, last| {
                 matches!(last, Deferred::Accept { to: other, term: before, .. } if (other, before) == (to, term))
@@ -172,7 +172,7 @@ impl Storage {
         self.deferred.push(ticket, what);
     }
 
-    /// A sync ended. Answers whether the disk could do it.
+    /// Handles a completed sync. Returns false if the disk failed.
     #[inline(always)]
     pub(super) fn synced(&mut self, sync: SyncId, result: SyncResult, ctx: &mut Ctx<'_>) -> bool {
         let Some(wal) = &mut self.wal else { return true };
@@ -185,21 +185,21 @@ impl Storage {
         true
     }
 
-    /// Something that waited and need not wait any more.
+    /// Pops the next deferred action whose writes are durable.
     #[inline]
     pub(super) fn released(&mut self) -> Option<Deferred> {
         let durable = self.wal.as_ref().map_or(Ticket::MAX, Wal::durable);
         self.deferred.pop_durable(durable)
     }
 
-    /// Writes down how much is durable, so that damage to it will be known for damage.
+    /// Records the durable length in the log, so that recovery can tell corruption from a torn write.
     pub(super) fn mark(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(wal) = &mut self.wal {
             wal.mark(ctx);
         }
     }
 
-    /// Starts the disk's log anew behind a snapshot.
+    /// Rewrites the on-disk log as a snapshot followed by the term, the vote and the remaining entries.
     pub(super) fn checkpoint(
         &mut self,
         snapshot: &Snapshot,
@@ -220,7 +220,7 @@ impl Storage {
         wal.sync(ctx);
     }
 
-    /// How many bytes the disk's log has.
+    /// Returns the size of the on-disk log in bytes.
     pub(super) fn bytes(&self) -> u64 {
         self.wal.as_ref().map_or(0, Wal::len)
     }
@@ -241,7 +241,7 @@ impl Restored {
                 self.log = Log::behind(snapshot.position);
                 self.snapshot = Some(Arc::new(snapshot));
             }
-            // A log without checksums holds anything after damage.
+            // Skip an unreadable record; a damaged log without checksums can contain anything.
             None => {}
         }
     }

@@ -1,4 +1,4 @@
-//! What a server's disk holds, in Raft's own terms: what a server that is down would come back with.
+//! Describes a Raft server's disk: the state that a crashed server would recover.
 
 use std::fmt::Write as _;
 
@@ -11,13 +11,13 @@ use super::storage::{Restored, Storage};
 use crate::model::Stored;
 use crate::wal::Recovery;
 
-/// The disk for people and for programs; `None` where servers write nothing.
+/// Describes the disk as text and JSON. Returns `None` under `Persistence::Memory`.
 pub(super) fn stored(raft: &Raft, disk: &Disk) -> Option<Stored> {
     let restored = Storage::peek(raft, disk)?;
     let (state, reads) = match restored.recovery {
         Some(Recovery::Clean) => ("sound".to_string(), true),
-        Some(Recovery::Repaired(bytes)) => (format!("{bytes} torn bytes behind what is sound"), true),
-        Some(Recovery::Refused) => ("refused: what had been promised is damaged".to_string(), false),
+        Some(Recovery::Repaired(bytes)) => (format!("{bytes} torn bytes after the last valid record"), true),
+        Some(Recovery::Refused) => ("refused: synced data is corrupt".to_string(), false),
         Some(Recovery::Fresh) | None => ("empty".to_string(), false),
     };
     let mut text = format!("  on its disk: {state}");
@@ -38,11 +38,11 @@ fn describe(restored: &Restored, out: &mut String) -> std::fmt::Result {
     }
     match configuration(restored) {
         Some((since, membership)) => write!(out, "\n  configuration {membership} since {since}"),
-        None => write!(out, "\n  configuration: the first"),
+        None => write!(out, "\n  configuration: initial"),
     }
 }
 
-/// The latest membership on the disk, and the place that says so; `None` where it is that of the settings.
+/// Returns the index and text of the latest membership on disk, or `None` if the initial membership still applies.
 fn configuration(restored: &Restored) -> Option<(u64, String)> {
     let in_log = restored.log.entries().filter_map(|entry| match &entry.payload {
         Payload::Membership(membership) => Some((entry.index, membership.to_string())),

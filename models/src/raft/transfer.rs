@@ -1,6 +1,8 @@
-//! Leadership transfer (D 3.10): the leader takes no more requests, brings the target up to date, and tells it to
-//! stand for election at once. If that does not succeed within an election time-out, the leader goes on; after it has told
-//! the target it reads under no lease in its term any more.
+//! Leadership transfer (dissertation §3.10). The leader stops accepting writes, brings the target up to date, and sends
+//! it `TimeoutNow` to start an election.
+//!
+//! If the transfer does not succeed within an election timeout, the leader resumes. After sending `TimeoutNow`, it
+//! serves no more lease reads in its term.
 
 use sim_core::node::Context;
 use sim_core::peer::Peer;
@@ -13,7 +15,7 @@ use super::node::{RaftNode, Role};
 
 type Ctx<'a> = Context<'a, Message, Timer>;
 
-/// A transfer under way.
+/// A leadership transfer in progress.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Transfer {
     target: Peer,
@@ -22,13 +24,13 @@ pub(super) struct Transfer {
 }
 
 impl RaftNode {
-    /// Whether it is handing its leadership over.
+    /// Returns whether a leadership transfer is in progress.
     #[inline]
     pub(super) fn is_transferring(&self) -> bool {
         self.leading.as_ref().is_some_and(|leading| leading.transfer.is_some())
     }
 
-    /// Begins to hand over: to this voter, or to the one whose log is longest.
+    /// Starts a leadership transfer to `target` or, if `None`, to the most up-to-date eligible voter.
     pub(super) fn transfer(&mut self, target: Option<Peer>, ctx: &mut Ctx<'_>) {
         assert_eq!(self.role, Role::Leader);
         let until = ctx.now() + self.usual_timeout();
@@ -58,8 +60,8 @@ impl RaftNode {
         place.and_then(|place| self.shared.raft.priority.get(place)).copied().unwrap_or(0)
     }
 
-    /// A voter of higher priority that has caught up and is heard from takes over. A try that fails is repeated only
-    /// after some election time-outs, for each costs the clients a pause.
+    /// Transfers leadership to a responsive, up-to-date voter of higher priority, if there is one. Attempts are ten
+    /// election timeouts apart, because each one pauses clients.
     pub(super) fn yield_to_priority(&mut self, ctx: &mut Ctx<'_>) {
         let (now, fresh) = (ctx.now(), self.shared.raft.heartbeat.times(3.0));
         let own = self.priority_of(self.me);
@@ -85,12 +87,12 @@ impl RaftNode {
         self.transfer(Some(best), ctx);
     }
 
-    /// Whom it is handing over to.
+    /// Returns the target of the leadership transfer in progress.
     pub(super) fn successor(&self) -> Option<Peer> {
         Some(self.leading.as_ref()?.transfer?.target)
     }
 
-    /// The target may have caught up, or the time be over.
+    /// Sends `TimeoutNow` once the transfer's target has caught up, or aborts the transfer at its deadline.
     #[inline(always)]
     pub(super) fn check_transfer(&mut self, ctx: &mut Ctx<'_>) {
         if self.is_transferring() {
@@ -112,7 +114,8 @@ impl RaftNode {
         let ready = leading.progress.iter().any(|p| p.peer == target && p.matched == last);
         if ready && !transfer.told {
             transfer.told = true;
-            // However late the word arrives, the target is voted for against all loyalty (D 6.4.1).
+            // `TimeoutNow` may arrive arbitrarily late and overrides leader stickiness, so leases are unsafe for the
+            // rest of the term (dissertation §6.4.1).
             if self.shared.raft.bug != Some(Bug::KeepsLease) {
                 leading.rounds.end_leases();
             }
@@ -120,7 +123,7 @@ impl RaftNode {
         }
     }
 
-    /// The leader asks this server to take over.
+    /// Handles `TimeoutNow` from the leader by starting an election immediately.
     pub(super) fn on_timeout_now(&mut self, from: Peer, term: Term, ctx: &mut Ctx<'_>) {
         let from_leader = term == self.term && self.leader == Some(from);
         let may_lead = self.membership().is_voter(self.me) && self.is_eligible(self.me);

@@ -1,5 +1,4 @@
-//! A server as its protocol sees it, for people: role, term, log and configuration in a few lines, and what tests and
-//! invariants may look at.
+//! Text and JSON views of a Raft server's state, and accessors for tests and invariants.
 
 use std::fmt::Write as _;
 
@@ -16,13 +15,13 @@ use sim_core::recording::{Glance, LogEntry};
 
 use super::progress::{Progress, Replication};
 
-/// How many of the last entries a view shows.
+/// Number of trailing log entries shown in the text view.
 const ENTRIES_SHOWN: u64 = 8;
-/// The same for a glance.
+/// Number of trailing log entries shown in a state snapshot.
 const ENTRIES_GLANCED: u64 = 6;
 
 impl Role {
-    /// The role's name.
+    /// Returns the role's name as used in views and traces.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -35,48 +34,48 @@ impl Role {
 }
 
 impl RaftNode {
-    /// What it is.
+    /// Returns the server's current role.
     #[must_use]
     pub fn role(&self) -> Role {
         self.role
     }
-    /// Its term.
+    /// Returns the server's current term.
     #[must_use]
     pub fn term(&self) -> Term {
         self.term
     }
-    /// For whom it voted in its term.
+    /// Returns the candidate that this server voted for in the current term.
     #[must_use]
     pub fn vote(&self) -> Option<Peer> {
         self.vote
     }
-    /// Its log.
+    /// Returns the server's in-memory log.
     #[must_use]
     pub fn log(&self) -> &Log {
         &self.log
     }
-    /// How far it knows the log to be committed.
+    /// Returns the server's commit index.
     #[must_use]
     pub fn committed(&self) -> Index {
         self.commit
     }
-    /// How far it has applied the log.
+    /// Returns the index of the last applied entry.
     #[must_use]
     pub fn applied(&self) -> Index {
         self.applied
     }
-    /// The latest membership in its log.
+    /// Returns the latest membership in the server's log.
     #[must_use]
     pub fn configuration(&self) -> &Membership {
         self.membership()
     }
-    /// How many writes were asked for again and not applied again.
+    /// Returns the number of duplicate writes that the state machine skipped.
     #[must_use]
     pub fn repeated_writes(&self) -> u64 {
         self.machine().repeated()
     }
 
-    /// The server in Raft's own terms: state, log, configuration, and as a leader its followers.
+    /// Describes the server's role, log and membership as text. For a leader, also lists follower progress.
     #[must_use]
     pub fn view(&self, moment: &Moment) -> String {
         let mut out = String::new();
@@ -104,7 +103,7 @@ impl RaftNode {
         }
         let since = self.memberships.last().map_or(0, |(index, _)| *index);
         let state = if since <= self.commit { "committed" } else { "not committed" };
-        // A snapshot says which membership holds at its end, not since when.
+        // A snapshot records its membership, but not the index at which that membership began.
         let or_before = if since > 0 && since == base.index { " or before" } else { "" };
         writeln!(out, "  configuration {} since {since}{or_before} ({state})", self.membership())?;
         if let Some((position, bytes)) = self.arriving() {
@@ -125,7 +124,7 @@ impl RaftNode {
         }
     }
 
-    /// What changes from step to step: the vote, the end of the log, and the values of the objects of interest.
+    /// Fills in the per-step state snapshot: role, term, vote, log tail, membership and the tracked objects.
     pub fn glance(&self, glance: &mut Glance) {
         let name = |peer: Option<Peer>| peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string());
         glance.put("role", self.role.name());
@@ -150,7 +149,7 @@ impl RaftNode {
         }
     }
 
-    /// The same as an object, with every entry that the log holds.
+    /// Describes the server as JSON, including every entry in its log.
     #[must_use]
     pub fn view_json(&self, moment: &Moment) -> Value {
         let name = |peer: Option<Peer>| peer.map(|peer| peer.to_string());
@@ -201,7 +200,7 @@ impl RaftNode {
     }
 }
 
-/// What a leader is doing with a follower.
+/// Describes a follower's replication state.
 fn mode(progress: &Progress) -> String {
     match &progress.state {
         Replication::Snapshot(sending) => {

@@ -4,22 +4,22 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 
-/// A database with one primary, which writes, and replicas, which copy its log. The primary holds a lock under a lease, as
-/// under Patroni; when the lease ends, a replica takes over. The last node of the cluster is the lock service, and all
-/// others are databases.
+/// A primary-replica database: the primary accepts writes, and replicas copy its log. As with Patroni, the primary
+/// holds a leased lock, and a replica takes over when the lease expires. The last node of the cluster is the lock
+/// service; all others are databases.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Replication {
     /// Replicas that must confirm a write before the client gets its reply. Default: `Asynchronous`.
     pub commit: Commit,
-    /// State of a write at a replica when the replica confirms it. Default: `Stored`.
+    /// Stage that a write must reach at a replica before the replica confirms it. Default: `Stored`.
     #[serde(alias = "ack_at")]
     #[describe(prefer_alias)]
     pub confirm: Confirm,
     /// Databases that answer reads. Default: `Primary`.
     pub reads: Reads,
-    /// Time that a replica takes to replay a write, one after another. A replica that replays more slowly than the primary
-    /// writes falls behind further and further. Default: 0.
+    /// Time that a replica takes to replay each write, serially. If replay is slower than the primary's write rate,
+    /// replication lag keeps growing. Default: 0.
     #[serde(alias = "replay_time")]
     #[describe(prefer_alias)]
     pub replay: Span,
@@ -27,23 +27,23 @@ pub struct Replication {
     pub ttl: Span,
     /// Interval at which the primary refreshes its lease, as Patroni's `loop_wait`. Default: 10 s.
     pub loop_wait: Span,
-    /// Time without an answer of the lock service after which a primary steps down, as Patroni's `retry_timeout`. A
-    /// candidate waits a fifth of it for the positions of the other databases. Default: 10 s.
+    /// Time without a reply from the lock service after which a primary steps down, as Patroni's `retry_timeout`. A
+    /// failover candidate waits a fifth of this for the other databases' log positions. Default: 10 s.
     pub retry_timeout: Span,
-    /// Number of sentinels, which replace the lock service: once a majority of them has not heard from the primary for `ttl`, they
-    /// appoint the replica that is furthest, as Redis Sentinel does. Requires `fencing: None` or `Replicas`. Default: 0, the lock
-    /// service.
+    /// Number of sentinels, which replace the lock service as in Redis Sentinel. When a majority has not heard from the
+    /// primary for `ttl`, they promote the most up-to-date replica. Requires `fencing: None` or `Replicas`. Default: 0,
+    /// the lock service.
     #[describe(size)]
     pub sentinels: u32,
-    /// What keeps a primary from serving clients after the end of its lease. Default: `Watchdog`.
+    /// Mechanism that stops a primary from serving clients after its lease expires. Default: `Watchdog`.
     pub fencing: Fencing,
-    /// End of the lease that a primary with a watchdog does not use, as Patroni's `safety_margin`. Default: 5 s.
+    /// Time before lease expiry at which the watchdog stops the primary, as Patroni's `safety_margin`. Default: 5 s.
     pub safety_margin: Span,
-    /// Number of writes that a new primary may lack, compared with the position that the old one reported with its last
-    /// refresh. Patroni's option of this name counts bytes. Default: 10,000.
+    /// Maximum number of writes that a new primary may be missing, relative to the position in the old primary's last
+    /// lease refresh. Patroni's option of this name counts bytes. Default: 10,000.
     pub maximum_lag_on_failover: u64,
-    /// Planned switchover: time on the primary's clock at which it takes no more requests, waits until a replica has its
-    /// whole log, and gives the lock back. Default: never.
+    /// Time of a planned switchover, on the primary's clock. The primary stops accepting requests, waits until a
+    /// replica has its whole log, and releases the lock. Default: never.
     pub switchover: Option<Span>,
 }
 
@@ -51,23 +51,23 @@ pub struct Replication {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Commit {
-    /// None. A failover loses the writes that no replica has yet.
+    /// No replicas. A failover loses the writes that no replica has yet.
     #[default]
     Asynchronous,
-    /// Any `replicas` of them, as in MySQL's semi-synchronous replication. When they do not confirm in time, the primary
-    /// goes on asynchronously until they have caught up.
+    /// Any `replicas` replicas, as in MySQL's semi-synchronous replication. After a timeout, the primary continues
+    /// asynchronously until they have caught up.
     SemiSynchronous {
         /// Number of replicas that must confirm. Default: 1.
         #[serde(default = "one")]
         replicas: u32,
-        /// Time after which the primary no longer waits. Default: 10 s.
+        /// Time after which the primary stops waiting and falls back to asynchronous replication. Default: 10 s.
         #[serde(default = "ten_seconds")]
         timeout: Span,
-        /// Moment at which other clients see the write. Default: `AfterSync`.
+        /// Point at which the write becomes visible to other clients. Default: `AfterSync`.
         #[serde(default)]
         wait_point: WaitPoint,
     },
-    /// Any `replicas` of them, however long it takes, as with PostgreSQL's `synchronous_standby_names = 'ANY n (*)'`.
+    /// Any `replicas` replicas, with no timeout, as with PostgreSQL's `synchronous_standby_names = 'ANY n (*)'`.
     Synchronous {
         /// Number of replicas that must confirm. Default: 1.
         #[serde(default = "one")]
@@ -75,23 +75,23 @@ pub enum Commit {
     },
 }
 
-/// Moment at which other clients see a write that waits for replicas, by the names of MySQL's
+/// Point at which a semi-synchronous write becomes visible to other clients, as MySQL's
 /// `rpl_semi_sync_source_wait_point`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum WaitPoint {
-    /// Once replicas have confirmed it.
+    /// Once replicas have confirmed the write.
     #[default]
     AfterSync,
-    /// Once the primary has it on disk. A failover can then lose a write that other clients have read.
+    /// Once the write is on the primary's disk. A failover can then lose a write that other clients have read.
     AfterCommit,
 }
 
-/// State of a write at a replica when the replica confirms it, as PostgreSQL's `synchronous_commit`.
+/// Stage that a write must reach at a replica before the replica confirms it, as PostgreSQL's `synchronous_commit`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Confirm {
-    /// In memory (`remote_write`). A power failure can lose it.
+    /// In memory (`remote_write`). A power failure can lose the write.
     Received,
     /// On disk (`on`).
     #[default]
@@ -100,40 +100,41 @@ pub enum Confirm {
     Applied,
 }
 
-/// Databases that answer reads. Writes always go to the primary. A replica shows a write as soon as it has replayed it, which
-/// may be before the client of the write gets its reply.
+/// Databases that serve reads. Writes always go to the primary. A write is visible at a replica once replayed, which
+/// may be before its client gets a reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
     /// The primary alone; replicas redirect clients to it.
     #[default]
     Primary,
-    /// Any database, from what it has replayed.
+    /// Any database, from the writes that it has replayed so far.
     Any,
-    /// Any database, once it has replayed everything that the client's session wrote and read under the key. Clients bring
-    /// the position in the log with each request, as with MySQL's `WAIT_FOR_EXECUTED_GTID_SET`.
+    /// Any database, once it has replayed everything that the client's session wrote and read under the key. Clients
+    /// send their log position with each request, as with MySQL's `WAIT_FOR_EXECUTED_GTID_SET`.
     ByPosition,
 }
 
-/// What keeps a primary from serving clients after the end of its lease.
+/// Mechanism that stops a primary from serving clients after its lease expires.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Fencing {
-    /// A watchdog, which stops the primary `safety_margin` before the end of its lease, whatever the primary does.
+    /// A watchdog stops the primary `safety_margin` before its lease expires, even if the primary is unresponsive.
     #[default]
     Watchdog,
-    /// The primary's own control loop, after `retry_timeout`. A primary that was suspended serves clients until its loop runs.
+    /// The primary's control loop steps down after `retry_timeout`. After a pause, the primary serves clients until the
+    /// loop next runs.
     Loop,
-    /// Nothing: a primary serves clients until it hears of its successor.
+    /// No fencing: a primary serves clients until it learns of a new primary.
     None,
-    /// A primary under sentinels takes no write unless so many replicas have answered lately, as with Redis's
-    /// `min-replicas-to-write` and `min-replicas-max-lag`. What it acknowledged before can still be lost.
+    /// With sentinels, the primary rejects writes unless enough replicas have responded recently, as with Redis's
+    /// `min-replicas-to-write` and `min-replicas-max-lag`. Writes acknowledged earlier can still be lost.
     Replicas {
-        /// Number of replicas. Default: 1.
+        /// Minimum number of responsive replicas. Default: 1.
         #[serde(default = "one", alias = "min")]
         #[describe(prefer_alias)]
         least: u32,
-        /// Time since their latest answer, 2 s at least. Default: 10 s.
+        /// Maximum time since a replica's last reply; at least 2 s. Default: 10 s.
         #[serde(default = "ten_seconds", alias = "max_lag")]
         #[describe(prefer_alias)]
         lag: Span,
@@ -149,7 +150,6 @@ fn ten_seconds() -> Span {
 }
 
 impl Default for Replication {
-    /// The defaults that the fields document.
     fn default() -> Replication {
         Replication {
             commit: Commit::Asynchronous,
@@ -169,7 +169,7 @@ impl Default for Replication {
 }
 
 impl Commit {
-    /// Number of replicas that must confirm a write.
+    /// Returns the number of replicas that must confirm a write.
     #[must_use]
     pub fn replicas(self) -> u32 {
         match self {
@@ -178,8 +178,8 @@ impl Commit {
         }
     }
 
-    /// Number of databases that a candidate must know the positions of, itself included. With so many, one of them has
-    /// every write that replicas confirmed.
+    /// Returns how many databases' log positions a candidate needs, including its own. Any group of that size includes
+    /// a database with every confirmed write.
     #[must_use]
     pub fn electors(self, databases: u32) -> u32 {
         match self.replicas() {
@@ -189,7 +189,7 @@ impl Commit {
     }
 }
 
-/// Minimum of the lengths, which bounds the number of messages.
+/// Lower bound on `loop_wait` and `retry_timeout`. It limits the message rate.
 const SHORTEST: Span = Span::ms(10);
 
 impl Replication {
@@ -221,23 +221,23 @@ impl Replication {
         }
         match self.fencing {
             Fencing::Watchdog | Fencing::Loop if self.sentinels > 0 => {
-                let why = "None or Replicas() with sentinels, under which a primary has no lease";
+                let why = "with sentinels the primary has no lease; use None or Replicas()";
                 return fail("fencing", why.into());
             }
             Fencing::Replicas { .. } if self.sentinels == 0 => {
-                return fail("fencing", "Replicas only with sentinels; a lease has Watchdog and Loop".into());
+                return fail("fencing", "Replicas requires sentinels; with the lock service use Watchdog or Loop".into());
             }
             Fencing::Replicas { least, .. } if !(1..=replicas).contains(&least) => {
                 return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {least}"));
             }
-            // Replicas answer every second.
+            // Replicas reply once per second.
             Fencing::Replicas { lag, .. } if lag < Span::secs(2) => {
                 return fail("fencing", format!("max_lag: 2s at least, found {lag}"));
             }
             _ => {}
         }
         if self.sentinels > 0 && self.switchover.is_some() {
-            return fail("switchover", "with a lock service only; leave it out with sentinels".into());
+            return fail("switchover", "requires the lock service; remove it or set sentinels to 0".into());
         }
         let wanted = self.commit.replicas();
         if self.commit != Commit::Asynchronous && !(1..=replicas).contains(&wanted) {
@@ -266,7 +266,7 @@ impl Replication {
         }
         if self.safety_margin + self.loop_wait >= self.ttl {
             let why = format!(
-                "less than ttl - loop_wait, or the lease ends before its refresh, found {}",
+                "must be less than ttl - loop_wait, or the lease expires before it is refreshed, found {}",
                 self.safety_margin
             );
             return fail("safety_margin", why);

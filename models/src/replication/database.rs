@@ -1,6 +1,6 @@
-//! A database: its state, and which part of the protocol handles what.
+//! The database node: its state, and the dispatch of messages and timers.
 //!
-//! The parts are methods in files of their own: `primary`, `replica`, `failover`.
+//! The handlers are in `primary`, `replica` and `failover`.
 
 use std::sync::Arc;
 
@@ -22,43 +22,43 @@ use crate::kit::{Command, KvStore};
 use crate::lease::{self, Claim, News, Terms};
 use crate::wal::Journal;
 
-/// What every database is booted with.
+/// Configuration shared by all databases of the cluster.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
+    /// Replication settings from the scenario.
     pub settings: Replication,
     /// Number of databases, which are the first nodes of the cluster. The lock service follows them.
     pub databases: u32,
 }
 
-/// A database.
+/// A database node, acting as either the primary or a replica.
 #[derive(Debug)]
 pub struct Database {
     pub(super) shared: Arc<Shared>,
     pub(super) me: Peer,
     pub(super) claim: Claim,
-    /// Its disk. Ends of the log wait for their entries to be durable.
+    /// On-disk log. Each queued value is a log length, released once that many entries are durable.
     pub(super) journal: Journal<u64>,
     pub(super) log: Log,
     /// Number of entries on disk.
     pub(super) durable: u64,
     pub(super) machine: KvStore,
-    /// Number of entries that reads see.
+    /// Number of entries applied, and so visible to reads.
     pub(super) applied: u64,
-    /// The latest epoch that it knows, and the primary of it.
+    /// Latest epoch known to this database.
     pub(super) epoch: u64,
     pub(super) primary: Option<Peer>,
-    /// As a replica: number of entries that it certainly shares with the primary.
+    /// Replica only: number of entries known to match the primary's log.
     pub(super) matched: Option<u64>,
-    /// Entries that overtook others on their way, by the index before them.
+    /// Entries that arrived out of order, keyed by the index that precedes them.
     pub(super) early: SortedMap<u64, Vec<Arc<Entry>>>,
-    /// Number of entries that it has confirmed to the primary.
+    /// Number of entries confirmed to the primary.
     pub(super) confirmed: u64,
     pub(super) is_replaying: bool,
-    /// Reads that wait for a position.
+    /// Reads waiting for a log position to be applied.
     pub(super) readers: Vec<(Position, RequestId, Operation)>,
     pub(super) race: Option<Race>,
-    /// Latest epoch in which it handed over as the primary.
+    /// Latest epoch in which this database gave up the primary role in a switchover.
     pub(super) handed_over: Option<u64>,
     pub(super) leading: Option<Leading>,
 }
@@ -123,7 +123,7 @@ impl Node for Database {
                 self.on_missing(from, &history, ctx);
             }
             Message::Confirm { .. } | Message::Missing { .. } => {}
-            // A primary that has restarted waits for another vote.
+            // A restarted primary does not answer polls, so that the sentinels hold a new election.
             Message::Poll { .. } if self.is_suspended() => {}
             Message::Vote { .. } | Message::Voted { .. } => {}
             Message::Poll { token } => ctx.send(from, Message::Polled { token, last: self.log.last() }),
@@ -155,7 +155,7 @@ impl Node for Database {
             return ctx.reply(id, Reply::Redirect(primary));
         }
         if self.leading.as_ref().is_some_and(|leading| !leading.is_open()) {
-            // Another primary's writes may be missing here until replicas have confirmed this one.
+            // The primary is switching over, or is new and may lack earlier writes until replicas confirm its epoch.
             return ctx.reply(id, Reply::Redirect(None));
         }
         if reads {
@@ -206,26 +206,26 @@ impl Node for Database {
 }
 
 impl Database {
-    /// End of its lease, on its own clock, while it is the primary.
+    /// Returns the lease expiry on the local clock, if this database is the primary.
     #[must_use]
     pub fn leads_until(&self) -> Option<Time> {
         self.leading.as_ref().and(self.claim.until())
     }
 
-    /// All other databases.
+    /// Returns the other databases.
     pub(super) fn others(&self) -> impl Iterator<Item = Peer> + use<> {
         let me = self.me;
         (0..self.shared.databases).map(Peer::node).filter(move |peer| *peer != me)
     }
 
-    /// Writes an entry at the end of the log, and to disk.
+    /// Appends an entry to the log and writes it to disk.
     pub(super) fn append(&mut self, entry: Arc<Entry>, ctx: &mut Ctx<'_>) {
         let index = self.log.end() + 1;
         self.journal.append(ctx, |out| entry.write(index, out));
         self.log.push(entry);
     }
 
-    /// Applies the log up to an index, as a replica or at boot.
+    /// Applies the log up to index `to`. Used by replicas and at boot.
     pub(super) fn apply(&mut self, to: u64) {
         assert!(to <= self.log.end());
         while self.applied < to {
@@ -235,12 +235,12 @@ impl Database {
         }
     }
 
-    /// Answers reads whose position has been applied.
+    /// Replies to the waiting reads whose log position has been applied.
     pub(super) fn answer_readers(&mut self, ctx: &mut Ctx<'_>) {
         let applied = self.log.position(self.applied).unwrap_or_default();
         let machine = &self.machine;
         let by_position = self.shared.settings.reads == Reads::ByPosition;
-        // The log of a replica may end with writes that the primary lacks, until the primary's own entries replace them.
+        // A replica's log may end with writes that the primary lacks, until it has an entry of the current epoch.
         let is_replica = self.matched.is_some() && self.log.last().epoch == self.epoch;
         let is_sure = is_replica || self.leading.is_some();
         self.readers.retain(|(seen, id, operation)| {
@@ -252,7 +252,7 @@ impl Database {
         });
     }
 
-    /// A watchdog stops a primary whose lease is about to end, before it does anything else.
+    /// Emulates the watchdog: demotes a primary whose lease is about to expire, before it handles any event.
     fn check_lease(&mut self, ctx: &mut Ctx<'_>) {
         let is_fenced = self.shared.settings.fencing == Fencing::Watchdog;
         if is_fenced && self.leading.is_some() && !self.claim.is_held(ctx.now()) {
@@ -262,7 +262,7 @@ impl Database {
     }
 }
 
-/// A reply, with the position that the session brings back if replicas wait for it.
+/// Builds a reply. With `by_position`, attaches the log position as the client's session token.
 pub(super) fn told(by_position: bool, answer: Answer, at: Position) -> Reply {
     if !by_position {
         return Reply::Done(answer);
@@ -270,7 +270,7 @@ pub(super) fn told(by_position: bool, answer: Answer, at: Position) -> Reply {
     Reply::Told(answer, at.token())
 }
 
-/// A timeout's worth of the settings' `retry_timeout` for the positions of other databases.
+/// Returns how long a candidate waits for the other databases' positions: a fifth of `retry_timeout`.
 pub(super) fn patience(settings: &Replication) -> Span {
     Span(settings.retry_timeout.0 / 5)
 }

@@ -1,8 +1,8 @@
-//! Failover: when the lock is free, each database asks the others for their positions, and the one that is furthest asks for
-//! the lock.
+//! Failover: when the lock is free, each database polls the others for their log positions, and the most up-to-date
+//! database requests the lock.
 //!
-//! The old primary answers no client after the end of its lease, if it is fenced. So a position that is asked for after
-//! that covers every write that clients were told of.
+//! A fenced primary serves no client after its lease expires. So positions polled after the expiry cover every
+//! acknowledged write that was replicated.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -13,15 +13,16 @@ use super::message::{Message, Timer};
 use crate::kit::replicated_log::Position;
 use crate::lease::{Lock, Token};
 
-/// What a candidate knows.
+/// A candidate's state during a failover: the log positions reported so far.
 #[derive(Debug)]
 pub(super) struct Race {
-    /// Token of the lease that has ended.
+    /// Token of the expired lease.
     token: Token,
     positions: SortedMap<Peer, Position>,
 }
 
-/// Whether a database may ask for the lock, given its own position, those of others, and the old primary's last report.
+/// Returns whether a database may request the lock. It must have enough positions, be the most up to date, and lag the
+/// old primary's `report` by at most `maximum_lag_on_failover`.
 fn may_lead(
     settings: &Replication,
     databases: u32,
@@ -35,7 +36,7 @@ fn may_lead(
 }
 
 impl Database {
-    /// Sentinels say who leads.
+    /// Handles the sentinels' announcement of the primary: promotes, demotes or reconnects this database.
     pub(super) fn on_appointment(&mut self, lock: Lock, ctx: &mut Ctx<'_>) {
         if lock.token < self.claim.token() {
             return;
@@ -48,16 +49,16 @@ impl Database {
         }
     }
 
-    /// Whether sentinels take it for the primary, and it does not lead.
+    /// Returns whether the sentinels consider this database the primary although it is not acting as primary.
     pub(super) fn is_suspended(&self) -> bool {
         let is_appointed = self.claim.lock().holder == Some(self.me);
         self.shared.settings.sentinels > 0 && is_appointed && self.leading.is_none()
     }
 
-    /// The primary refreshes its lease; all others look whether there is one.
+    /// Runs the control loop: the primary refreshes its lease, and replicas poll the lock.
     pub(super) fn tick(&mut self, ctx: &mut Ctx<'_>) {
         if self.shared.settings.sentinels > 0 {
-            // They come by themselves.
+            // Sentinels push their announcements, so there is nothing to poll.
             return;
         }
         if self.leading.is_none() {
@@ -70,7 +71,7 @@ impl Database {
         self.claim.refresh(self.log.end(), ctx);
     }
 
-    /// The lock is free: asks all others for their positions.
+    /// Starts a failover election by polling the other databases for their log positions.
     pub(super) fn run(&mut self, ctx: &mut Ctx<'_>) {
         if self.race.is_some() || self.leading.is_some() {
             return;
@@ -84,7 +85,7 @@ impl Database {
         }
     }
 
-    /// Another database says how far it is.
+    /// Records another database's log position, and decides the election once all have replied.
     pub(super) fn on_polled(&mut self, from: Peer, token: Token, last: Position, ctx: &mut Ctx<'_>) {
         let Some(race) = self.race.as_mut().filter(|race| race.token == token) else { return };
         race.positions.insert(from, last);
@@ -93,7 +94,7 @@ impl Database {
         }
     }
 
-    /// All have answered, or had the time to.
+    /// Ends the poll, and requests the lock if this database qualifies as primary.
     pub(super) fn decide(&mut self, ctx: &mut Ctx<'_>) {
         let Some(race) = self.race.take() else { return };
         ctx.disarm(Timer::Polled);
@@ -103,14 +104,14 @@ impl Database {
         }
         let own = self.log.last();
         if self.handed_over == Some(lock.token) && race.positions.values().any(|other| *other == own) {
-            // Another one is to lead, and this one looks again later.
+            // After a switchover, leave the lock to an equally up-to-date replica and check again later.
             return;
         }
         let Shared { settings, databases } = &*self.shared;
         if may_lead(settings, *databases, own, &race.positions, lock.report) {
             self.claim.acquire(ctx);
         } else if lock.holder == Some(self.me) {
-            // It was the primary before it restarted, and lost something with its disk.
+            // This database was the primary, but lost writes in a restart.
             self.claim.release(ctx);
         }
     }
@@ -141,7 +142,7 @@ mod tests {
         check(Commit::Asynchronous, &[(1, 90)], 0, true);
         check(Commit::Asynchronous, &[(2, 51)], 0, false);
         check(Commit::Asynchronous, &[(3, 1)], 0, false);
-        // Of five databases, three have each write.
+        // Each write reaches three of the five databases.
         check(synchronous(2), &[(2, 50)], 50, false);
         check(synchronous(2), &[(2, 50), (2, 49)], 50, true);
         check(synchronous(4), &[], 50, true);

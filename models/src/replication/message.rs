@@ -1,4 +1,4 @@
-//! Messages between databases, and to and from the lock service; timers.
+//! Messages and timers of the databases, the lock service and the sentinels.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,72 +10,72 @@ use sim_core::words::in_words;
 use crate::kit::replicated_log::{Entry, Position};
 use crate::lease;
 
-/// Messages of a cluster with a primary.
+/// Messages of a primary-replica cluster.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// To and from the lock service.
+    /// A request to or reply from the lock service.
     Lock(lease::Message),
-    /// The primary sends entries that follow a position.
+    /// Log entries from the primary to a replica.
     Append {
         /// Epoch of the primary.
         epoch: u64,
         /// Position before the first entry.
         after: Position,
-        /// The entries.
+        /// Entries that follow `after`.
         entries: Vec<Arc<Entry>>,
     },
-    /// A replica has the primary's log up to here.
+    /// A replica's acknowledgement of the primary's log up to `index`.
     Confirm {
         /// Epoch of the primary.
         epoch: u64,
-        /// Number of entries.
+        /// Index of the last confirmed entry.
         index: u64,
     },
-    /// A replica asks for the log: it has just started, or lacks the position before the entries that it got.
+    /// A replica's request for the log, sent when it starts or when an append does not match its log.
     Missing {
         /// Epoch of the primary.
         epoch: u64,
-        /// Last position of each epoch in its log.
+        /// Last position of each epoch in the replica's log.
         history: Vec<Position>,
     },
-    /// A candidate asks for the position of a database.
+    /// Request for a database's last log position, from a candidate or a sentinel.
     Poll {
-        /// Token of the lease that has ended.
+        /// Token of the latest lease known to the sender.
         token: lease::Token,
     },
-    /// The position of a database.
+    /// Reply to `Poll`.
     Polled {
-        /// Token in the message that this one answers.
+        /// Token copied from the `Poll`.
         token: lease::Token,
-        /// Last position in its log.
+        /// Last position in the sender's log.
         last: Position,
     },
-    /// A sentinel asks for the votes of the others in an epoch.
+    /// A sentinel's request for the other sentinels' votes to lead a failover.
     Vote {
-        /// The epoch.
+        /// Epoch of the proposed failover.
         epoch: u64,
     },
-    /// A sentinel votes for the one that asked.
+    /// A sentinel's vote, in reply to `Vote`.
     Voted {
-        /// The epoch.
+        /// Epoch in which the vote is granted.
         epoch: u64,
     },
 }
 
-/// Timers of a cluster with a primary.
+/// Timers of a primary-replica cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Of the lock service, and of those who ask it.
+    /// A timer of the lock service or of one of its clients.
     Lock(lease::Timer),
-    /// A candidate waits no longer for positions.
+    /// A candidate's wait for log positions has timed out.
     Polled,
-    /// The primary repeats what replicas have not confirmed.
+    /// The primary resends entries that replicas have not confirmed.
     Resend,
-    /// The primary waits no longer for replicas.
+    /// The semi-synchronous timeout may have expired.
     Alone,
     /// A replica has replayed a write.
     Replay,
-    /// A planned switchover begins, or has taken too long.
+    /// A planned switchover begins or times out.
     Switchover,
 }
 
@@ -99,11 +99,11 @@ impl From<lease::Timer> for Timer {
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// Names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] =
         &[lease::Message::KIND, "append", "confirm", "missing", "poll", "polled", "vote", "voted"];
 
-    /// The name of its kind.
+    /// Returns the name of this message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -118,7 +118,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Calls `tell` with each client value in this message.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         if let Message::Append { entries, .. } = self {
             entries
@@ -128,7 +128,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         32 + match self {
@@ -140,7 +140,7 @@ impl Message {
 }
 
 impl fmt::Debug for Message {
-    /// One line: `append e2 after 2/7 [write x1 235]`.
+    /// Formats the message on one line, such as `append e2 after 2/7 [write x1 235]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Lock(message) => f.write_str(&in_words(message)),

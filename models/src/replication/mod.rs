@@ -1,21 +1,21 @@
-//! A primary with replicas, and failover by a lease: PostgreSQL under Patroni, with MySQL's semi-synchronous replication as
-//! an option.
+//! Primary-replica replication with lease-based failover, modelled on PostgreSQL with Patroni. MySQL's semi-synchronous
+//! replication is an option.
 //!
 //! | file | content |
 //! |---|---|
 //! | `config` | the settings |
-//! | `log` | the log, its epochs, and where two logs part |
-//! | `database` | the state of a database; requests |
-//! | `primary` | sending, confirmation, replies |
+//! | `log` | the log, its epochs, and the point where two logs diverge |
+//! | `database` | the state of a database; client requests |
+//! | `primary` | log streaming, confirmations, replies |
 //! | `replica` | copying, replay, rewinding |
-//! | `failover` | the race for the lock; [`crate::lease`] has the lock itself |
-//! | `sentinel` | failover by votes, as under Redis Sentinel |
-//! | `view` | what people and programs see of a node |
+//! | `failover` | electing a new primary; the lock itself is in [`crate::lease`] |
+//! | `sentinel` | failover by voting, as in Redis Sentinel |
+//! | `view` | node state as text and JSON |
 //!
 //! Sources: Patroni's documentation (dynamic configuration, replication modes, watchdog); PostgreSQL's on
 //! `synchronous_standby_names` and `synchronous_commit`; MySQL's on semi-synchronous replication and WL#6355.
 //!
-//! The log is never cut at its front, so a replica that lost its disk copies all of it.
+//! The log is never compacted, so a replica that lost its disk copies the whole log.
 
 pub mod config;
 mod database;
@@ -47,14 +47,14 @@ use crate::survivors::Survivors;
 sim_core::node_kinds! {
     /// A node of the cluster.
     pub enum Member {
-        /// A database.
+        /// The primary or a replica.
         Database(Database),
         /// The lock service.
         Locks(Service<Message, Timer>),
-        /// One of those who vote for a primary.
+        /// A sentinel, which monitors the databases and votes on failovers.
         Sentinel(Sentinel),
     }
-    /// Its configuration.
+    /// Boot configuration for each kind of `Member`.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }
@@ -105,7 +105,7 @@ impl Model for Replication {
         }
         let mut locks =
             cluster.group("locks", 1, MemberConfig::Locks(Grants { ttl: self.ttl, rule: Rule::Compare }));
-        // Zones are assigned in turn, and the lock service is the last node.
+        // Zones are assigned round-robin, and the lock service is the last node.
         let turn = databases as usize % locks.places.len().max(1);
         locks.places.rotate_left(turn);
         vec![cluster.group("n", databases, MemberConfig::Database(shared)), locks]
@@ -120,7 +120,7 @@ impl Model for Replication {
             Member::Database(database) => Some(&database.log),
             Member::Locks(_) | Member::Sentinel(_) => None,
         });
-        // The system goes on with the latest log.
+        // The cluster continues from the most up-to-date log.
         let latest = logs.max_by_key(|log| log.last())?;
         Some(Survivors { writes: latest.writes().collect(), acknowledged: None })
     }

@@ -1,7 +1,8 @@
-//! The primary: it writes entries to disk, sends them to replicas, and answers clients once enough replicas have confirmed.
+//! The primary role: writes entries to disk, streams them to replicas, and replies to clients once enough replicas have
+//! confirmed.
 //!
-//! A new primary opens its epoch with an entry of its own, and serves clients once that is confirmed like any write. Until
-//! then, a write that it took over may still be replaced by what another database has (compare Raft §5.4.2).
+//! A new primary starts its epoch with an empty entry and serves clients only after that entry is confirmed. Until
+//! then, an inherited write may still be overwritten by another database's log (compare Raft §5.4.2).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,40 +20,40 @@ use super::message::{Message, Timer};
 use crate::kit::Command;
 use crate::kit::replicated_log::{Entry, Position};
 
-/// Time after which the primary repeats what a replica has not confirmed.
+/// Interval at which the primary resends unconfirmed entries.
 const RESEND: Span = Span::secs(1);
 
-/// Most entries of a message.
+/// Maximum number of entries per message.
 const BATCH: usize = 256;
 
-/// What a database knows as the primary.
+/// State that a database has only while it is the primary.
 #[derive(Debug)]
 pub(super) struct Leading {
-    /// Index of the entry that opened its epoch.
+    /// Index of the first entry of this primary's epoch.
     opening: u64,
-    /// Number of entries that clients can rely on.
+    /// Commit index: entries up to here may be acknowledged to clients.
     pub(super) settled: u64,
     pub(super) followers: SortedMap<Peer, Follower>,
-    /// Entries that are not settled, in order.
+    /// Uncommitted entries, in log order.
     waiting: VecDeque<Waiting>,
-    /// It no longer waits for replicas, since they did not confirm in time.
+    /// Whether the primary has fallen back to asynchronous replication after the semi-synchronous timeout.
     pub(super) alone: bool,
-    /// It hands over, and takes no more requests.
+    /// Whether a switchover is in progress, during which the primary accepts no requests.
     is_closing: bool,
 }
 
-/// What the primary knows of a replica.
+/// The primary's view of one replica's progress.
 #[derive(Debug)]
 pub(super) struct Follower {
-    /// Number of entries that were sent to it.
+    /// Index of the last entry sent.
     sent: u64,
-    /// Number of entries that it has confirmed.
+    /// Index of the last entry confirmed.
     pub(super) confirmed: u64,
-    /// It has answered since the last time that the primary looked.
+    /// Whether the replica has replied since the last resend timer.
     answers: bool,
-    /// It does not answer, so only the next entries are sent to it, again and again.
+    /// Whether the replica is unresponsive. If so, streaming stops and only the next batch is resent periodically.
     is_silent: bool,
-    /// When it answered last.
+    /// Time of the replica's last confirmation.
     heard: Time,
 }
 
@@ -60,21 +61,21 @@ pub(super) struct Follower {
 struct Waiting {
     index: u64,
     since: Time,
-    /// The client's request; nothing for the entry that opens an epoch.
+    /// The client's request; `None` for the entry that starts an epoch.
     id: Option<RequestId>,
     /// The reply, once the write is applied.
     answer: Option<Answer>,
 }
 
 impl Leading {
-    /// Whether it serves clients.
+    /// Returns whether the primary accepts requests: its first entry is committed and no switchover is in progress.
     pub(super) fn is_open(&self) -> bool {
         self.settled >= self.opening && !self.is_closing
     }
 }
 
 impl Database {
-    /// The lease is this node's: it is the primary.
+    /// Becomes the primary after acquiring the lease.
     pub(super) fn promote(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.leading.is_none());
         self.epoch = self.claim.token();
@@ -102,13 +103,13 @@ impl Database {
         self.write(None, ctx);
     }
 
-    /// This node is the primary no more.
+    /// Steps down to replica and resets the requests that are still waiting.
     pub(super) fn demote(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.take() else { return };
         ctx.mark("demoted");
         ctx.status("replica", self.epoch);
         for id in leading.waiting.into_iter().filter_map(|waiting| waiting.id) {
-            // The write is in the log, and may yet reach the next primary.
+            // The outcome is unknown: the write is in the log and may still reach the next primary.
             ctx.reply(id, Reply::Reset);
         }
         self.primary = None;
@@ -116,8 +117,8 @@ impl Database {
         self.replay(ctx);
     }
 
-    /// A planned switchover begins: clients are sent away, and what they have asked for is finished. If no replica has the
-    /// whole log after `loop_wait`, the primary serves clients again.
+    /// Starts or cancels a planned switchover. The primary stops accepting requests and finishes the pending ones. If
+    /// no replica has the whole log after `loop_wait`, it resumes service.
     pub(super) fn switch(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = &mut self.leading else { return };
         leading.is_closing = !leading.is_closing;
@@ -127,7 +128,7 @@ impl Database {
         }
     }
 
-    /// Gives the lock back once a replica has the whole log.
+    /// Completes a switchover by releasing the lock, once no write is pending and a replica has the whole log.
     fn hand_over(&mut self, ctx: &mut Ctx<'_>) {
         let end = self.log.end();
         let is_ready = |leading: &Leading| {
@@ -142,7 +143,7 @@ impl Database {
         }
     }
 
-    /// Writes an entry: a client's write, or the opening of an epoch.
+    /// Appends a client's write or, if `write` is `None`, the entry that starts an epoch.
     pub(super) fn write(&mut self, write: Option<(RequestId, Command)>, ctx: &mut Ctx<'_>) {
         let (id, command) = write.unzip();
         self.append(Arc::new(Entry { epoch: self.epoch, command }), ctx);
@@ -157,7 +158,7 @@ impl Database {
         leading.waiting.push_back(Waiting { index, since: ctx.now(), id, answer: None });
     }
 
-    /// Sends replicas what is durable here and has not been sent to them.
+    /// Sends each responsive replica the durable entries that it has not yet been sent.
     pub(super) fn stream(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.durable <= self.log.end());
         let Some(leading) = &mut self.leading else { return };
@@ -172,7 +173,7 @@ impl Database {
         }
     }
 
-    /// Repeats the next entries for replicas that have not answered for a while.
+    /// Resends the next batch to lagging replicas that have not replied since the last resend timer.
     pub(super) fn resend(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = &mut self.leading else { return };
         ctx.arm(Timer::Resend, RESEND);
@@ -185,7 +186,7 @@ impl Database {
                 let entries = self.log.behind(from, BATCH.min((self.durable.saturating_sub(from)) as usize));
                 ctx.send(*peer, Message::Append { epoch: self.epoch, after, entries });
             } else if asks {
-                // It confirms again what it has.
+                // Send an empty append as a heartbeat, to get a fresh confirmation.
                 let (after, entries) =
                     (self.log.position(follower.confirmed).unwrap_or_default(), Vec::new());
                 ctx.send(*peer, Message::Append { epoch: self.epoch, after, entries });
@@ -194,7 +195,8 @@ impl Database {
         }
     }
 
-    /// Whether replicas are there as far as the settings ask for them before each write.
+    /// Returns whether enough replicas have replied recently to satisfy `Fencing::Replicas`. Always true under other
+    /// fencing modes.
     pub(super) fn has_replicas(&self, now: Time) -> bool {
         let (Fencing::Replicas { least, lag }, Some(leading)) = (self.shared.settings.fencing, &self.leading)
         else {
@@ -204,7 +206,7 @@ impl Database {
         there.count() as u32 >= least
     }
 
-    /// A replica has the log up to an index.
+    /// Handles a replica's confirmation of the log up to `index`.
     pub(super) fn on_confirm(&mut self, from: Peer, index: u64, ctx: &mut Ctx<'_>) {
         let Some(follower) = self.leading.as_mut().and_then(|leading| leading.followers.get_mut(&from))
         else {
@@ -219,7 +221,8 @@ impl Database {
         self.settle(ctx);
     }
 
-    /// A replica asks for the log: it gets everything behind what both have, or an empty message if that is all.
+    /// Handles a replica's request for the log by streaming from the last shared position. Sends an empty append if the
+    /// replica is up to date.
     pub(super) fn on_missing(&mut self, from: Peer, history: &[Position], ctx: &mut Ctx<'_>) {
         let after = self.log.fork(history);
         let Some(follower) = self.leading.as_mut().and_then(|leading| leading.followers.get_mut(&from))
@@ -234,7 +237,7 @@ impl Database {
         self.stream(ctx);
     }
 
-    /// The oldest write may have waited for replicas for too long.
+    /// Falls back to asynchronous replication if the oldest pending write has exceeded the semi-synchronous timeout.
     pub(super) fn on_patience(&mut self, ctx: &mut Ctx<'_>) {
         let Commit::SemiSynchronous { timeout, .. } = self.shared.settings.commit else { return };
         let Some(leading) = &mut self.leading else { return };
@@ -249,7 +252,7 @@ impl Database {
         self.settle(ctx);
     }
 
-    /// Applies and answers what enough replicas have confirmed.
+    /// Commits and applies the entries that enough replicas have confirmed, and replies to their clients.
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         let Some(leading) = &mut self.leading else { return };

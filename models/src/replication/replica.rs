@@ -1,4 +1,4 @@
-//! A replica: it copies the primary's log, confirms what it has, and replays it.
+//! The replica role: copies the primary's log, confirms the entries, and replays them.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::kit::KvStore;
 use crate::kit::replicated_log::{Entry, Position};
 
 impl Database {
-    /// Asks the holder of the lock for its log, unless that has begun to arrive.
+    /// Requests the log from the lock holder, unless replication has already started.
     pub(super) fn connect(&mut self, ctx: &mut Ctx<'_>) {
         let lock = self.claim.lock();
         if let Some(primary) = lock.holder.filter(|holder| *holder != self.me)
@@ -22,7 +22,7 @@ impl Database {
         }
     }
 
-    /// Entries of a primary arrive.
+    /// Handles log entries from a primary.
     pub(super) fn on_append(
         &mut self,
         from: Peer,
@@ -45,7 +45,7 @@ impl Database {
                 self.take(after, entries, ctx);
             }
             if self.log.end() == end || self.shared.settings.confirm == Confirm::Received {
-                // What is confirmed already is said again, in case that message was lost.
+                // Resend the confirmation, in case the previous one was lost.
                 self.confirmed = 0;
                 self.show(ctx);
             }
@@ -56,7 +56,7 @@ impl Database {
         }
     }
 
-    /// Another database is the primary.
+    /// Starts following a new primary, stepping down first if necessary.
     fn follow(&mut self, primary: Peer, epoch: u64, ctx: &mut Ctx<'_>) {
         assert!(epoch >= self.epoch);
         self.demote(ctx);
@@ -66,7 +66,7 @@ impl Database {
         ctx.status("replica", epoch);
     }
 
-    /// Adds entries that follow an index of the common log, and removes what differs from them.
+    /// Appends the entries that follow index `after`, rewinding any conflicting local entries.
     fn take(&mut self, after: u64, entries: Vec<Arc<Entry>>, ctx: &mut Ctx<'_>) {
         let end = after + entries.len() as u64;
         let mut is_new = false;
@@ -85,7 +85,8 @@ impl Database {
         self.matched = self.matched.max(Some(end));
     }
 
-    /// Removes everything behind an index, as `pg_rewind` does on a primary that returns. It takes no time here.
+    /// Removes all entries after index `to`, as `pg_rewind` does on a former primary. The model charges no time for
+    /// this.
     fn rewind(&mut self, to: u64, ctx: &mut Ctx<'_>) {
         assert!(to < self.log.end());
         let writes = self.log.truncate(to);
@@ -99,7 +100,7 @@ impl Database {
         }
     }
 
-    /// Tells the primary how much of its log is safe here, if that is news.
+    /// Sends the primary a confirmation if more entries have reached the stage that `confirm` requires.
     pub(super) fn confirm(&mut self, ctx: &mut Ctx<'_>) {
         let (Some(matched), Some(primary)) = (self.matched, self.primary) else { return };
         let index = match self.shared.settings.confirm {
@@ -113,7 +114,7 @@ impl Database {
         }
     }
 
-    /// Replays what is on disk, at once or one entry after another.
+    /// Replays durable entries: immediately if replay takes no time, otherwise one entry per timer.
     pub(super) fn replay(&mut self, ctx: &mut Ctx<'_>) {
         let cost = self.shared.settings.replay;
         if cost == Span::ZERO {
@@ -126,7 +127,7 @@ impl Database {
         }
     }
 
-    /// An entry has been replayed.
+    /// Applies the entry whose replay time has elapsed, and starts replaying the next.
     pub(super) fn on_replayed(&mut self, ctx: &mut Ctx<'_>) {
         self.is_replaying = false;
         if self.leading.is_none() && self.applied < self.durable {
@@ -136,7 +137,7 @@ impl Database {
         }
     }
 
-    /// Reads may see more than before.
+    /// Serves waiting reads and confirms progress to the primary.
     fn show(&mut self, ctx: &mut Ctx<'_>) {
         self.answer_readers(ctx);
         self.confirm(ctx);

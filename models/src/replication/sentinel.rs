@@ -1,8 +1,8 @@
-//! Failover by votes, as Redis Sentinel does it: sentinels watch the databases, and a majority that takes the primary to be
-//! down appoints the replica that is furthest. The old primary learns of it once it is reached again.
+//! Failover by voting, as in Redis Sentinel. Sentinels monitor the databases, and a majority that considers the primary
+//! down promotes the most up-to-date replica. The old primary finds out once it is reachable again.
 //!
-//! Source: Redis's documentation, "High availability with Redis Sentinel". Real sentinels keep their votes on disk; here, one
-//! that has restarted does not vote for a while.
+//! Source: Redis's documentation, "High availability with Redis Sentinel". Real sentinels persist their votes; here, a
+//! restarted sentinel abstains for one `ttl` instead.
 
 use std::sync::Arc;
 
@@ -17,19 +17,19 @@ use super::message::{Message, Timer};
 use crate::kit::replicated_log::Position;
 use crate::lease::{self, Lock};
 
-/// A sentinel.
+/// A node that monitors the databases and votes on failovers.
 #[derive(Debug)]
 pub struct Sentinel {
     shared: Arc<Shared>,
-    /// The appointed primary, with the epoch as its token.
+    /// The current primary; the lock's token is the epoch.
     lock: Lock,
-    /// When each database answered last, and how far it was.
+    /// Time and log position of each database's last reply.
     heard: SortedMap<Peer, (Time, Position)>,
     /// The latest epoch in which this sentinel has voted.
     voted: u64,
-    /// Those who voted for it in that epoch.
+    /// Sentinels that voted for this sentinel in epoch `voted`.
     votes: SortedSet<Peer>,
-    /// It votes from then on.
+    /// Earliest time at which this sentinel may vote.
     from: Time,
 }
 
@@ -105,7 +105,7 @@ impl Node for Sentinel {
 }
 
 impl Sentinel {
-    /// The appointment as it knows it.
+    /// Returns the primary and epoch known to this sentinel.
     #[must_use]
     pub fn lock(&self) -> Lock {
         self.lock
@@ -116,7 +116,7 @@ impl Sentinel {
         (*databases..*databases + settings.sentinels).map(Peer::node).filter(move |peer| *peer != me)
     }
 
-    /// Asks every database how far it is, and tells it who leads.
+    /// Polls every database for its log position and announces the current primary.
     fn watch(&self, ctx: &mut Ctx<'_>) {
         let token = self.lock.token;
         for database in (0..self.shared.databases).map(Peer::node) {
@@ -126,7 +126,7 @@ impl Sentinel {
         ctx.arm(Timer::Lock(lease::Timer::Tick), Span(self.shared.settings.loop_wait.0 / 10));
     }
 
-    /// Whether the primary has not answered for as long as the time to live, or there has never been one.
+    /// Returns whether the primary has been silent for `ttl`, or the first primary is ready to be elected.
     fn is_down(&self, now: Time) -> bool {
         let silent = |since: Time| now.since(since) >= self.shared.settings.ttl;
         match self.lock.holder {
@@ -135,7 +135,7 @@ impl Sentinel {
         }
     }
 
-    /// With the votes of a majority, appoints the database that is furthest of those that answer.
+    /// Promotes the most up-to-date responsive database if this sentinel has a majority of votes.
     fn elect(&mut self, ctx: &mut Ctx<'_>) {
         if self.votes.len() as u32 <= self.shared.settings.sentinels / 2 || self.lock.token >= self.voted {
             return;

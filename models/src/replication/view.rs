@@ -1,4 +1,4 @@
-//! Databases and the lock service as people and programs see them, and whether all databases hold the same.
+//! Text and JSON descriptions of the databases and the lock service, and the replica convergence test.
 
 use std::fmt::Write as _;
 
@@ -18,7 +18,7 @@ use crate::lease::{Lock, stored};
 use crate::model::{ReplicaState, Replicas, Stored};
 use crate::wal::peek;
 
-/// A node or nobody.
+/// Formats an optional node, using "nobody" for `None`.
 fn name(peer: Option<Peer>) -> String {
     peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
 }
@@ -27,7 +27,7 @@ fn role(database: &Database) -> &'static str {
     if database.leading.is_some() { "primary" } else { "replica" }
 }
 
-/// Who leads, as a node that decides about it knows it.
+/// Returns the lock state known to a node.
 fn held(member: &Member) -> Lock {
     match member {
         Member::Locks(service) => service.lock(),
@@ -36,12 +36,12 @@ fn held(member: &Member) -> Lock {
     }
 }
 
-/// A lock in one line.
+/// Formats a lock on one line.
 fn lock(lock: Lock) -> String {
     format!("  lock held by {}, latest token {}", name(lock.holder), lock.token)
 }
 
-/// A node in a few lines.
+/// Summarises a node's state as text.
 pub(super) fn text(member: &Member) -> String {
     let database = match member {
         Member::Database(database) => database,
@@ -65,7 +65,7 @@ pub(super) fn text(member: &Member) -> String {
     text
 }
 
-/// The same for programs.
+/// Summarises a node's state as JSON.
 pub(super) fn object(member: &Member) -> Value {
     let database = match member {
         Member::Database(database) => database,
@@ -94,7 +94,7 @@ pub(super) fn object(member: &Member) -> Value {
     view
 }
 
-/// What a node shows after each of its steps.
+/// Fills in the state snapshot that is recorded after each of the node's steps.
 pub(super) fn glance(member: &Member, glance: &mut Glance) {
     let database = match member {
         Member::Database(database) => database,
@@ -119,7 +119,7 @@ pub(super) fn glance(member: &Member, glance: &mut Glance) {
     }
 }
 
-/// What a node that is down would boot from.
+/// Describes the disk contents of a node that is down.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let (mut log, mut latest) = (Log::default(), None);
     let is_sound = peek(disk, |record| match stored(record) {
@@ -151,7 +151,7 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
         .collect_vec();
     let Some((_, first)) = databases.first() else { return found };
     let are_all_up = databases.len() as u32 == first.shared.databases;
-    // The state of whoever has applied most is what the others lack something of.
+    // Compare every database against the database that has applied the most.
     let Some((_, newest)) = databases.iter().max_by_key(|(_, own)| own.log.position(own.applied)) else {
         return found;
     };

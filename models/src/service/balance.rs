@@ -1,8 +1,7 @@
-//! Load balancers: which instance a call goes to, by what its caller knows of them.
+//! Client-side load balancers, which choose the instance for each call.
 //!
-//! A balancer is the caller's own: what it counts is what it sent and saw itself. Power of two choices is
-//! Mitzenmacher's (IEEE TPDS 2001); consistent hashing with bounded loads is Mirrokni, Thorup and Zadimoghaddam's
-//! (SODA 2018).
+//! Each caller has its own balancer, which knows only that caller's calls. Power of two choices is from Mitzenmacher
+//! (IEEE TPDS 2001); consistent hashing with bounded loads is from Mirrokni, Thorup and Zadimoghaddam (SODA 2018).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
@@ -14,7 +13,7 @@ use super::ring::Ring;
 use crate::hash::mix;
 use crate::policy::{Breaker, BreakerState, Outcome};
 
-/// What a caller knows of an instance.
+/// A balancer's state for one upstream instance.
 #[derive(Clone, Debug)]
 struct Seen {
     zone: u16,
@@ -26,7 +25,7 @@ struct Seen {
     standing: Standing,
     since: Time,
     breaker: Option<Breaker>,
-    /// Calls and successes since shares of successes were last compared.
+    /// Calls since the last success-rate comparison; `good` counts the successful calls.
     calls: u32,
     good: u32,
 }
@@ -37,13 +36,13 @@ impl Seen {
         self.since = self.standing.eject(rules, now);
     }
 
-    /// Whether its caller takes it to be well.
+    /// Returns whether the instance is registered, passes health checks and is not ejected.
     fn is_well(&self, now: Time) -> bool {
         self.registered && self.healthy && !self.standing.is_out(now)
     }
 }
 
-/// A balancer at work over the instances of one service.
+/// One caller's load balancer over the instances of one service.
 #[derive(Clone, Debug)]
 pub struct Balancer {
     config: BalancerConfig,
@@ -53,17 +52,17 @@ pub struct Balancer {
     zone: u16,
     turn: usize,
     total: u32,
-    /// The instance of its connection, where it chooses one for each.
+    /// Currently connected instance, if `per_connection` is set.
     connected: Option<u32>,
-    /// Whether every instance is always in use, so that no list is needed.
+    /// Fast path: whether all instances are always usable, so that no candidate list is needed.
     plain: bool,
     usable: Vec<u32>,
-    /// When shares of successes are compared next.
+    /// Time of the next success-rate comparison.
     compare_at: Time,
 }
 
 impl Balancer {
-    /// A balancer of a caller in `zone` over instances in these zones.
+    /// Creates a balancer for a caller in `zone`. `zones` lists the zone of each instance.
     #[must_use]
     pub fn new(config: &BalancerConfig, zone: u16, zones: &[u16], salt: u64) -> Balancer {
         let seen: Vec<Seen> = zones
@@ -93,7 +92,7 @@ impl Balancer {
             && config.breaker.is_none()
             && !config.zone_aware
             && config.slow_start.is_none();
-        // Callers start at different places of the round.
+        // Stagger the round-robin start across callers.
         let turn = (salt % seen.len().max(1) as u64) as usize;
         let (config, usable) = (config.clone(), Vec::new());
         Balancer {
@@ -111,13 +110,13 @@ impl Balancer {
         }
     }
 
-    /// How its health checks go.
+    /// Returns the health check settings, if any.
     #[must_use]
     pub fn health(&self) -> Option<HealthCheck> {
         self.config.health
     }
 
-    /// Discovery has answered: these instances, by index.
+    /// Updates the set of registered instances from a service discovery result.
     pub fn registered(&mut self, instances: &[u32], now: Time) {
         self.plain = false;
         for (index, seen) in self.seen.iter_mut().enumerate() {
@@ -129,7 +128,8 @@ impl Balancer {
         }
     }
 
-    /// Whom a call goes to, not `avoid` if there is another; it counts as under way there. Four draws, always.
+    /// Chooses the instance for a call and counts the call as in flight. Skips `avoid` if another instance is usable.
+    /// Always consumes four random draws, so that later draws do not depend on the choice.
     pub fn pick(&mut self, key: u64, avoid: Option<u32>, now: Time, rng: &mut Rng) -> Option<u32> {
         if self.plain && self.seen.len() == 1 {
             rng.skip(4);
@@ -150,7 +150,7 @@ impl Balancer {
             self.choose(n, |i| i as u32, a, b)
         } else {
             let mut usable = std::mem::take(&mut self.usable);
-            // A shorter list would shift the turn, so round robin skips the instance instead.
+            // Removing `avoid` from the list would shift the rotation, so round robin skips over it instead.
             let in_turn = self.config.choose == Choice::RoundRobin;
             self.list(&mut usable, avoid.filter(|_| !in_turn), now, c);
             if in_turn && !usable.is_empty() && avoid == Some(usable[(self.turn + 1) % usable.len()]) {
@@ -182,8 +182,8 @@ impl Balancer {
         Some(chosen)
     }
 
-    /// The platform has chosen an instance for a call, if it has one; the call counts as under way there. As many draws as a
-    /// choice of its own.
+    /// Counts a call as in flight at an instance that the platform chose. Consumes the same four random draws as
+    /// `pick`.
     pub fn assign(&mut self, chosen: Option<u32>, rng: &mut Rng) -> Option<u32> {
         rng.skip(4);
         self.seen[chosen? as usize].in_flight += 1;
@@ -191,13 +191,13 @@ impl Balancer {
         chosen
     }
 
-    /// Whether discovery knows an instance.
+    /// Returns whether service discovery lists the instance.
     #[must_use]
     pub fn is_registered(&self, instance: u32) -> bool {
         self.seen[instance as usize].registered
     }
 
-    /// The instances in use now.
+    /// Fills `usable` with the candidate instances, applying panic mode, breakers, zone preference and slow start.
     fn list(&mut self, usable: &mut Vec<u32>, avoid: Option<u32>, now: Time, draw: f64) {
         let (mut registered, mut well) = (0_usize, 0_usize);
         for seen in &self.seen {
@@ -237,7 +237,7 @@ impl Balancer {
         let below = |draw: u64, n: usize| ((u128::from(draw) * n as u128) >> 64) as usize;
         let load = |i: u32| self.seen[i as usize].in_flight;
         match self.config.choose {
-            // Those by key have been handled.
+            // Key-based algorithms are handled in `pick` and never get here.
             Choice::Random | Choice::ConsistentHash { .. } | Choice::Modulo | Choice::Range { .. } => {
                 at(below(a, n))
             }
@@ -257,7 +257,7 @@ impl Balancer {
                 if load(at(second)) < load(at(first)) { at(second) } else { at(first) }
             }
             Choice::BestOf(choices) => {
-                // Floyd's sampling without repetition; its draws come from the two that every choice has.
+                // Floyd's sampling without replacement, with its randomness derived from `a` and `b`.
                 let mut drawn: Vec<usize> = Vec::new();
                 for (i, top) in (n - n.min(choices as usize)..n).enumerate() {
                     let draw = below(mix(a ^ mix(b.wrapping_add(i as u64))), top + 1);
@@ -282,8 +282,8 @@ impl Balancer {
             .unwrap_or(usable[0])
     }
 
-    /// A call to an instance has ended; `None` if its end says nothing of the instance, as when another copy has
-    /// answered. One that took too long is a time-out, so a failure as far as its caller can tell.
+    /// Records the end of a call, updating the breaker and outlier detection. A timeout counts as a failure.
+    /// `outcome` is `None` if the call says nothing about the instance, such as a hedged copy that lost.
     pub fn ended(&mut self, instance: u32, outcome: Option<Outcome>, took: Span, now: Time) {
         let seen = &mut self.seen[instance as usize];
         seen.in_flight = seen.in_flight.saturating_sub(1);
@@ -301,7 +301,7 @@ impl Balancer {
         let Some(rules) = self.ejection else { return };
         seen.calls += 1;
         seen.good += u32::from(ok);
-        // What an instance does while it is left out does not count against it when it comes back.
+        // Failures of an ejected instance do not count against it after it returns.
         seen.failures = if ok || seen.standing.is_out(now) { 0 } else { seen.failures + 1 };
         if seen.failures >= rules.failures {
             seen.failures = 0;
@@ -316,7 +316,7 @@ impl Balancer {
         }
     }
 
-    /// Whether an instance is left out for its failures.
+    /// Returns whether outlier detection has ejected the instance.
     #[must_use]
     pub fn is_ejected(&self, instance: u32, now: Time) -> bool {
         self.seen[instance as usize].standing.is_out(now)
@@ -326,7 +326,7 @@ impl Balancer {
         self.seen.iter().filter(|seen| seen.standing.is_out(now)).count()
     }
 
-    /// Ejects the instances whose share of successes is far below the others' (Envoy's success rate ejection).
+    /// Ejects the instances whose success rate is far below the mean (Envoy's success rate ejection).
     fn compare(&mut self, rules: &Ejection, rate: &RateOutliers, now: Time) {
         let first = self.compare_at == Time::ZERO;
         self.compare_at = now + rate.every;
@@ -348,7 +348,7 @@ impl Balancer {
         }
     }
 
-    /// How many instances a breaker of their own keeps calls from, if they have breakers.
+    /// Returns the number of instances whose circuit breaker is open, or `None` without per-instance breakers.
     #[must_use]
     pub fn open(&self, now: Time) -> Option<usize> {
         self.config.breaker?;
@@ -359,7 +359,7 @@ impl Balancer {
         Some(self.seen.iter().filter(open).count())
     }
 
-    /// A probe of an instance was answered well, or not; whether that changed its standing.
+    /// Records a health check result. Returns whether the instance changed between healthy and unhealthy.
     pub fn probed(&mut self, instance: u32, ok: bool, now: Time) -> bool {
         let Some(check) = self.config.health else { return false };
         let seen = &mut self.seen[instance as usize];
@@ -382,7 +382,7 @@ impl Balancer {
         true
     }
 
-    /// How many of this caller's calls are under way at each instance.
+    /// Returns the number of this caller's in-flight calls to each instance.
     #[must_use]
     pub fn in_flight(&self) -> Vec<u32> {
         self.seen.iter().map(|seen| seen.in_flight).collect_vec()
@@ -401,7 +401,8 @@ mod tests {
         Balancer::new(&config, zone, zones, 0)
     }
 
-    /// How many of `calls` go to each of `n`, with this many keys, none of them ending.
+    /// Picks an instance for `calls` calls with distinct keys, none of which completes. Returns the count for each of
+    /// the `n` instances.
     fn spread(balancer: &mut Balancer, n: usize, calls: u64, now: Time) -> Vec<u32> {
         let (mut rng, mut counts) = (Rng::from_key(7), vec![0; n]);
         for key in 0..calls {
@@ -456,7 +457,7 @@ mod tests {
         let share = |balancer: &mut Balancer, second: u64| {
             f64::from(spread(balancer, 2, 4000, Time(second * 1_000_000_000))[1]) / 4000.0
         };
-        // A quarter of its age allows a quarter of its half.
+        // Halfway through slow start, the new instance gets half of its normal 50% share.
         assert!(share(&mut slow, 1) < 0.01);
         assert!((share(&mut slow, 6) - 0.25).abs() < 0.03);
         assert!((share(&mut slow, 11) - 0.5).abs() < 0.03);
@@ -464,7 +465,8 @@ mod tests {
 
     #[test]
     fn a_bounded_ring_overflows_to_the_next() {
-        // One hot key: without a bound all calls go to one instance, with one none has much more than its share.
+        // Without a bound, all calls for a hot key go to one instance. With a bound, no instance gets much more than
+        // its share.
         let hot = |text: &str| {
             let (mut balancer, mut rng) = (balancer(text, 0, &[0; 10]), Rng::from_key(1));
             for _ in 0..1000 {
@@ -487,7 +489,7 @@ mod tests {
         assert!(counts[kept as usize] == 0 && counts.contains(&100), "{counts:?}");
     }
 
-    /// The share of 10,000 keys that change their instance when the fifth instance comes.
+    /// Returns the share of 10,000 keys that move when a fifth instance is added.
     fn moved(text: &str) -> f64 {
         let (mut balancer, mut rng) = (balancer(text, 0, &[0; 5]), Rng::from_key(1));
         let mut places = |instances: &[u32]| -> Vec<Option<u32>> {
@@ -500,8 +502,8 @@ mod tests {
 
     #[test]
     fn from_four_to_five_shards_a_ring_moves_a_fifth_of_the_keys() {
-        // A ring: 1/(N+1). Modulo: all but the keys whose hashes agree modulo 4 and 5, 4 of 20. Ranges: the i-th of four keeps
-        // (4−i)/20 of all keys, so half of them move.
+        // Expected share of keys moved. Ring: 1/(N+1). Modulo: all but the 4 in 20 whose hashes agree modulo 4 and 5.
+        // Ranges: range i of four keeps (4−i)/20 of all keys, so half move.
         let check = |text: &str, expected: f64| {
             let share = moved(text);
             assert!((share - expected).abs() < 0.03, "{text}: {share}");
@@ -538,7 +540,7 @@ mod tests {
         for call in 0..3000_u64 {
             let now = Time(call * 5_000_000);
             for i in 0..6 {
-                // One fails every other call, never twice in a row.
+                // Instance 3 fails every other call, never twice in a row.
                 let bad = i == 3 && call % 2 == 0;
                 let end = if bad { Outcome::Failed } else { Outcome::Ok };
                 balancer.ended(i, Some(end), Span(1), now);

@@ -11,7 +11,7 @@ use crate::policy::BreakerConfig;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct BalancerConfig {
-    /// Choice among the available instances. Default: `RoundRobin`.
+    /// Algorithm that chooses among the available instances. Default: `RoundRobin`.
     #[serde(alias = "algorithm")]
     #[describe(prefer_alias)]
     pub choose: Choice,
@@ -22,21 +22,22 @@ pub struct BalancerConfig {
     /// that zone. Envoy keeps the load per host about equal, and sends the excess to other zones. Envoy also ignores
     /// zones in panic mode, and in clusters smaller than `min_cluster_size` (6 by default).
     pub zone_aware: bool,
-    /// Whether the balancer chooses an instance for each connection instead of each call. A caller then keeps its instance as long
-    /// as that is available, as over HTTP/2 behind a balancer of connections. Default: false.
+    /// Whether the balancer chooses an instance per connection instead of per call. A caller then stays with its
+    /// instance while that instance is available, like HTTP/2 behind an L4 balancer. Default: false.
     pub per_connection: bool,
-    /// Destination of retries and hedged copies. Default: `AsChosen` with `ConsistentHash`, `Modulo` and `Range`, because only
-    /// the key's own instance has its data; otherwise `Elsewhere`.
+    /// Destination of retries and hedged requests. Default: `AsChosen` with `ConsistentHash`, `Modulo` and `Range`,
+    /// because only one instance has a key's data; otherwise `Elsewhere`.
     pub retries: Option<Retries>,
     /// Outlier ejection: instances that fail are excluded for a while. Default: none.
     pub outliers: Option<Outliers>,
-    /// Outlier detection with the rules, names and defaults of Envoy. Excludes `outliers`. Default: none.
+    /// Outlier detection with the rules, names and defaults of Envoy. Cannot be combined with `outliers`. Default:
+    /// none.
     pub outlier_detection: Option<OutlierDetection>,
-    /// Panic threshold: if a smaller share of the instances is available, calls go to all of them, because the health
-    /// checks are more likely wrong. This is Envoy's `healthy_panic_threshold`. As in Envoy, 71% of the instances
-    /// always suffice. 0 disables it. Default: 50%.
+    /// Panic threshold: if a smaller share of the instances is available, the balancer ignores health and uses all
+    /// instances. This is Envoy's `healthy_panic_threshold`. As in Envoy, there is no panic above 71% availability. 0
+    /// disables it. Default: 50%.
     pub panic_threshold: Ratio,
-    /// Slow start: time in which the share of a new or recovered instance grows to its full size. Default: none.
+    /// Slow start: time over which a new or recovered instance ramps up to its full share of calls. Default: none.
     pub slow_start: Option<Span>,
     /// Active health checks; instances that fail them are excluded. Default: none.
     pub health: Option<HealthCheck>,
@@ -44,20 +45,20 @@ pub struct BalancerConfig {
     pub breaker: Option<BreakerConfig>,
 }
 
-/// Choice among the available instances.
+/// Algorithm that chooses among the available instances.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Choice {
     /// A random instance.
     Random,
-    /// All available instances in turn. Retries and hedged copies also take a turn.
+    /// All available instances in turn. Retries and hedged requests also advance the rotation.
     #[default]
     RoundRobin,
-    /// The instance with the fewest pending calls of this caller; a random one among equals.
+    /// The instance with the fewest in-flight calls from this caller; ties are broken at random.
     LeastConnections,
-    /// The better of two random instances.
+    /// The less loaded of two random instances.
     PowerOfTwo,
-    /// The best of this many different random instances.
+    /// The least loaded of n distinct random instances.
     BestOf(u32),
     /// Consistent hashing of the call's key on a ring.
     ConsistentHash {
@@ -70,28 +71,28 @@ pub enum Choice {
         #[serde(default)]
         bound: Option<f64>,
     },
-    /// Hash of the call's key modulo the number of available instances. With another number, nearly all keys change their instance.
+    /// Hash of the call's key modulo the number of available instances. When that number changes, nearly all keys move.
     Modulo,
-    /// Ranges of equal size: the first instance has the smallest keys.
+    /// Key ranges of equal size; the first instance has the smallest keys.
     Range {
-        /// Number of keys, at least 1. Any key beyond them belongs to the last instance.
+        /// Size of the key space, at least 1. Larger keys go to the last instance.
         keys: u64,
     },
 }
 
 impl Choice {
-    /// Whether the call's key determines the instance.
+    /// Returns whether the call's key determines the instance.
     #[must_use]
     pub fn is_by_key(&self) -> bool {
         matches!(self, Choice::ConsistentHash { .. } | Choice::Modulo | Choice::Range { .. })
     }
 }
 
-/// Destination of retries and hedged copies.
+/// Destination of retries and hedged requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Retries {
-    /// The instance that `choose` selects, as for a first attempt. This is the default of Envoy and gRPC.
+    /// The instance that `algorithm` selects, as for a first attempt. This is the default of Envoy and gRPC.
     AsChosen,
     /// An instance other than that of the previous attempt, if there is one. This is Envoy's predicate
     /// `previous_hosts`, and the behaviour of NGINX.
@@ -115,8 +116,8 @@ impl Default for BalancerConfig {
     }
 }
 
-/// Outlier ejection with Envoy's rules. One difference: an instance returns when its ejection ends, not at the end of
-/// the interval. `outlier_detection` follows Envoy there too.
+/// Outlier ejection with Envoy's rules, except that an instance returns as soon as its ejection ends, not at the next
+/// interval. Use `outlier_detection` for Envoy's exact behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Outliers {
@@ -135,12 +136,12 @@ pub struct Outliers {
     /// Ejection of instances by their success rate. Default: none, so only consecutive failures count.
     #[serde(default)]
     pub rate: Option<RateOutliers>,
-    /// Maximum length of an ejection, or `eject_for` if that is longer. This is Envoy's `max_ejection_time`. Default:
+    /// Maximum length of an ejection, or `base_ejection_time` if that is longer. This is Envoy's `max_ejection_time`. Default:
     /// 300 s.
     #[serde(default = "five_minutes", alias = "max_ejection_time")]
     #[describe(prefer_alias)]
     pub eject_for_most: Span,
-    /// Healthy interval: each one that an instance stays available shortens its next ejection by `eject_for`. This is
+    /// Each interval of this length that an instance stays available shortens its next ejection by `base_ejection_time`. This is
     /// Envoy's `interval`. Default: 10 s.
     #[serde(default = "ten_seconds", alias = "decay_interval")]
     #[describe(prefer_alias)]
@@ -157,9 +158,9 @@ fn one() -> u32 {
     1
 }
 
-/// Envoy's outlier detection, with Envoy's names and defaults. Percentages are shares: write 10% for Envoy's 10. By
-/// default at most 10% of the hosts are ejected, so none of fewer than ten. Rules that Envoy does not enforce by
-/// default are missing.
+/// Envoy's outlier detection, with Envoy's names and defaults. Write percentages with a sign: 10% for Envoy's 10. By
+/// default at most 10% of the hosts are ejected, so none if there are fewer than ten. Rules that Envoy does not enforce
+/// by default are not modelled.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct OutlierDetection {
@@ -179,7 +180,8 @@ pub struct OutlierDetection {
     pub success_rate_minimum_hosts: u32,
     /// Minimum number of calls in an interval. With fewer, a host's success rate does not count. Default: 100.
     pub success_rate_request_volume: u32,
-    /// Maximum distance of a success rate below the mean, in thousandths of the standard deviation. Default: 1900.
+    /// A host is ejected if its success rate is more than this far below the mean, in thousandths of a standard
+    /// deviation. Default: 1900.
     pub success_rate_stdev_factor: u32,
     /// Whether a successful health check (`health`) ends an ejection. Default: true.
     pub successful_active_health_check_uneject_host: bool,
@@ -214,7 +216,8 @@ pub struct RateOutliers {
     #[serde(alias = "minimum_calls")]
     #[describe(prefer_alias)]
     pub least: u32,
-    /// Maximum distance of a success rate below the mean, in standard deviations. Envoy uses 1.9.
+    /// An instance is ejected if its success rate is more than this many standard deviations below the mean. Envoy uses
+    /// 1.9.
     #[serde(alias = "stdev_factor")]
     #[describe(prefer_alias)]
     pub deviations: f64,
@@ -233,7 +236,7 @@ pub struct HealthCheck {
     #[serde(alias = "interval")]
     #[describe(prefer_alias)]
     pub every: Span,
-    /// Timeout of a check, at most `every`.
+    /// Timeout of a check, at most `interval`.
     pub timeout: Span,
     /// Number of consecutive failed checks after which an instance is excluded.
     #[serde(alias = "unhealthy_threshold")]
@@ -248,11 +251,11 @@ pub struct HealthCheck {
 /// Maximum number of points on a ring.
 const POINTS_MAX: u64 = 10_000_000;
 
-/// Minimum of all intervals.
+/// Lower bound on health check and outlier detection intervals.
 const OFTEN: Span = Span::ms(1);
 
 impl BalancerConfig {
-    /// Whether a retry avoids the instance of the previous attempt.
+    /// Returns whether a retry avoids the instance of the previous attempt.
     #[must_use]
     pub fn retries_elsewhere(&self) -> bool {
         self.retries.map_or(!self.choose.is_by_key(), |retries| retries == Retries::Elsewhere)
@@ -288,7 +291,7 @@ impl BalancerConfig {
         }
         if let Some(detection) = self.outlier_detection {
             if self.outliers.is_some() {
-                let why = "outliers says the same in other words; leave one of the two out";
+                let why = "cannot be combined with outliers; remove one of the two";
                 return Err(("outlier_detection", why.into()));
             }
             detection.validate().map_err(|why| ("outlier_detection", why))?;
@@ -313,7 +316,7 @@ impl Outliers {
         }
         if self.at_most.get() <= 0.0 {
             return Err(
-                "max_share: a share above 0, or nothing is ever left out; leave `outliers` out instead"
+                "max_share: must be above 0; to disable ejection, remove `outliers`"
                     .into(),
             );
         }
@@ -356,7 +359,7 @@ impl HealthCheck {
         }
         if self.timeout == Span::ZERO || self.timeout > self.every {
             return Err(format!(
-                "timeout ({}): above 0, and at most interval ({}): a probe is judged before the next is sent",
+                "timeout ({}): above 0, and at most interval ({}): each check must finish before the next is sent",
                 self.timeout, self.every
             ));
         }

@@ -1,4 +1,4 @@
-//! What a graph of services costs: the prices in a file, and the hours and requests that they are for.
+//! Cost model for a service graph: the price settings, and the instance hours and requests that they apply to.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -13,15 +13,15 @@ use super::plan::{Part, PartKind, Plan};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Price {
-    /// Price of an instance for an hour. An autoscaled instance costs from its start until it has stopped; with `OnDemand`, it
-    /// costs only while it has work, unless it is one of `min`. Default: 0.
+    /// Price per instance-hour. An autoscaled instance is billed from start to stop. With `OnDemand`, instances beyond
+    /// `min` are billed only while they have work. Default: 0.
     pub instance_hour: f64,
-    /// Price of a core for an hour of its instance. An instance of a service has `cores`, or a core for each worker. Default: 0.
+    /// Price per core-hour. A service instance has `cores` cores, or else one per worker. Default: 0.
     pub core_hour: f64,
     /// Price of a million requests that reach an instance. Default: 0.
     pub million_requests: f64,
-    /// Factors of all prices by time of day, as (time, factor), each from its time on: a night tariff, or the carbon intensity of
-    /// the power. Days begin with the run. Default: always 1.
+    /// Multipliers for all prices by time of day, as (start time, factor): for example a night tariff, or the carbon
+    /// intensity of electricity. The first day starts with the run. Default: always 1.
     pub by_day: Vec<(Span, f64)>,
 }
 
@@ -41,16 +41,16 @@ impl Price {
         }
         let is_in_order = self.by_day.windows(2).all(|pair| pair[0].0 < pair[1].0);
         if !is_in_order || self.by_day.last().is_some_and(|(from, _)| *from >= DAY) {
-            return Err(("by_day", "times within a day, in order".into()));
+            return Err(("by_day", "times must be ascending and below 24 h".into()));
         }
         check_prices(&all)
     }
 }
 
-/// Checks prices, each with its field.
+/// Checks that each (field, price) pair has a finite, non-negative price.
 ///
 /// # Errors
-/// The first field that holds no amount, and what it holds.
+/// The first invalid field, and why it is invalid.
 pub fn check_prices(all: &[(&'static str, f64)]) -> Result<(), (&'static str, String)> {
     match all.iter().find(|(_, price)| !(price.is_finite() && *price >= 0.0)) {
         Some((field, price)) => Err((field, format!("a finite price of 0 or more, found {price}"))),
@@ -58,17 +58,17 @@ pub fn check_prices(all: &[(&'static str, f64)]) -> Result<(), (&'static str, St
     }
 }
 
-/// The running bill of a part.
+/// Prices and accumulated request charges of one service, topic or database.
 #[derive(Debug)]
 pub struct Bill {
     price: Price,
     tariff: Tariff,
-    /// Millionths of requests at the full price.
+    /// Request count weighted by the time-of-day factor, in millionths of a request.
     requests: AtomicU64,
 }
 
 impl Clone for Bill {
-    /// Another run begins without requests.
+    /// Copies the prices but resets the request count, because a clone is used for a new run.
     fn clone(&self) -> Bill {
         Bill::new(self.price.clone())
     }
@@ -77,13 +77,13 @@ impl Clone for Bill {
 const HOUR: Span = Span::secs(3_600);
 
 impl Bill {
-    /// A bill without requests.
+    /// Creates a bill with no requests.
     #[must_use]
     pub fn new(price: Price) -> Bill {
         Bill { tariff: Tariff::new(&price.by_day), price, requests: AtomicU64::new(0) }
     }
 
-    /// A request has come.
+    /// Charges one request at the time-of-day factor for `now`.
     pub fn request(&self, now: Time) {
         self.requests.fetch_add((self.tariff.at(now) * 1e6 + 0.5) as u64, Ordering::Relaxed);
     }
@@ -104,7 +104,7 @@ impl Bill {
 }
 
 impl Plan {
-    /// The cost of the run until `at`; `None` without prices.
+    /// Returns the cost of the run up to `at`, or `None` if no prices are set.
     #[must_use]
     pub fn cost(&self, at: Time) -> Option<f64> {
         let mut totals = self.parts.iter().filter_map(|part| Some(part.bill.as_ref()?.total(part, at)));

@@ -1,6 +1,7 @@
-//! The calling side of a node: its edges with their policies and balancers, connections, health checks, discovery.
+//! The client side of a service node: outgoing edges with their policies and balancers, connections, health checks and
+//! discovery.
 //!
-//! What the policies ask for is queued as acts, which the node takes up one by one; so nothing here calls back.
+//! Policies queue actions that the node processes one at a time, so nothing here calls back into the node.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::node::Context;
@@ -22,44 +23,44 @@ use crate::policy::{Act, Acts, BreakerState, Call, Layer, Outcome, Stack, Token,
 
 pub(super) type Ctx<'a> = Context<'a, Message, Reminder>;
 
-/// The calling side.
+/// A node's client-side state for all of its outgoing edges.
 pub(super) struct Caller {
     edges: Vec<Out>,
     acts: Acts,
     spans: u64,
 }
 
-/// One edge at work.
+/// Runtime state of one outgoing edge.
 struct Out {
     stack: Stack,
     chance: f64,
     balancer: Balancer,
     flights: Vec<Option<Flight>>,
     connections: Vec<Connection>,
-    /// The instance each call was last sent to, where another attempt should go elsewhere.
+    /// Instance of each call's last attempt, recorded if retries must go to a different instance.
     last: SortedMap<u64, u32>,
     elsewhere: bool,
     carried: Carried,
-    /// Whether it may have lesser answers to tell of.
+    /// Whether this edge can return degraded responses, and so reports a metric for them.
     carried_lesser: bool,
     probes: u32,
     unanswered: Vec<bool>,
     discovery: Discovery,
 }
 
-/// An attempt on its way.
+/// An attempt in flight.
 struct Flight {
     attempt: Token,
     instance: u32,
     began: Time,
     deadline: Time,
     baggage: Baggage,
-    /// The trace's part above this one.
+    /// ID of the parent trace span.
     parent: u64,
     twin: Twin,
 }
 
-/// An attempt that is to be sent.
+/// An attempt that is ready to be sent.
 #[derive(Clone, Copy)]
 pub(super) struct Sending {
     pub(super) edge: u16,
@@ -97,11 +98,11 @@ impl Caller {
         Caller { edges: edges.collect_vec(), acts: Acts::default(), spans: 0 }
     }
 
-    /// Sets health checks and discovery going.
+    /// Schedules the first health checks and discovery lookups.
     pub(super) fn start(&mut self, part: &Part, timers: &mut Timers, ctx: &mut Ctx<'_>) {
         for (index, edge) in part.edges.iter().enumerate() {
             let number = index as u16;
-            // Each at a phase of its own.
+            // A random phase staggers the edges' timers.
             let phase = ctx.rng().unit();
             if let Some(check) = edge.spec.balancer.health {
                 timers.at(ctx.now() + check.every.times(phase), Wake::Probe { edge: number });
@@ -112,12 +113,12 @@ impl Caller {
         }
     }
 
-    /// What is to be done next.
+    /// Pops the next action queued by a policy, with its edge.
     pub(super) fn next_act(&mut self) -> Option<(u16, Act)> {
         self.acts.take()
     }
 
-    /// A call begins; its end comes as [`Act::Done`].
+    /// Starts a call on an edge. Its completion is reported as [`Act::Done`].
     pub(super) fn begin(
         &mut self,
         edge: u16,
@@ -133,26 +134,26 @@ impl Caller {
         out.stack.begin(Call { tag, key, deadline }, now, ctx.rng(), &mut self.acts)
     }
 
-    /// With which probability a call over an edge is made at all.
+    /// Returns the probability that a request makes a call on this edge.
     pub(super) fn chance(&self, edge: u16) -> f64 {
         self.edges[usize::from(edge)].chance
     }
 
-    /// A call is of no interest any more.
+    /// Abandons a call whose result is no longer needed.
     pub(super) fn abandon(&mut self, edge: u16, call: Token, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         self.acts.stack = edge;
         self.edges[usize::from(edge)].stack.abandon(call, now, ctx.rng(), &mut self.acts);
     }
 
-    /// A policy's wake-up is due.
+    /// Delivers a timer to an edge's policies.
     pub(super) fn wake(&mut self, edge: u16, token: Token, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         self.acts.stack = edge;
         self.edges[usize::from(edge)].stack.wake(token, now, ctx.rng(), &mut self.acts);
     }
 
-    /// One of two tied copies has begun before the other was sent.
+    /// Notifies the policies that a tied request started executing before its second copy was sent.
     pub(super) fn begun(&mut self, edge: u16, attempt: Token) {
         if let Some(out) = self.edges.get_mut(usize::from(edge)) {
             out.stack.begun(attempt);
@@ -163,7 +164,7 @@ impl Caller {
         !self.edges[usize::from(edge)].stack.is_live(token)
     }
 
-    /// A call has ended: what was kept about it goes.
+    /// Counts a finished call's outcome and drops its state.
     pub(super) fn forget(&mut self, edge: u16, tag: u64, outcome: Outcome) {
         let out = &mut self.edges[usize::from(edge)];
         out.carried.failures += u64::from(!outcome.is_ok());
@@ -173,7 +174,7 @@ impl Caller {
         }
     }
 
-    /// Sends an attempt to an instance.
+    /// Picks an instance for an attempt and sends the attempt, connecting first if necessary.
     pub(super) fn send(
         &mut self,
         plan: &Plan,
@@ -230,7 +231,7 @@ impl Caller {
         }
     }
 
-    /// Puts an attempt on the wire.
+    /// Sends the call message of an attempt whose instance is already chosen.
     fn dispatch(
         &mut self,
         to: &Part,
@@ -272,7 +273,7 @@ impl Caller {
         ctx.send(Peer::node(to.first + flight.instance), message);
     }
 
-    /// An instance has answered about a connection, or has not in time.
+    /// Handles the result or timeout of a connection attempt by sending or failing the attempts that waited for it.
     pub(super) fn connected(
         &mut self,
         plan: &Plan,
@@ -294,17 +295,17 @@ impl Caller {
         }
     }
 
-    /// Whether a connection that was tried in this round is still waited for.
+    /// Returns whether connection attempt number `round` is still pending.
     pub(super) fn still_connecting(&self, edge: u16, instance: u32, round: u32) -> bool {
         self.edges[usize::from(edge)].connections[instance as usize].is_awaited(round)
     }
 
-    /// An instance has closed a connection.
+    /// Handles an instance closing its connection.
     pub(super) fn closed(&mut self, edge: u16, instance: u32) {
         self.edges[usize::from(edge)].connections[instance as usize].close();
     }
 
-    /// An attempt has been answered.
+    /// Passes an attempt's reply to the edge's policies, unless the attempt has already ended.
     pub(super) fn returned(
         &mut self,
         plan: &Plan,
@@ -323,7 +324,7 @@ impl Caller {
         self.edges[usize::from(edge)].stack.ended(attempt, outcome, now, ctx.rng(), &mut self.acts);
     }
 
-    /// The same where nothing else is to be done first: the tag of the call that ends with it, if no policy is asked.
+    /// Fast path of `returned`. If the edge has no policy to consult, ends the call directly and returns its tag.
     pub(super) fn returned_now(
         &mut self,
         plan: &Plan,
@@ -333,7 +334,7 @@ impl Caller {
         outcome: Outcome,
         ctx: &mut Ctx<'_>,
     ) -> Option<u64> {
-        // A node that lies can cause a reply on an edge that this node does not have.
+        // A Byzantine node can cause a reply on an edge that this node does not have.
         if !self.edges.get(usize::from(edge))?.stack.is_plain() {
             self.returned(plan, part, edge, attempt, outcome, ctx);
             return None;
@@ -345,7 +346,8 @@ impl Caller {
         self.edges[usize::from(edge)].stack.close(attempt)
     }
 
-    /// An attempt has been given up.
+    /// Handles a cancelled attempt. Sends `Cancel` to the callee for a tied request or if the edge propagates
+    /// cancellation.
     pub(super) fn cancelled(
         &mut self,
         plan: &Plan,
@@ -360,7 +362,7 @@ impl Caller {
         let Some(instance) = flight.and_then(|flight| flight.as_ref()).map(|flight| flight.instance) else {
             return;
         };
-        // One that took too long has failed as far as its caller can tell; the others say nothing of the instance.
+        // A timeout counts as a failure of the instance; other cancellations do not.
         let outcome = (why == Why::Late).then_some(Outcome::Timeout);
         if self.landed(plan, part, edge, attempt, outcome, ctx) && (why == Why::Tied || names.spec.cancels) {
             let to = plan.parts[usize::from(names.to)].first + instance;
@@ -368,7 +370,7 @@ impl Caller {
         }
     }
 
-    /// What callees get when this process is killed while it waits for them, where they are told that a caller left.
+    /// Emits a `Cancel` for each in-flight attempt when this process is killed, on edges that propagate cancellation.
     pub(super) fn resets(&self, plan: &Plan, part: &Part, send: &mut dyn FnMut(Peer, Message)) {
         for (edge, (out, names)) in self.edges.iter().zip(&part.edges).enumerate() {
             let first = plan.parts[usize::from(names.to)].first;
@@ -379,7 +381,8 @@ impl Caller {
         }
     }
 
-    /// An attempt is not on its way any more; whether it was.
+    /// Removes an in-flight attempt and updates the balancer, connection and trace. Returns false if the attempt was
+    /// not in flight.
     fn landed(
         &mut self,
         plan: &Plan,
@@ -421,7 +424,7 @@ impl Caller {
         true
     }
 
-    /// Probes every instance of an edge.
+    /// Sends a health check to every instance of an edge.
     pub(super) fn probe(
         &mut self,
         plan: &Plan,
@@ -447,7 +450,7 @@ impl Caller {
         timers.at(ctx.now() + check.every, Wake::Probe { edge });
     }
 
-    /// A probe was answered.
+    /// Records the result of a health check.
     pub(super) fn probed(&mut self, edge: u16, instance: u32, round: u32, ok: bool, ctx: &mut Ctx<'_>) {
         let out = &mut self.edges[usize::from(edge)];
         let waits = out.unanswered.get_mut(instance as usize).is_some_and(std::mem::take);
@@ -456,7 +459,7 @@ impl Caller {
         }
     }
 
-    /// Probes of a round that were not answered in time have failed.
+    /// Fails the health checks of `round` that are still unanswered.
     pub(super) fn probe_late(&mut self, edge: u16, round: u32, ctx: &mut Ctx<'_>) {
         if self.edges[usize::from(edge)].probes == round {
             for instance in 0..self.edges[usize::from(edge)].unanswered.len() as u32 {
@@ -465,7 +468,7 @@ impl Caller {
         }
     }
 
-    /// Discovery is asked anew.
+    /// Refreshes an edge's instances from service discovery and schedules the next lookup.
     pub(super) fn lookup(
         &mut self,
         plan: &Plan,
@@ -482,7 +485,7 @@ impl Caller {
         }
     }
 
-    /// The state of the breaker and of the retry budget on each edge that has one.
+    /// Adds each edge's circuit breaker and retry budget state to a state snapshot.
     pub(super) fn glance(&self, part: &Part, glance: &mut Glance) {
         for (out, edge) in self.edges.iter().zip(&part.edges) {
             if let Some(state) = out.stack.breaker(glance.now()) {
@@ -500,7 +503,7 @@ impl Caller {
         }
     }
 
-    /// Tells what the edges carried in a window.
+    /// Emits each edge's metrics for the current window and resets its counters.
     pub(super) fn tell(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
         for (out, edge) in self.edges.iter_mut().zip(&part.edges) {
             let carried = std::mem::take(&mut out.carried);

@@ -1,4 +1,5 @@
-//! Whether the clients of a graph of services fit it: they ask nodes of `users`, for calls that `users` has.
+//! Validates the clients of a service graph: they must send to `users` nodes, and invoke only calls listed in
+//! `users.calls`.
 
 use sim_core::client::load::Load;
 use sim_core::client::workload::Ask;
@@ -7,14 +8,14 @@ use sim_core::client::{ClientConfig, Routing};
 use super::config::Service;
 use super::validate::{Refusal, refuse};
 
-/// Whether the clients ask nodes that can answer, for calls that exist. Paths are those of the scenario.
+/// Checks that clients route to `users` nodes and invoke existing calls. Errors name the field's path in the scenario.
 pub(super) fn validate(
     service: &Service,
     cluster_nodes: u32,
     groups: &[ClientConfig],
 ) -> Result<(), Refusal> {
     let (nodes, known) = (service.users.nodes, service.users.calls.len());
-    // Clients are numbered through all groups.
+    // Client numbers run consecutively across all groups.
     let mut clients: u64 = 0;
     for (i, group) in groups.iter().enumerate() {
         let first = clients;
@@ -77,7 +78,7 @@ pub(super) fn validate(
     Ok(())
 }
 
-/// The clients of a group that can send a request, by their index in the group.
+/// Returns the indexes of the clients in a group that can send a request.
 fn senders(group: &ClientConfig) -> impl Iterator<Item = u32> + Clone {
     let has_time = group.stop.is_none_or(|stop| stop > group.start);
     let (count, script) = match &group.load {

@@ -25,15 +25,15 @@ use crate::policy::shed::ShedConfig;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Service {
-    /// Users, which call from outside. Their nodes are the first of the cluster.
+    /// Users that send requests into the graph. Their nodes come first in the cluster.
     pub users: Users,
-    /// Services by name. Their nodes follow those of the users, in this order. The last nodes are those that start and stop
-    /// instances: `api-autoscaler0` for the `autoscale` of `api`, and `api-controller0` for its `rollout` and `drains`.
+    /// Services by name. Their nodes follow the users' nodes, in this order. Control nodes come last: `api-autoscaler0`
+    /// for the `autoscale` of `api`, and `api-controller0` for its `rollout` and `drains`.
     pub services: IndexMap<String, ServiceSpec>,
-    /// Topics by name, one node each. Their nodes come last. Default: none.
+    /// Topics by name, one node each. Their nodes follow the services' nodes. Default: none.
     #[serde(default)]
     pub topics: IndexMap<String, TopicSpec>,
-    /// Databases by name, each of several nodes. Their nodes follow those of the topics. Default: none.
+    /// Databases by name, each with several nodes. Their nodes follow the topics' nodes. Default: none.
     #[serde(default)]
     pub stores: IndexMap<String, StoreSpec>,
     /// Prices by the name of a service, topic or database, for the metric `cost`. Default: none.
@@ -42,24 +42,25 @@ pub struct Service {
     /// Interval at which every node reports its metrics, at least 1 ms. Default: never.
     #[serde(default)]
     pub window: Option<Span>,
-    /// Sampling of traces: every n-th request leaves a trace. Default: none.
+    /// Trace sampling: every n-th request is traced. Default: none.
     #[serde(default)]
     pub trace_every: Option<u64>,
 }
 
-/// Users that call from outside. Each operation of a client becomes one call.
+/// Users that send requests into the graph. Each client operation becomes one call.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Users {
-    /// Number of nodes on the users' side. Each has its own policies and balancer. Clients reach node i with the
-    /// routing `Node(i)`, or each its own with `Own`. Default: 1.
+    /// Number of user nodes, each with its own policies and balancer. The client routing `Node(i)` uses node i; `Own`
+    /// gives each client its own node. Default: 1.
     #[serde(default = "one")]
     #[describe(size)]
     pub nodes: u32,
-    /// Zones of the nodes, assigned in turn. A fault of a whole zone strikes users there, too. Default: those of the cluster.
+    /// Zones of the nodes, assigned round-robin. A zone fault also affects the users in that zone. Default: the
+    /// cluster's zones.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
-    /// Calls of the users. The operation `Invoke(i)` makes the i-th call, any other operation the first.
+    /// Calls that users can make. The operation `Invoke(i)` makes call i; any other operation makes the first call.
     pub calls: Vec<Edge>,
 }
 
@@ -71,35 +72,35 @@ pub struct ServiceSpec {
     #[serde(default = "one")]
     #[describe(size)]
     pub instances: u32,
-    /// Number of workers of each instance, and so of tasks it runs in parallel.
+    /// Number of workers per instance, which is the number of requests that it processes in parallel.
     #[describe(size)]
     pub workers: u32,
-    /// Processor cores that the workers of an instance share. Default: a core for each worker.
+    /// CPU cores shared by the workers of an instance. Default: one core per worker.
     #[serde(default)]
     pub cores: Option<Cores>,
-    /// Queue discipline for work that waits for a worker. Default: `Fifo`.
+    /// Queue discipline for requests that wait for a worker. Default: `Fifo`.
     #[serde(default)]
     pub queue: Discipline,
-    /// Maximum queue length; the instance rejects any work beyond it. Default: unlimited.
+    /// Maximum queue length; the instance rejects further requests. Default: unlimited.
     #[serde(default, rename = "queue_capacity", alias = "room")]
     pub room: Option<u32>,
-    /// Load shedding: conditions under which an instance rejects work on arrival. Default: none.
+    /// Load shedding: conditions under which an instance rejects requests on arrival. Default: none.
     #[serde(default)]
     pub shed: Vec<ShedConfig>,
-    /// Whether work keeps its worker while it waits for a reply. Default: `Held`.
+    /// Whether a request occupies its worker while waiting for a downstream reply. Default: `Held`.
     #[serde(default)]
     pub threads: Threads,
-    /// Treatment of work whose caller has left. Default: `GoesOn`.
+    /// Handling of requests whose caller has cancelled or timed out. Default: `Continue`.
     #[serde(default, alias = "on_cancel")]
     #[describe(prefer_alias)]
     pub abandoned: Abandoned,
-    /// Time after which an instance closes an idle connection. A call that is on its way then is refused. The callers need
-    /// `connect`. Default: never.
+    /// Time after which an instance closes an idle connection. A call already in transit is then refused. Callers must
+    /// set `connect_timeout`. Default: never.
     #[serde(default)]
     pub keep_alive: Option<Span>,
-    /// Steps of the work for each call.
+    /// Steps that an instance runs for each call.
     pub steps: Vec<Step>,
-    /// Steps of further methods, by name. Methods share the instances, workers and caches. Default: none.
+    /// Steps of additional methods, by name. Methods share the instances, workers and caches. Default: none.
     #[serde(default)]
     pub routes: IndexMap<String, Vec<Step>>,
     /// Deduplication: stored replies by idempotency key. Default: none.
@@ -108,7 +109,7 @@ pub struct ServiceSpec {
     /// Poison messages: every call whose key is divisible by this number fails on each attempt. Default: none.
     #[serde(default)]
     pub poison: Option<u64>,
-    /// Load-dependent slowdown: work takes longer the more of it an instance holds. Default: none.
+    /// Load-dependent slowdown: work takes longer as more requests are in the instance. Default: none.
     #[serde(default, rename = "slowdown", alias = "strain")]
     pub strain: Option<Strain>,
     /// Scalability limit: work takes longer the more instances there are. Default: none.
@@ -120,44 +121,46 @@ pub struct ServiceSpec {
     /// Handling of the callers' health checks. Default: `Liveness`.
     #[serde(default)]
     pub probe: Probe,
-    /// Liveness probe: an instance that fails it starts again. Default: none.
+    /// Liveness probe: an instance that fails it is restarted. Default: none.
     #[serde(default)]
     pub liveness: Option<ContainerProbe>,
-    /// Readiness probe: service discovery knows only the instances that pass it. Default: none.
+    /// Readiness probe: service discovery lists only the instances that pass it. Default: none.
     #[serde(default)]
     pub readiness: Option<ContainerProbe>,
-    /// Startup probe: the other probes wait for its success, and an instance that fails it starts again. Default: none.
+    /// Startup probe: the other probes wait until it succeeds, and an instance that fails it is restarted. Default:
+    /// none.
     #[serde(default)]
     pub startup: Option<ContainerProbe>,
-    /// Start and end of an instance's process. Default: it starts at once, and has 30 s to end.
+    /// Startup and shutdown of an instance's process. Default: immediate startup, and 30 s to shut down.
     #[serde(default)]
     pub lifecycle: Option<Lifecycle>,
     /// Rolling deployment at fixed times: instances are replaced one after another. Default: none.
     #[serde(default)]
     pub deploy: Option<Deploy>,
-    /// Rollouts of new versions, as Kubernetes carries them out. Default: none.
+    /// Rollouts of new versions, as in Kubernetes. Default: none.
     #[serde(default)]
     pub rollout: Option<Rollout>,
-    /// Machines that are drained, as (time, their instances): these instances must leave, and others start elsewhere. Default: none.
+    /// Machine drains, as (time, instances on the machine). These instances are evicted, and replacements start
+    /// elsewhere. Default: none.
     #[serde(default)]
     pub drains: Vec<(Span, Vec<u32>)>,
-    /// Number of instances that `drains` must leave. Default: none, so all instances leave at once.
+    /// Number of instances that must stay available during `drains`. Default: none, so all are evicted at once.
     #[serde(default)]
     pub disruption_budget: Option<DisruptionBudget>,
-    /// Autoscaling: the number of instances follows the load. Default: it is constant.
+    /// Autoscaling: the number of instances follows the load. Default: a fixed number.
     #[serde(default)]
     pub autoscale: Option<Autoscale>,
-    /// Service discovery: the registered instances from each time on, as (time, instances). Default: all instances.
+    /// Service discovery schedule, as (time, instances registered from that time on). Default: all instances.
     #[serde(default, alias = "discovery")]
     #[describe(prefer_alias)]
     pub registered: Vec<(Span, Vec<u32>)>,
-    /// Zones of the instances, assigned in turn. Default: those of the cluster.
+    /// Zones of the instances, assigned round-robin. Default: the cluster's zones.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
 }
 
 impl ServiceSpec {
-    /// Number of nodes that the instances take.
+    /// Returns the number of nodes reserved for instances, including spares for autoscaling or rollouts.
     #[must_use]
     pub fn nodes(&self) -> u32 {
         match &self.autoscale {
@@ -167,13 +170,13 @@ impl ServiceSpec {
         }
     }
 
-    /// Whether a node of its own replaces the instances.
+    /// Returns whether the service has a controller node, which replaces instances for rollouts and drains.
     #[must_use]
     pub fn has_controller(&self) -> bool {
         self.rollout.is_some() || !self.drains.is_empty()
     }
 
-    /// The steps and methods of the version that rollouts bring, if it is another one.
+    /// Returns the steps and routes of the version that `rollout` deploys, if it defines a new version.
     pub(super) fn changed(&self) -> Option<(Vec<Step>, Routes)> {
         let version = self.rollout.as_ref()?.version.as_ref()?;
         let mut routes = self.routes.clone();
@@ -181,59 +184,59 @@ impl ServiceSpec {
         Some((version.steps.clone().unwrap_or_else(|| self.steps.clone()), routes))
     }
 
-    /// Whether a kubelet looks after the instances.
+    /// Returns whether the instances are managed by a simulated kubelet.
     #[must_use]
     pub fn has_kubelet(&self) -> bool {
         let probes = [&self.liveness, &self.readiness, &self.startup];
         self.has_controller() || self.lifecycle.is_some() || probes.into_iter().any(Option::is_some)
     }
 
-    /// Whether a node of its own scales the service.
+    /// Returns whether the service has an autoscaler node.
     #[must_use]
     pub fn has_scaler(&self) -> bool {
         self.autoscale.as_ref().is_some_and(|autoscale| !autoscale.is_on_demand())
     }
 }
 
-/// Whether work keeps its worker while it waits for a reply.
+/// Whether a request occupies its worker while waiting for a downstream reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Threads {
-    /// It does: one thread per request.
+    /// The worker blocks, as with one thread per request.
     #[default]
     Held,
-    /// It does not: an event loop.
+    /// The worker is free for other requests, as in an event loop.
     Released,
 }
 
-/// Treatment of work whose caller has cancelled it, or whose deadline has passed. After its deadline, work makes no
-/// further calls in any case.
+/// Handling of a request whose caller has cancelled it, or whose deadline has passed. In all modes, a request makes no
+/// further calls after its deadline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Abandoned {
-    /// The instance completes the work.
+    /// The instance completes the request.
     #[default]
     #[serde(alias = "Continue")]
     #[describe(prefer_alias)]
     GoesOn,
-    /// The instance drops the work if it still waits.
+    /// The instance drops the request if it is still queued.
     #[serde(alias = "DropQueued")]
     #[describe(prefer_alias)]
     DropsWaiting,
-    /// The instance cancels the work at any point, and also the calls that the work has made.
+    /// The instance cancels the request at any point, along with its downstream calls.
     #[serde(alias = "Abort")]
     #[describe(prefer_alias)]
     Stops,
 }
 
-/// A topic. It delivers each published message to all subscriptions, later. It keeps messages in memory: a crash of its process
-/// loses them.
+/// A publish-subscribe topic, which delivers each message asynchronously to all subscriptions. Messages are kept in
+/// memory, so a crash loses them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct TopicSpec {
     /// Subscriptions that receive each message.
     pub subscriptions: Vec<Subscription>,
-    /// Zone of its node, as a list of one. Default: the first of the cluster.
+    /// Zone of the topic's node, as a one-element list. Default: the cluster's first zone.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
     /// Maximum number of messages in a subscription; beyond it, the topic rejects new ones. Default: unlimited.
@@ -241,8 +244,8 @@ pub struct TopicSpec {
     pub room: Option<u32>,
 }
 
-/// A database that services call. A call writes under the key of the request, or reads with `route: Some("read")`. A node that is
-/// not responsible passes the call on to the one that is.
+/// A database that services call. A call writes the request's key, or reads it with `route: Some("read")`. A node that
+/// cannot serve a call forwards it to the responsible node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct StoreSpec {
@@ -251,7 +254,7 @@ pub struct StoreSpec {
     pub nodes: u32,
     /// Model of the database, with its settings: `Raft()`, `Replication(commit: Synchronous())`.
     pub model: Store,
-    /// Zones of the nodes, assigned in turn. Default: those of the cluster.
+    /// Zones of the nodes, assigned round-robin. Default: the cluster's zones.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
 }
@@ -267,11 +270,11 @@ pub struct Subscription {
     #[serde(alias = "concurrency")]
     #[describe(prefer_alias)]
     pub at_once: u32,
-    /// Maximum number of deliveries of a message; then it becomes a dead letter. Default: unlimited.
+    /// Maximum number of deliveries before a message is dead-lettered. Default: unlimited.
     #[serde(default)]
     pub attempts: Option<u32>,
-    /// Hours in which messages are delivered, as (from, until) within a day; until then, they wait. Days begin with the run.
-    /// Default: always.
+    /// Daily delivery window, as (from, until); messages wait outside it. The first day starts with the run. Default:
+    /// always.
     #[serde(default, alias = "delivery_window")]
     #[describe(prefer_alias)]
     pub hours: Option<(Span, Span)>,
@@ -281,31 +284,31 @@ pub struct Subscription {
     pub again_after: Span,
 }
 
-/// Processor sharing: if more workers have work than there are cores, each gets an equal part of them.
+/// CPU cores with processor sharing: when more workers are busy than there are cores, each gets an equal share.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Cores {
     /// Number of cores, at least 1.
     #[describe(size)]
     pub count: u32,
-    /// Cost of switching between workers: with n busy workers for each core, work takes 1 + switching·(n−1) times as much of a
-    /// core. Default: 0.
+    /// Context switch cost: with n busy workers per core, work needs 1 + switching·(n−1) times as much CPU time.
+    /// Default: 0.
     #[serde(default, alias = "context_switch_cost")]
     #[describe(prefer_alias)]
     pub switching: Ratio,
-    /// Processor quota in cores, such as 0.5: the `limits.cpu` of Kubernetes. Once an instance has used its part of a period of 100
-    /// ms, it stands still until the next one (the mark `throttled`). Default: none.
+    /// CPU quota in cores, such as 0.5, like `limits.cpu` in Kubernetes. An instance that uses up its quota for a 100
+    /// ms period is paused until the next period (the mark `throttled`). Default: none.
     #[serde(default)]
     #[describe(size)]
     pub quota: Option<f64>,
 }
 
-/// Load-dependent slowdown, as of a heap that fills up. With n requests in the instance, work takes 1 / (1 − n/full) times
-/// as long, but at most 50 times.
+/// Load-dependent slowdown, as when a heap fills up. With n requests in the instance, work takes 1 / (1 − n/full) times
+/// as long, up to 50 times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Strain {
-    /// Number of requests in an instance at which it is full, at least 1.
+    /// Number of requests at which an instance is saturated, at least 1.
     #[serde(alias = "saturation")]
     #[describe(prefer_alias)]
     pub full: u32,
@@ -322,8 +325,8 @@ pub struct Scaling {
     pub coherence: f64,
 }
 
-/// Random pauses of an instance. While paused, it receives messages but does no work. It still accepts connections, and
-/// so passes liveness checks.
+/// Random pauses of an instance. While paused, it receives messages but does no work. It still accepts connections, so
+/// it passes liveness checks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Pauses {
@@ -341,11 +344,11 @@ pub struct Pauses {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Probe {
-    /// Immediate reply by whatever accepts connections. It shows that the process lives, even if it is paused or cannot
-    /// work.
+    /// Replies immediately, bypassing the workers. This shows that the process is alive, even if it is paused or
+    /// overloaded.
     #[default]
     Liveness,
-    /// Reply through the queue and a worker, like a call. It shows that the instance can work.
+    /// Replies through the queue and a worker, like a call. This shows that the instance can serve requests.
     Readiness,
 }
 
@@ -357,9 +360,10 @@ pub struct Deploy {
     pub from: Span,
     /// Time between the replacements of two instances.
     pub gap: Span,
-    /// Time for which an instance still accepts work after it starts to fail health checks. Then it refuses new work.
+    /// Time for which an instance still accepts requests after it starts to fail health checks. It then refuses new
+    /// requests.
     pub linger: Span,
-    /// Time that the instance then has to complete its work. With 0, it drops the work at once.
+    /// Time after `linger` for the instance to finish its requests. With 0, it drops them immediately.
     pub grace: Span,
     /// Time for which the instance is down.
     #[serde(alias = "downtime")]

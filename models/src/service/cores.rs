@@ -1,8 +1,8 @@
-//! Cores that the workers of an instance share (processor sharing): each step of work under way gets an equal part of them, and
-//! at most a whole core (Kleinrock, "Queueing Systems" II, §4.4).
+//! Processor sharing among the workers of an instance. Each running step gets an equal share of the cores, and at most
+//! one core (Kleinrock, "Queueing Systems" II, §4.4).
 //!
-//! All steps get the same processor time, so one sum tells when the next of them is done. A quota is that of Linux' completely fair
-//! scheduler (`cpu.max` of a control group): so much processor time in each period. Not modelled: priorities and time slices.
+//! All running steps receive CPU time at the same rate, so one cumulative counter determines which finishes next. A
+//! quota limits CPU time per period, like `cpu.max` in a Linux cgroup. Not modelled: priorities and time slices.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
@@ -11,24 +11,24 @@ use super::config::Cores;
 use super::server::{Env, Server};
 use super::timers::Wake;
 
-/// The steps of work under way, and what each has had of a core.
+/// Processor-sharing state of an instance: its running steps and their progress.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shares {
-    /// Processor time, in nanoseconds, that a step under way since the start would have had by `at`.
+    /// Virtual time: the CPU nanoseconds that a step running since the start would have received by `at`.
     had: f64,
     at: Time,
-    /// Part of a core that each step gets from `at` on, and how many cores all of them take.
+    /// Fraction of a core that each step receives from `at` on; `busy` is the total number of cores in use.
     speed: f64,
     busy: f64,
-    /// Processor time, in nanoseconds, that was used in the present period of the quota.
+    /// CPU time used in the current quota period, in nanoseconds.
     used: f64,
     period: u64,
     steps: Vec<Step>,
-    /// Number of the latest reminder: earlier ones mean nothing.
+    /// Generation of the current timer; timers of earlier generations are ignored.
     round: u32,
 }
 
-/// A step is done when `had` reaches `until`.
+/// A running step, which finishes when `had` reaches `until`.
 #[derive(Clone, Copy, Debug)]
 struct Step {
     until: f64,
@@ -36,10 +36,10 @@ struct Step {
     epoch: u32,
 }
 
-/// The period of a quota; the default of Linux and Kubernetes.
+/// Length of a quota period; the default of Linux and Kubernetes.
 const PERIOD: Span = Span::ms(100);
 
-/// The part of a core that each of so many steps gets.
+/// Returns the fraction of a core that each of `steps` running steps receives.
 fn speed(cores: &Cores, steps: usize) -> f64 {
     let load = steps as f64 / f64::from(cores.count);
     if load <= 1.0 { 1.0 } else { 1.0 / (load * (1.0 + cores.switching.get() * (load - 1.0))) }
@@ -53,7 +53,8 @@ impl Shares {
         self.at = now;
     }
 
-    /// Stops all steps if the quota of this period is used up. Returns whether it is, and when that may change.
+    /// Throttles all steps if this period's quota is used up. Returns whether they are throttled, and when that may
+    /// next change.
     fn keep_quota(&mut self, quota: f64) -> (bool, Time) {
         let period = self.at.0 / PERIOD.0;
         if period != self.period {
@@ -69,19 +70,19 @@ impl Shares {
 }
 
 impl Server {
-    /// A step begins that needs so much time on a core.
+    /// Starts a step that needs `cost` of CPU time.
     pub(super) fn share(&mut self, job: u32, epoch: u32, cost: Span, env: &mut Env<'_, '_>) {
         self.shares.advance(env.ctx.now());
         self.shares.steps.push(Step { until: self.shares.had + cost.0 as f64, job, epoch });
         self.divide(env);
     }
 
-    /// Divides the cores anew among the steps that still stand.
+    /// Recomputes the share of each running step and schedules the next completion.
     fn divide(&mut self, env: &mut Env<'_, '_>) {
         let Some(cores) = &env.spec.cores else { return };
         let (jobs, shares) = (&self.jobs, &mut self.shares);
         shares.steps.retain(|step| jobs.stands(step.job, step.epoch));
-        // Faults slow all work alike.
+        // Slow-node faults scale all steps equally.
         let second = Span::secs(1);
         let slowed =
             if shares.steps.is_empty() { 1.0 } else { env.ctx.slowed(second).0 as f64 / second.0 as f64 };
@@ -100,13 +101,13 @@ impl Server {
         env.timers.at(done.min(changes), Wake::Cores { round: shares.round });
     }
 
-    /// The next steps are done, unless the cores have been divided anew since.
+    /// Completes the steps that have received their CPU time. Ignores timers from an earlier `round`.
     pub(super) fn shared(&mut self, round: u32, env: &mut Env<'_, '_>) {
         if round != self.shares.round {
             return;
         }
         self.shares.advance(env.ctx.now());
-        // Time is whole nanoseconds; sums of fractions miss it by less.
+        // Allow half a nanosecond for floating-point error; simulated time is in whole nanoseconds.
         let had = self.shares.had + 0.5;
         let done = self.shares.steps.extract_if(.., |step| step.until <= had);
         let done: Vec<Step> = done.collect_vec();
@@ -114,14 +115,14 @@ impl Server {
         done.into_iter().for_each(|step| self.worked(step.job, step.epoch, env));
     }
 
-    /// Work under way goes on at another speed, after the process stood still for so long.
+    /// Recomputes the shares after a change of CPU speed or a process pause of length `stood`.
     pub(super) fn other_speed(&mut self, stood: Span, env: &mut Env<'_, '_>) {
         self.shares.at += stood;
         self.shares.advance(env.ctx.now());
         self.divide(env);
     }
 
-    /// A piece of work has ended. If that was in the middle of a step, the others get its part.
+    /// Redistributes the cores if a job was removed in the middle of a step.
     pub(super) fn leave_core(&mut self, env: &mut Env<'_, '_>) {
         let jobs = &self.jobs;
         if self.shares.steps.iter().any(|step| !jobs.stands(step.job, step.epoch)) {

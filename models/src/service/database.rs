@@ -1,7 +1,8 @@
-//! A node of a database behind services: calls become clients' requests, and answers become returns.
+//! Adapter that embeds a database node in a service graph: it turns service calls into client requests, and replies
+//! into returns.
 //!
-//! A node that sends a client to another one passes the call on, as a driver that knows the cluster does; the other answers the
-//! caller itself.
+//! On a redirect, the node forwards the call, as a cluster-aware driver would. The target then replies directly to the
+//! caller.
 
 use std::sync::Arc;
 
@@ -15,21 +16,21 @@ use super::store::{Guest, Host, Lodgings};
 use crate::policy::Outcome;
 use crate::survivors::Acknowledged;
 
-/// How often a call is passed on.
+/// Maximum number of times that a call is forwarded.
 const HOPS_MAX: u8 = 3;
-/// Open calls of a node; it turns away any beyond them.
+/// Maximum number of concurrent calls per node; further calls are rejected.
 const OPEN_MAX: usize = 1 << 14;
-/// Requests of a session in one life of the node.
+/// Size of the sequence number range that each session gets per node incarnation.
 const SERIALS: u32 = 1 << 20;
-/// Names of clients' sessions are apart for each node of this number and below.
+/// Maximum number of nodes for which session IDs are unique.
 const NODES_MAX: u32 = 1 << 16;
 
-/// The node.
+/// A database node in a service graph.
 pub(super) struct Database {
     pub(super) guest: Guest,
-    /// What all nodes of the database share.
+    /// Configuration and state shared by all nodes of the database.
     pub(super) lodgings: Arc<Lodgings>,
-    /// The calls that it has been asked, by session: each session has one at a time.
+    /// Client sessions, each serving one call at a time.
     sessions: Vec<Session>,
     free: Vec<u32>,
 }
@@ -42,19 +43,19 @@ struct Session {
 }
 
 impl Database {
-    /// Boots the node of this number. `None` for a number that the database does not have.
+    /// Boots database node `number`. Returns `None` if the database has no such node.
     pub(super) fn boot(lodgings: &Arc<Lodgings>, number: u32, host: &mut Host<'_, '_>) -> Option<Database> {
         let guest = Guest::boot(lodgings.settings(number)?, host);
         let lodgings = Arc::clone(lodgings);
         Some(Database { guest, lodgings, sessions: Vec::new(), free: Vec::new() })
     }
 
-    /// A call comes, from a service or from another node of the database.
+    /// Submits a call to the database as a client request. The call comes from a service or another database node.
     pub(super) fn ask(&mut self, asked: Asked, host: &mut Host<'_, '_>) {
         let place = match self.free.pop() {
             Some(place) => place,
             None if self.sessions.len() < OPEN_MAX => {
-                // The database remembers the sessions of the node's earlier lives.
+                // The database remembers the sessions of this node's earlier incarnations, so start in a fresh range.
                 let serial = host.ctx.life().wrapping_sub(1).wrapping_mul(SERIALS);
                 self.sessions.push(Session { serial, ..Session::default() });
                 self.sessions.len() as u32 - 1
@@ -76,7 +77,7 @@ impl Database {
         self.guest.on_request(request, host);
     }
 
-    /// Hands the node's answers to those who asked. Where another node took the request, it hears how it ended.
+    /// Routes the database's replies to their callers, through the node that accepted each request.
     pub(super) fn answer(&mut self, host: &mut Host<'_, '_>) {
         for (id, reply) in std::mem::take(&mut host.replies) {
             let taker = Peer::node(id.process % NODES_MAX);
@@ -98,7 +99,7 @@ impl Database {
         }
     }
 
-    /// A request that this node took has ended.
+    /// Completes a request that this node accepted, and replies to its caller.
     pub(super) fn told(&mut self, process: u32, serial: u32, outcome: Outcome, host: &mut Host<'_, '_>) {
         let Some(asked) = self.take(process, serial) else { return };
         if asked.writes && outcome == Outcome::Ok {
@@ -125,7 +126,7 @@ impl Database {
         }
     }
 
-    /// The call of a session's present request; the session is free again.
+    /// Removes and returns a session's current call, freeing the session.
     fn take(&mut self, process: u32, serial: u32) -> Option<Asked> {
         let place = process / NODES_MAX;
         let session = self.sessions.get_mut(place as usize).filter(|session| session.serial == serial)?;

@@ -1,4 +1,4 @@
-//! Constructors of the settings in [`super::config`]: they take what must be chosen, and set the rest to its default.
+//! Constructors for the settings in [`super::config`]. They take the required fields and use defaults for the rest.
 
 use indexmap::IndexMap;
 use sim_core::units::Ratio;
@@ -9,7 +9,7 @@ use super::config::{
 use crate::policy::queue::Discipline;
 
 impl Service {
-    /// Users on one node that make these calls, and services by name.
+    /// Creates a graph of `services` with one user node that makes `calls`.
     #[must_use]
     pub fn new(calls: Vec<Edge>, services: IndexMap<String, ServiceSpec>) -> Service {
         Service {
@@ -25,7 +25,7 @@ impl Service {
 }
 
 impl Users {
-    /// Users on one node that make these calls.
+    /// Creates one user node that makes `calls`.
     #[must_use]
     pub fn new(calls: Vec<Edge>) -> Users {
         Users { nodes: 1, places: Vec::new(), calls }
@@ -33,7 +33,7 @@ impl Users {
 }
 
 impl ServiceSpec {
-    /// One instance with this many workers, which does these steps for each call.
+    /// Creates a single-instance service with `workers` workers that runs `steps` for each call.
     #[must_use]
     pub fn new(workers: u32, steps: Vec<Step>) -> ServiceSpec {
         ServiceSpec {
@@ -70,7 +70,7 @@ impl ServiceSpec {
 }
 
 impl Edge {
-    /// A call to this service or topic, without policies.
+    /// Creates a call to the service or topic `to`, without policies.
     #[must_use]
     pub fn new(to: impl Into<String>) -> Edge {
         Edge {
@@ -92,7 +92,7 @@ impl Edge {
 }
 
 impl TopicSpec {
-    /// A topic without a limit on its messages.
+    /// Creates a topic with unbounded queues.
     #[must_use]
     pub fn new(subscriptions: Vec<Subscription>) -> TopicSpec {
         TopicSpec { subscriptions, places: Vec::new(), room: None }
@@ -100,7 +100,8 @@ impl TopicSpec {
 }
 
 impl Subscription {
-    /// Messages that this call delivers, this many in parallel, as often as it takes.
+    /// Creates a subscription that delivers up to `at_once` messages in parallel through `deliver`, with unlimited
+    /// retries.
     #[must_use]
     pub fn new(deliver: Edge, at_once: u32) -> Subscription {
         Subscription { deliver, at_once, attempts: None, hours: None, again_after: Default::default() }

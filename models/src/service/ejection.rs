@@ -1,28 +1,28 @@
-//! Outlier ejection: which instances a caller leaves out for their failures, and for how long.
+//! Outlier ejection: when a caller excludes a failing instance, and for how long.
 //!
-//! The rules are Envoy's (`source/common/upstream/outlier_detection_impl.cc`): each ejection of an instance lasts longer than
-//! the one before, up to a limit, and each healthy interval takes that back by one step. `models/tests/service_recovery.rs` replays
-//! a recorded run of Envoy.
+//! The rules are Envoy's (`source/common/upstream/outlier_detection_impl.cc`). Each ejection of an instance lasts
+//! longer than the last, up to a limit, and each healthy interval undoes one increase.
+//! `models/tests/service_recovery.rs` replays a recorded run of Envoy.
 
 use sim_core::time::{Span, Time};
 
 use super::balance_config::{OutlierDetection, Outliers, RateOutliers};
 
-/// What a balancer goes by, whatever its settings are called.
+/// Ejection rules, normalised from either the `outliers` or the `outlier_detection` setting.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ejection {
-    /// How many failures in a row eject an instance.
+    /// Number of consecutive failures that ejects an instance.
     pub(super) failures: u32,
-    /// The share of the instances that may be out at once.
+    /// Maximum share of the instances ejected at the same time.
     at_most: f64,
-    /// Whether one may be out whatever the share says.
+    /// Whether one instance may be ejected regardless of `at_most`.
     one_always: bool,
     base: Span,
     most: Span,
     interval: Span,
-    /// Whether instances come back at the end of an interval only.
+    /// Whether ejections end only at interval boundaries.
     in_steps: bool,
-    /// Whether a good answer to a health check ends an ejection.
+    /// Whether a successful health check ends an ejection.
     pub(super) heeds_health: bool,
     pub(super) rate: Option<RateOutliers>,
 }
@@ -65,31 +65,31 @@ impl From<OutlierDetection> for Ejection {
 }
 
 impl Ejection {
-    /// Whether another instance may be left out while this many of all are.
+    /// Returns whether another instance may be ejected when `ejected` of `all` instances already are.
     pub(super) fn has_room(&self, ejected: usize, all: usize) -> bool {
         (self.one_always && ejected == 0) || (ejected + 1) as f64 <= self.at_most * all as f64 + 1e-9
     }
 }
 
-/// What a caller remembers of an instance's ejections.
+/// Ejection history of one instance.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Standing {
-    /// The latest ejection ends then.
+    /// End of the latest ejection.
     until: Time,
-    /// How many times the base the latest ejection lasted, as far as nothing was taken back since.
+    /// Multiplier of the base ejection time used for the latest ejection.
     steps: u32,
 }
 
 impl Standing {
-    /// Whether the instance is left out.
+    /// Returns whether the instance is currently ejected.
     pub(super) fn is_out(&self, now: Time) -> bool {
         now < self.until
     }
 
-    /// Leaves the instance out; until when.
+    /// Ejects the instance and returns the time at which the ejection ends.
     pub(super) fn eject(&mut self, rules: &Ejection, now: Time) -> Time {
         let interval = rules.interval.0.max(1);
-        // Intervals that ended since it had been back for a whole one.
+        // Count the full intervals for which the instance has been back; each lowers the multiplier by 1.
         let first = (self.until + rules.interval).0.div_ceil(interval);
         let healthy = (now.0 / interval + 1).saturating_sub(first);
         self.steps = self.steps.saturating_sub(u32::try_from(healthy).unwrap_or(u32::MAX));
@@ -103,7 +103,7 @@ impl Standing {
         self.until
     }
 
-    /// Ends an ejection before its time.
+    /// Ends the current ejection early.
     pub(super) fn end(&mut self, now: Time) {
         self.until = self.until.min(now);
     }
@@ -115,7 +115,7 @@ mod tests {
     use crate::service::balance_config::Outliers;
     use sim_core::time::Time;
 
-    /// How many seconds ejections at these seconds last.
+    /// Ejects an instance at each time in `at` and returns the ejection durations, all in seconds.
     fn lasts(text: &str, at: &[u64]) -> Vec<u64> {
         let rules = Ejection::from(ron::from_str::<Outliers>(text).expect("outliers"));
         let (mut standing, second) = (Standing::default(), 1_000_000_000);
@@ -126,7 +126,7 @@ mod tests {
     fn ejections_grow_up_to_a_limit_and_healthy_intervals_take_that_back() {
         let text = "(failures: 1, eject_for: \"30s\", at_most: 1.0, eject_for_most: \"100s\")";
         assert_eq!(lasts(text, &[5, 36, 97, 188, 290]), [30, 60, 90, 100, 100]);
-        // Back at 96 s: the intervals that end at 110 s and later are healthy ones.
+        // The instance returns at 96 s, so intervals ending at 110 s or later count as healthy.
         assert_eq!(lasts(text, &[5, 36, 109]), [30, 60, 90]);
         assert_eq!(lasts(text, &[5, 36, 110]), [30, 60, 60]);
         assert_eq!(lasts(text, &[5, 36, 120]), [30, 60, 30]);

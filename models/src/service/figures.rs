@@ -1,19 +1,19 @@
-//! A node's figures, told window by window: RED of its service (rate, errors, duration), USE of its workers
-//! (utilisation, saturation), and what each of its edges carries.
+//! Per-window metrics of a service node: RED (rate, errors, duration) for its requests, USE (utilisation, saturation)
+//! for its workers, and traffic on its edges.
 //!
-//! The names are the interface to whatever reads the record: `requests`, `errors`, `latency p50 us`, `latency p99 us`,
-//! `utilisation %`, `queue`, `turned away`, `taken back`, and for an edge `a→b` each of `calls`, `attempts`, `failures`,
-//! `lesser`, `breaker` and `hosts open` before it.
+//! Readers of the run's record rely on these names: `requests`, `errors`, `latency p50 us`, `latency p99 us`,
+//! `utilisation %`, `queue`, `turned away`, `taken back`. For an edge, the name is `calls`, `attempts`, `failures`,
+//! `lesser`, `breaker` or `hosts open`, followed by `a→b`.
 
 use std::sync::Mutex;
 
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
-/// One name for one text, for the whole program: measures are named by static strings, services by scenario files.
+/// Process-wide string interner. Metric names must be `&'static str`, but service names come from scenario files.
 static NAMES: Mutex<SortedMap<String, &'static str>> = Mutex::new(SortedMap::new());
 
-/// The static form of a name. As many are kept as there are different names.
+/// Interns a name. Each distinct name is leaked once.
 #[must_use]
 pub fn name(text: &str) -> &'static str {
     let mut names = NAMES.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
@@ -25,15 +25,16 @@ pub fn name(text: &str) -> &'static str {
     leaked
 }
 
-/// What a window has seen of a service.
+/// Request metrics (rate, errors, duration) of an instance in the current window.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Red {
     pub(super) requests: u64,
     pub(super) errors: u64,
     pub(super) turned_away: u64,
-    /// Called off by their callers, or by twins that began first: neither answered nor failed.
+    /// Requests cancelled by their caller or by a tied copy that started first. They count as neither successes nor
+    /// failures.
     pub(super) taken_back: u64,
-    /// Whether nobody will ask for figures, so that none need to be remembered.
+    /// Whether metrics are disabled, so that latencies need not be stored.
     pub(super) silent: bool,
     latencies_us: Vec<u64>,
 }
@@ -48,7 +49,7 @@ impl Red {
         self.latencies_us.push(took.0 / 1_000);
     }
 
-    /// Tells the window's figures and begins anew.
+    /// Emits the window's metrics and resets the counters.
     pub(super) fn tell(&mut self, mut measure: impl FnMut(&'static str, i64)) {
         measure("requests", self.requests as i64);
         measure("errors", self.errors as i64);
@@ -60,7 +61,7 @@ impl Red {
         }
         if !self.latencies_us.is_empty() {
             self.latencies_us.sort_unstable();
-            // The nearest rank: of a hundred the 99th, not the last.
+            // Nearest-rank percentile: p99 of 100 samples is the 99th, not the last.
             let at = |percent: usize| {
                 let rank = (self.latencies_us.len() * percent).div_ceil(100).max(1);
                 i64::try_from(self.latencies_us[rank - 1]).unwrap_or(i64::MAX)
@@ -74,32 +75,33 @@ impl Red {
     }
 }
 
-/// What a window has seen of workers.
+/// Worker metrics (utilisation, saturation) of an instance in the current window.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Use {
     busy: u32,
     since: Time,
     told: Time,
-    /// Wide enough for a million workers over years.
+    /// Busy worker-nanoseconds; `u128` fits a million workers over years.
     busy_ns: u128,
     queue_max: u32,
 }
 
 impl Use {
-    /// An instance that starts now.
+    /// Creates the metrics of an instance that starts at `now`.
     pub(super) fn begun(now: Time) -> Use {
         Use { since: now, told: now, ..Use::default() }
     }
-    /// So many workers are busy from now on.
+    /// Records that `workers` workers are busy from `now` on.
     pub(super) fn busy(&mut self, workers: u32, now: Time) {
         self.busy_ns += u128::from(self.busy) * u128::from(now.since(self.since).0);
         (self.busy, self.since) = (workers, now);
     }
-    /// So many wait now.
+    /// Records the current queue length.
     pub(super) fn waits(&mut self, waiting: u32) {
         self.queue_max = self.queue_max.max(waiting);
     }
-    /// Tells the figures since it last did, which is longer than a window if the process stood still, and begins anew.
+    /// Emits the metrics since the previous report and resets them. The period exceeds one window if the process was
+    /// paused.
     pub(super) fn tell(
         &mut self,
         workers: u32,
@@ -115,37 +117,37 @@ impl Use {
     }
 }
 
-/// What a window has seen of an edge.
+/// Call counts of an edge in the current window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Carried {
     pub(super) calls: u64,
     pub(super) attempts: u64,
     pub(super) failures: u64,
-    /// Calls that a fallback, here or further down, gave a lesser answer to.
+    /// Calls that got a degraded response from a fallback, here or downstream.
     pub(super) lesser: u64,
 }
 
-/// The static names of an edge's figures.
+/// Interned names of an edge's metrics.
 #[derive(Clone, Copy, Debug)]
 pub struct EdgeNames {
-    /// `calls a→b`.
+    /// `calls a→b`: calls started.
     pub calls: &'static str,
-    /// `attempts a→b`.
+    /// `attempts a→b`: attempts, including retries and hedged requests.
     pub attempts: &'static str,
-    /// `failures a→b`.
+    /// `failures a→b`: calls that failed.
     pub failures: &'static str,
-    /// `breaker a→b`: 0 closed, 1 half-open, 2 open.
+    /// `breaker a→b`: circuit breaker state; 0 closed, 1 half-open, 2 open.
     pub breaker: &'static str,
-    /// `lesser a→b`: calls that got a lesser answer, from a fallback here or further down.
+    /// `lesser a→b`: calls that got a degraded response from a fallback, here or downstream.
     pub lesser: &'static str,
-    /// `hosts open a→b`: instances that a breaker of their own keeps calls from.
+    /// `hosts open a→b`: instances whose per-instance circuit breaker is open.
     pub hosts_open: &'static str,
-    /// `a→b`.
+    /// `a→b`: the edge's name without a prefix.
     pub plain: &'static str,
 }
 
 impl EdgeNames {
-    /// The names of the edge between two services.
+    /// Builds the metric names of the edge between two services.
     #[must_use]
     pub fn new(from: &str, to: &str) -> EdgeNames {
         let of = |what: &str| name(&format!("{what} {from}→{to}"));

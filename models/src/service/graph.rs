@@ -1,10 +1,11 @@
-//! The graph that a file's services, topics and users make, and the one thing that it must not do: call itself without
-//! end.
+//! The call graph of a scenario's users, services and topics, used to reject unbounded recursion.
 //!
-//! Cycles are allowed. An edge weighs how many calls over it one piece of work makes on average, so a call into a
-//! cycle leads to a finite number of further calls if, and only if, the spectral radius of the cycle's weights is below
-//! 1 (a branching process; Harris 1963, ch. II). A look into a cache counts as a miss, as it is one at the start.
-//! Not covered: retries and hedges, which are bounded by their own numbers.
+//! Cycles are allowed. An edge's weight is the mean number of calls that one request makes over it. A call into a cycle
+//! causes finitely many calls if and only if the spectral radius of the cycle's weights is below 1 (a branching
+//! process; Harris 1963, ch. II).
+//!
+//! Every cache lookup counts as a miss, because caches start empty. Retries and hedges are ignored, because they have
+//! their own limits.
 
 use petgraph::algo::tarjan_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
@@ -12,29 +13,29 @@ use sim_core::lists::CollectVec as _;
 
 use super::config::{Edge, Service, Step};
 
-/// The graph: names, and calls for each piece of work.
+/// A call graph whose edge weights are mean calls per request.
 pub(super) struct Graph<'a> {
     graph: DiGraph<&'a str, f64>,
 }
 
-/// Calls that lead to calls without end.
+/// A cycle that causes an unbounded number of calls.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Endless<'a> {
-    /// A way round: the first name is the last one too.
+    /// Services along the cycle; the first name is repeated at the end.
     pub(super) path: Vec<&'a str>,
-    /// How many calls one of these calls leads to on average, one round later.
+    /// Growth factor of the number of calls per hop around the cycle (the spectral radius).
     pub(super) growth: f64,
 }
 
-/// How many steps a power iteration takes; errors fall geometrically.
+/// Number of power iteration steps; the error shrinks geometrically.
 const ROUNDS: usize = 300;
 
 impl<'a> Graph<'a> {
-    /// The graph of a file. Edges to nobody are left out; they are refused elsewhere.
+    /// Builds the call graph. Edges to unknown targets are skipped; validation rejects them elsewhere.
     pub(super) fn new(service: &'a Service) -> Graph<'a> {
         let mut graph = DiGraph::new();
         let users = graph.add_node("users");
-        // Each route of a service is a place of its own.
+        // Each route of a service is a separate graph node.
         let plain = service.services.keys().chain(service.topics.keys()).map(|name| (name.as_str(), None));
         let routed = service
             .services
@@ -71,7 +72,7 @@ impl<'a> Graph<'a> {
         Graph { graph }
     }
 
-    /// The first set of services that call each other without end.
+    /// Returns the first cycle that causes an unbounded number of calls.
     pub(super) fn endless(&self) -> Option<Endless<'a>> {
         tarjan_scc(&self.graph).into_iter().rev().find_map(|part| {
             let growth = self.growth(&part);
@@ -83,8 +84,8 @@ impl<'a> Graph<'a> {
         self.graph.find_edge(from, to).map_or(0.0, |edge| self.graph[edge])
     }
 
-    /// The spectral radius of a part's weights, by power iteration of the weights with 1 added to the diagonal, which
-    /// makes it converge for cycles of one length too.
+    /// Returns the spectral radius of a strongly connected component's weights, by power iteration. Adding 1 to the
+    /// diagonal makes the iteration converge on periodic graphs too.
     fn growth(&self, part: &[NodeIndex]) -> f64 {
         if part.len() == 1 {
             return self.weight(part[0], part[0]);
@@ -104,7 +105,7 @@ impl<'a> Graph<'a> {
         radius - 1.0
     }
 
-    /// A way round in a part, along the heaviest edges.
+    /// Returns a cycle in a strongly connected component by following the heaviest edges.
     fn round(&self, part: &[NodeIndex]) -> Vec<&'a str> {
         let mut path = vec![part[0]];
         while let Some(last) = path.last() {
@@ -121,7 +122,8 @@ impl<'a> Graph<'a> {
     }
 }
 
-/// Tells the calls of steps that are reached with a probability; how probably their end is reached.
+/// Calls `add` with each edge in `steps` and its expected number of calls, given that the steps start with probability
+/// `reached`. Returns the probability of reaching their end.
 fn walk(steps: &[Step], reached: f64, add: &mut dyn FnMut(&Edge, f64)) -> f64 {
     let mut reached = reached;
     for step in steps {
@@ -136,7 +138,7 @@ fn walk(steps: &[Step], reached: f64, add: &mut dyn FnMut(&Edge, f64)) -> f64 {
             }
             Step::Cached { miss, .. } => reached = walk(miss, reached, add),
             Step::WriteBack { write, .. } => _ = walk(write, reached, add),
-            // With and without the feature, in turn: the graph must be sound for either.
+            // Count both branches, because the graph must be bounded whether the flag is on or off.
             Step::Flag { on, off, .. } => {
                 let (on, off) = (walk(on, reached, add), walk(off, reached, add));
                 reached = on.max(off);
@@ -183,7 +185,7 @@ mod tests {
             "\"a\": (workers: 1, steps: [Call((to: \"b\"))]), \"b\": (workers: 1, steps: [Call((to: \"c\"))]), \"c\": (workers: 1, steps: [Call((to: \"b\"))])",
             Some(("c → b → c", 1.0)),
         );
-        // Two calls with a chance of 60% each are more than one.
+        // Two recursive calls with 60% probability give 1.2 expected calls, which exceeds 1.
         check(
             "\"a\": (workers: 1, steps: [Maybe(0.6, [Call((to: \"a\")), Call((to: \"a\"))])])",
             Some(("a → a", 1.2)),

@@ -1,8 +1,8 @@
-//! Whether a graph of services has work that takes time: who asks again as soon as it is answered, over links that take none,
-//! would else go round at one instant for ever.
+//! Detects service graphs in which no work takes time. With zero-latency links, a closed-loop client would then run
+//! forever at one instant.
 //!
-//! Not covered: calls that end before their work (turned away, cached, cut short by a fault). A run in which nothing
-//! else happens ends at the engine's limit of events at one instant.
+//! Not detected: calls that end before their work because of a rejection, a cache hit or a fault. Such a run ends at
+//! the engine's limit on events per instant.
 
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -10,7 +10,7 @@ use sim_core::time::Span;
 use super::config::{Service, ServiceSpec, Step};
 
 impl Service {
-    /// Whether any work takes time.
+    /// Returns whether any service has a step that takes time.
     #[must_use]
     pub fn takes_time(&self) -> bool {
         let steps = |spec: &ServiceSpec| works(&spec.steps) || spec.routes.values().any(|steps| works(steps));

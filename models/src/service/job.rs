@@ -1,4 +1,4 @@
-//! Pieces of work inside an instance, in a slab.
+//! Jobs (the requests, probes and background tasks inside an instance), stored in a slab.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -8,75 +8,76 @@ use super::message::{Baggage, HEADER, Tie};
 use super::pod::kubelet::Kind;
 use crate::policy::Token;
 
-/// Who is behind a piece of work that no call has brought, and the number of the test if it is one.
+/// Source of a job that is not a call. Probes carry their sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tester {
-    /// A caller's balancer.
+    /// A health check from a caller's balancer.
     Caller(u32),
-    /// The kubelet.
+    /// A probe from the kubelet.
     Kubelet(Kind, u32),
-    /// Nobody: it is work that the instance has given itself.
+    /// Background work that the instance started itself.
     Nobody(Errand),
 }
 
-/// Work that an instance gives itself.
+/// Background work that an instance starts itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Errand {
-    /// To compute an entry of this cache again.
+    /// Recompute an entry of the cache with this index.
     Refresh(u16),
-    /// To write a key that is only in memory, for the n-th change of it.
+    /// Flush a dirty key of a write-back cache: the cache's index and the key's change number.
     Write(u16, u32),
 }
 
-/// One piece of work.
+/// A request, probe or background task being processed by an instance.
 #[derive(Clone, Debug)]
 pub(super) struct Job {
     pub(super) live: bool,
-    /// Changes whenever what it waits for changes, and with every new life of the slot.
+    /// Generation counter that invalidates stale timers. It changes when the job starts a new wait or the slot is
+    /// reused.
     pub(super) epoch: u32,
     pub(super) from: Peer,
     pub(super) attempt: u64,
     pub(super) edge: u16,
     pub(super) reply_bytes: u32,
     pub(super) baggage: Baggage,
-    /// The trace's part that the caller made.
+    /// ID of the caller's trace span.
     pub(super) parent: u64,
     pub(super) deadline: Time,
     pub(super) came: Time,
     pub(super) began: Time,
-    /// The next step.
+    /// Index of the next step to run.
     pub(super) at: u16,
-    /// Whether it holds a worker.
+    /// Whether the job occupies a worker.
     pub(super) worker: bool,
-    /// Whether it is in a step that takes the processor.
+    /// Whether the job is in a step that uses the CPU.
     pub(super) computes: bool,
-    /// Who is behind it, if no call has brought it.
+    /// Source of the job if it is a probe or background work; `None` for a call.
     pub(super) probe: Option<Tester>,
-    /// Whether nobody waits for it any more.
+    /// Whether the caller has stopped waiting.
     pub(super) left: bool,
-    /// Whether it is one of two tied copies, and whether it has been begun with.
+    /// Link to the job's other copy if it is a tied request.
     pub(super) tie: Tie,
     pub(super) begun: bool,
-    /// Whether a part of what it gathered was a lesser answer.
+    /// Whether any downstream call returned a degraded response.
     pub(super) lesser: bool,
     pub(super) calls: Vec<(u16, Token)>,
     pub(super) open: u32,
     pub(super) succeeded: u32,
     pub(super) need: u32,
-    /// The cache whose entry it computes.
+    /// Index of the cache whose entry this job is computing.
     pub(super) computing: Option<u16>,
-    /// When it missed a cache, and whether others wait for what it finds.
+    /// Time of the job's cache miss. `leads` names the cache if other jobs wait for this job's result.
     pub(super) missed: Time,
     pub(super) leads: Option<u16>,
-    /// The cache in which it waits for another's finding.
+    /// Index of the cache in which this job waits for another job's result.
     pub(super) waits: Option<u16>,
 }
 
-/// Where a new piece of work comes from.
+/// Parameters for creating a job.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
     pub(super) from: Peer,
-    /// When it came; it is read later by who stands still.
+    /// Arrival time. A paused process handles the request later than this.
     pub(super) came: Time,
     pub(super) attempt: u64,
     pub(super) edge: u16,
@@ -85,12 +86,12 @@ pub(super) struct Origin {
     pub(super) deadline: Time,
     pub(super) probe: Option<Tester>,
     pub(super) tie: Tie,
-    /// Where its program begins.
+    /// Index of the job's first step.
     pub(super) entry: u16,
 }
 
 impl Origin {
-    /// Work that no call has brought: who is behind it, and on which node.
+    /// Creates the parameters of a probe or background job.
     pub(super) fn uncalled(from: Peer, came: Time, tester: Tester) -> Origin {
         Origin {
             from,
@@ -107,7 +108,7 @@ impl Origin {
     }
 }
 
-/// All of them.
+/// Slab of an instance's jobs.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Jobs {
     list: Vec<Job>,
@@ -162,7 +163,7 @@ impl Jobs {
         }
     }
 
-    /// Takes a piece of work out; it can be read until its slot is used anew.
+    /// Removes a job. Its fields stay readable until the slot is reused.
     pub(super) fn remove(&mut self, slot: u32) -> &Job {
         let job = &mut self.list[slot as usize];
         job.live = false;
@@ -180,7 +181,7 @@ impl Jobs {
         &mut self.list[slot as usize]
     }
 
-    /// Whether a piece of work still waits for what belongs to this epoch.
+    /// Returns whether the job is live and still in generation `epoch`.
     pub(super) fn stands(&self, slot: u32, epoch: u32) -> bool {
         self.list.get(slot as usize).is_some_and(|job| job.live && job.epoch == epoch)
     }

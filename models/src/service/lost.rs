@@ -1,4 +1,4 @@
-//! Which writes of services their database still has at the end of a run.
+//! Determines which of the services' acknowledged writes a database still has at the end of a run.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -10,7 +10,8 @@ use super::database::Database;
 use super::store::Guest;
 use crate::survivors::{Acknowledged, Survivors, WriteId};
 
-/// By the log of the database where it tells, else by what its replicas hold. `nodes` are those that are up.
+/// Returns the surviving writes, from the database's log if it has one, otherwise from its replicas' values. `nodes`
+/// are the running nodes.
 pub(super) fn survivors(nodes: &[(Peer, &Database)], at: Time) -> Option<Survivors> {
     let guests: Vec<(Peer, &Guest)> = nodes.iter().map(|(peer, node)| (*peer, &node.guest)).collect_vec();
     let lodgings = &nodes.first()?.1.lodgings;
@@ -24,11 +25,12 @@ pub(super) fn survivors(nodes: &[(Peer, &Database)], at: Time) -> Option<Survivo
     Some(Survivors { writes, acknowledged: Some(acknowledged) })
 }
 
-/// All acknowledged writes but those of which the replicas show that they are lost: all hold an older value, or none.
+/// Returns the acknowledged writes that are not provably lost. A write is lost if its key is missing or all replicas
+/// have an older value.
 fn held(guests: &[(Peer, &Guest)], acknowledged: &[Acknowledged]) -> Option<SortedSet<WriteId>> {
     let held: SortedMap<Option<Key>, Vec<Value>> = Guest::held(guests)?.into_iter().collect();
     let ended: SortedMap<&Value, Time> = acknowledged.iter().map(|own| (&own.value, own.at)).collect();
-    // Times are those of the nodes' clocks, which may run at different speeds.
+    // Timestamps come from different nodes' clocks, so allow a margin of 2% plus 100 ms.
     let is_before = |one: Time, other: Time| one.0 + one.0 / 50 + Span::ms(100).0 < other.0;
     let is_there = |own: &&Acknowledged| match held.get(&own.key) {
         None => false,

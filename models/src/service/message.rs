@@ -1,4 +1,4 @@
-//! What nodes of a service graph send each other.
+//! Messages between the nodes of a service graph.
 
 use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
@@ -12,36 +12,36 @@ use super::scale::formula::Load;
 use super::store::Mail;
 use crate::policy::Outcome;
 
-/// What travels with a request through the whole graph.
+/// Context that is propagated with a request through the whole graph.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Baggage {
-    /// What is asked for: caches, rings and coalescing go by it.
+    /// The request's key, used by caches, hash rings and request coalescing.
     pub key: u64,
-    /// The user's request; equal in every attempt of it, so an idempotency key and a trace's name.
+    /// ID of the user's request. It is the same in every attempt, so it serves as idempotency key and trace ID.
     pub request: u64,
-    /// The part of the trace that caused this; 0 for none.
+    /// ID of the trace span that caused this call; 0 for none.
     pub span: u64,
-    /// The class, 0 the most important.
+    /// Priority class; 0 is the most important.
     pub priority: u8,
-    /// Whether it leaves a trace.
+    /// Whether the request is sampled for tracing.
     pub traced: bool,
 }
 
-/// Whether a call is one of two tied copies: each knows of the other, and the one that begins calls the other off
+/// A call's role in a tied request: two copies that know of each other, where the first to start cancels the other
 /// (Dean and Barroso, CACM 2013, "Tied requests").
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tie {
-    /// It is not.
+    /// Not a tied request.
     #[default]
     No,
-    /// It is the first, and its twin is not known yet.
+    /// The first copy; the second has not been sent yet.
     Open,
-    /// Its twin is this attempt of the same caller at that node.
+    /// The other copy's node and attempt ID.
     To(Peer, u64),
 }
 
 impl Hash for Tie {
-    // What is not tied adds nothing to a run's fingerprint.
+    // Untied calls add nothing to the hash, so they do not affect a run's fingerprint.
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
             Tie::No => {}
@@ -51,168 +51,168 @@ impl Hash for Tie {
     }
 }
 
-/// The callee's method that a call asks for, by name; its plain steps without one. The callee may be of another version, in
-/// which a number would mean something else.
+/// Name of the method to call; `None` for the callee's default steps. It is a name rather than an index because the
+/// callee may run a different version.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Route(pub Option<&'static str>);
 
 impl Hash for Route {
-    // The edge says which route it is.
+    // Nothing to hash: the edge already determines the route.
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// A call to a database, with whom its answer goes to.
+/// A call to a database, with the address for its reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Asked {
-    /// The service's instance that calls.
+    /// The calling service instance.
     pub caller: Peer,
-    /// The caller's attempt.
+    /// The caller's attempt ID.
     pub attempt: u64,
-    /// The caller's edge.
+    /// Index of the caller's outgoing edge.
     pub edge: u16,
-    /// The size of the answer.
+    /// Size of the reply in bytes.
     pub reply_bytes: u32,
-    /// The object.
+    /// Key to read or write.
     pub key: u64,
-    /// The user's request, which is what a write stores.
+    /// ID of the user's request; a write stores this ID as its value.
     pub request: u64,
-    /// Whether it writes.
+    /// True for a write, false for a read.
     pub writes: bool,
-    /// How often it was passed on.
+    /// Number of times the call has been forwarded.
     pub hops: u8,
 }
 
-/// A message.
+/// A message between the nodes of a service graph.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// Do this.
+    /// A request from a caller to an instance.
     Call {
-        /// The caller's attempt.
+        /// The caller's attempt ID.
         attempt: u64,
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
-        /// What travels along.
+        /// Propagated request context.
         baggage: Baggage,
-        /// How long the caller still waits, if it tells.
+        /// Time left until the caller's deadline, if there is a deadline.
         left: Option<Span>,
-        /// The size on the wire.
+        /// Size of the request in bytes.
         bytes: u32,
-        /// The size of the answer.
+        /// Size of the reply in bytes.
         reply_bytes: u32,
-        /// Whether it is one of two copies.
+        /// Link to the other copy if this is a tied request.
         tie: Tie,
-        /// The method.
+        /// Method to call.
         route: Route,
     },
-    /// This is how it ended.
+    /// The reply to a `Call`.
     Return {
-        /// The caller's attempt.
+        /// Attempt ID from the `Call`.
         attempt: u64,
-        /// The caller's edge.
+        /// Edge index from the `Call`.
         edge: u16,
-        /// How.
+        /// Result of the call.
         outcome: Outcome,
-        /// The size on the wire.
+        /// Size of the reply in bytes.
         bytes: u32,
     },
-    /// Nobody waits for this any more.
+    /// Cancellation of a call that the caller no longer waits for.
     Cancel {
-        /// The caller's attempt.
+        /// Attempt ID of the call to cancel.
         attempt: u64,
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
     },
-    /// A connection is wanted.
+    /// Request to open a connection.
     Connect {
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
     },
-    /// A connection stands, or is refused.
+    /// Reply to `Connect`.
     Connected {
-        /// The caller's edge.
+        /// Edge index from the `Connect`.
         edge: u16,
-        /// Whether it stands.
+        /// Whether the connection was accepted.
         ok: bool,
     },
-    /// Are you well?
+    /// A health check from a caller's balancer.
     Probe {
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
-        /// Which probe.
+        /// Sequence number of the health check.
         round: u32,
     },
-    /// I am, or not.
+    /// Reply to `Probe`.
     Health {
-        /// The caller's edge.
+        /// Edge index from the `Probe`.
         edge: u16,
-        /// Which probe.
+        /// Sequence number from the `Probe`.
         round: u32,
-        /// Whether it is.
+        /// Whether the instance is healthy.
         ok: bool,
     },
-    /// The copy that you have got a twin: from its caller.
+    /// The caller's notice to the first copy of a tied request that a second copy was sent.
     Twin {
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
-        /// The caller's attempt that you have.
+        /// Attempt ID of the receiver's copy.
         attempt: u64,
-        /// Where the other is.
+        /// Node that has the second copy.
         node: Peer,
-        /// Its attempt.
+        /// Attempt ID of the second copy.
         other: u64,
     },
-    /// I have begun with the twin of a copy that you have, or would send: from the other's node.
+    /// Notice that one copy of a tied request has started, so that the other copy is cancelled or never sent.
     Begun {
-        /// Whose call it is.
+        /// Node that made the tied request.
         caller: Peer,
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
-        /// The caller's attempt that you have.
+        /// Attempt ID of the receiver's copy.
         attempt: u64,
     },
-    /// This call is for you, not for me: between nodes of a database.
+    /// A call forwarded from one database node to another.
     Ask(Asked),
-    /// The answer to a client's request that you took: from the node of the database that ended it.
+    /// Result of a database request, sent from the node that completed it to the node that accepted it.
     Told {
-        /// The client's session.
+        /// ID of the database session.
         process: u32,
-        /// The request's number in it.
+        /// Sequence number of the request within its session.
         serial: u32,
-        /// How it ended.
+        /// Result of the request.
         outcome: Outcome,
     },
-    /// What nodes of a database send each other.
+    /// A protocol message between the nodes of an embedded database.
     Mail(Box<Mail>),
-    /// The connection was idle for too long and is closed.
+    /// Notice that an instance closed an idle connection.
     Closed {
-        /// The caller's edge.
+        /// Index of the caller's outgoing edge.
         edge: u16,
     },
-    /// This is my load: from an instance to its autoscaler.
+    /// An instance's load report to its autoscaler.
     Report {
-        /// Which life of the instance it is of.
+        /// Incarnation number of the instance.
         life: u32,
         /// The load since the last report.
         load: Load,
     },
-    /// The autoscaler or the controller wants you to run, or not.
+    /// Command from the autoscaler or controller to start or stop an instance.
     Scale {
-        /// Whether.
+        /// True to start, false to stop.
         runs: bool,
     },
-    /// I am ready, or no longer, or gone: from an instance to the controller of its service.
+    /// An instance's notice to its controller that its readiness has changed or it has stopped.
     Status,
 }
 
 impl Message {
-    /// What the operating system of a machine answers when nothing listens there.
+    /// Returns the connection-refused reply that the sender receives if the destination process is down.
     #[must_use]
     pub fn refused(&self) -> Option<Message> {
         match *self {
             Message::Call { attempt, edge, .. } => {
                 Some(Message::Return { attempt, edge, outcome: Outcome::Refused, bytes: HEADER })
             }
-            // It comes back to the node that passed it on, which passes it on no more.
+            // Bounce the call back to the forwarding node, with the hop limit exhausted.
             Message::Ask(asked) => Some(Message::Ask(Asked { hops: u8::MAX, ..asked })),
             Message::Connect { edge } => Some(Message::Connected { edge, ok: false }),
             Message::Probe { edge, round } => Some(Message::Health { edge, round, ok: false }),
@@ -220,14 +220,14 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Calls `tell` with each client value in this message.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         if let Message::Mail(mail) = self {
             mail.carries(tell);
         }
     }
 
-    /// The size on the wire.
+    /// Returns the message's size on the wire.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         match self {
@@ -237,7 +237,7 @@ impl Message {
         }
     }
 
-    /// The name of the kind.
+    /// Returns the name of this message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -262,13 +262,13 @@ impl Message {
 }
 
 impl Debug for Message {
-    /// One line: `call #0.7 for key 3`. The number joins an answer to its call.
+    /// Formats the message on one line, such as `call #0.7 for key 3`. The number matches a reply to its call.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let number = |attempt: &u64| format!("#{}.{}", attempt & u64::from(u32::MAX), attempt >> 32);
         match self {
             Message::Call { attempt, baggage, left, tie, .. } => {
                 write!(f, "call {}", number(attempt))?;
-                // Without keys each request is its own.
+                // In a workload without keys, the key equals the request ID, so omit it.
                 if baggage.key != baggage.request {
                     write!(f, " for key {}", baggage.key)?;
                 }
@@ -312,5 +312,5 @@ impl Debug for Message {
     }
 }
 
-/// The size of a message that carries nothing.
+/// Size in bytes of a message with no payload.
 pub const HEADER: u32 = 60;

@@ -1,8 +1,9 @@
-//! Services under load: a graph of services with workers and queues, called over edges with policies and balancers.
+//! A model of services under load: a graph of services with workers and queues, whose calls go through resilience
+//! policies and load balancers.
 //!
-//! Every instance is a node of the engine, so links, partitions, crashes, pauses, slow nodes and clocks are the
-//! engine's own. A cluster's nodes are the users', then the instances' service by service, then the topics'.
-//! [`config`] is what a file says, [`plan`] the same made ready to run, [`node`] what runs.
+//! Every instance is an engine node, so the engine provides links, partitions, crashes, pauses, slow nodes and clocks.
+//! Nodes are ordered as users, then each service's instances, then topics. [`config`] defines the settings, [`plan`]
+//! compiles them for a run, and [`node`] executes them.
 
 pub mod balance;
 pub mod balance_config;
@@ -105,7 +106,7 @@ impl Model for Service {
         match self.services.iter().find(|(_, spec)| spec.has_kubelet()) {
             Some((name, _)) => {
                 let why = "has a kubelet (`liveness`, `readiness`, `startup`, `lifecycle`, `rollout` or `drains`); only its `rollout` \
-                           brings another version";
+                           can deploy another version";
                 Err((format!("services[\"{name}\"]"), why.into()))
             }
             None => Ok(()),
@@ -139,7 +140,7 @@ impl Model for Service {
     }
 
     fn cost<'n>(mut nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Option<f64> {
-        // What was used is counted for all nodes together.
+        // Usage is shared by all nodes, so any node can report the total.
         nodes.next().and_then(|(_, node)| node.cost(at))
     }
 
@@ -160,7 +161,7 @@ impl Model for Service {
 
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Option<Vec<(Peer, i64)>> {
         let held: Vec<(Peer, u64)> = nodes.filter_map(|(peer, node)| Some((peer, node.backlog()?))).collect();
-        // Messages and deferred writes carry no value.
+        // Queued messages and deferred writes have no client value, so report 0 for each.
         let jobs = held.iter().flat_map(|(peer, count)| (0..*count).map(|_| (*peer, 0)));
         (!held.is_empty()).then(|| jobs.collect())
     }

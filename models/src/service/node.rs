@@ -1,4 +1,5 @@
-//! A node of a service graph: users, an instance of a service, a topic, or a node of a database, over one calling side.
+//! The node type of a service graph. It dispatches events to its role (users, instance, topic, database, autoscaler or
+//! controller) and to its outgoing calls.
 
 use std::sync::Arc;
 
@@ -26,15 +27,15 @@ use super::users::Users;
 use super::words::WORDS;
 use crate::policy::{Act, Outcome, Token};
 
-/// A node.
+/// A node of a service graph, in any role.
 pub struct ServiceNode {
-    /// Taken out while something happens here, so that what happens may borrow both.
+    /// `None` while an event is being handled, so that the handler can borrow both the plan and the node.
     plan: Option<Arc<Plan>>,
     part: u16,
     caller: Caller,
     timers: Timers,
     role: Role,
-    /// What came while this stood still.
+    /// Messages and timers buffered while the process is paused.
     held: Vec<Held>,
 }
 
@@ -63,11 +64,11 @@ impl Node for ServiceNode {
             PartKind::Store(lodgings) => {
                 let mut host = Host { ctx, first: part.first, replies: Vec::new() };
                 let number = host.ctx.me().index() as u32 - part.first;
-                // A part has as many nodes as its database.
+                // The part has exactly as many nodes as the database, so the fallback is never used.
                 Database::boot(lodgings, number, &mut host)
                     .map_or(Role::Users(Users::default()), |database| Role::Store(Box::new(database)))
             }
-            // It takes its role when it has timers.
+            // Placeholder: the real role is set below, once the timers exist.
             PartKind::Scaler(_) | PartKind::Controller(_) => Role::Users(Users::default()),
         };
         let (caller, timers) = (Caller::new(&plan, part, ctx.me()), Timers::default());
@@ -198,19 +199,20 @@ impl Node for ServiceNode {
 }
 
 impl ServiceNode {
-    /// What the whole graph has cost until `at`, if it has prices.
+    /// Returns the whole graph's cost up to `at`, if it has prices.
     pub(super) fn cost(&self, at: Time) -> Option<f64> {
         self.plan.as_ref()?.cost(at)
     }
 
-    /// The node of a database, with the number of its part and the name that it has there.
+    /// For a database node, returns its part index, its ID within the database, and the node.
     pub(super) fn database(&self, me: Peer) -> Option<(u16, Peer, &Database)> {
         let Role::Store(database) = &self.role else { return None };
         let first = self.plan.as_ref()?.parts[usize::from(self.part)].first;
         Some((self.part, Peer::node(me.index() as u32 - first), database))
     }
 
-    /// The number of messages or writes that it has acknowledged and not passed on; `None` if it never defers any.
+    /// Returns the number of acknowledged messages or writes not yet delivered, or `None` if this node never defers
+    /// any.
     pub(super) fn backlog(&self) -> Option<u64> {
         match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
             (Role::Topic(topic), _) => Some(topic.lag()),
@@ -221,7 +223,7 @@ impl ServiceNode {
         }
     }
 
-    /// Its queue and workers, and the breakers on its calls.
+    /// Adds the node's role-specific state and its circuit breakers to a state snapshot.
     pub(super) fn glance(&self, glance: &mut Glance) {
         let Some(plan) = &self.plan else { return };
         let part = &plan.parts[usize::from(self.part)];
@@ -237,7 +239,7 @@ impl ServiceNode {
         self.caller.glance(part, glance);
     }
 
-    /// Does something, then all that follows from it, then arms the timer for what comes next.
+    /// Runs an event handler, processes the resulting policy actions, and re-arms the node's timer.
     fn with(&mut self, ctx: &mut Ctx<'_>, what: impl FnOnce(&mut ServiceNode, &Plan, &Part, &mut Ctx<'_>)) {
         let Some(shared) = self.plan.take() else { return };
         let (plan, part) = (&*shared, &shared.parts[usize::from(self.part)]);
@@ -252,7 +254,7 @@ impl ServiceNode {
         self.plan = Some(shared);
     }
 
-    /// Lets the serving side do something, if this is an instance.
+    /// Runs `what` on the server if this node is a service instance.
     fn server(&mut self, part: &Part, ctx: &mut Ctx<'_>, what: impl FnOnce(&mut Server, &mut Env<'_, '_>)) {
         if let (Role::Server(server), PartKind::Service(spec, program)) = (&mut self.role, &part.kind) {
             let (caller, timers) = (&mut self.caller, &mut self.timers);
@@ -265,7 +267,7 @@ impl ServiceNode {
         }
     }
 
-    /// The program of an instance.
+    /// Returns the program that this node runs, if it is a service instance.
     fn program<'a>(&self, part: &'a Part) -> Option<&'a Program> {
         match (&self.role, &part.kind) {
             (Role::Server(server), PartKind::Service(_, program)) => Some(program.of(server.is_changed)),
@@ -273,7 +275,7 @@ impl ServiceNode {
         }
     }
 
-    /// Lets the controller of a service do something, if this is one.
+    /// Runs `what` on the controller if this node is a controller.
     fn control(
         &mut self,
         plan: &Plan,
@@ -286,7 +288,7 @@ impl ServiceNode {
         }
     }
 
-    /// Lets the node of a database do something, if this is one.
+    /// Runs `what` on the database if this node is a database node, then routes its replies.
     fn store(&mut self, part: &Part, ctx: &mut Ctx<'_>, what: impl FnOnce(&mut Database, &mut Host<'_, '_>)) {
         if let Role::Store(database) = &mut self.role {
             let mut host = Host { ctx, first: part.first, replies: Vec::new() };
@@ -299,7 +301,7 @@ impl ServiceNode {
         matches!(&self.role, Role::Server(server) if server.paused)
     }
 
-    /// Hears what it was told while it stood still, as one loop over what was received would.
+    /// Processes the messages and timers buffered during a pause, in arrival order.
     fn go_on(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         for held in std::mem::take(&mut self.held) {
             match held {
@@ -310,7 +312,7 @@ impl ServiceNode {
         }
     }
 
-    /// A message is read.
+    /// Dispatches a message that arrived at time `came`.
     fn receive(
         &mut self,
         came: Time,
@@ -381,14 +383,14 @@ impl ServiceNode {
         }
     }
 
-    /// An instance reports its load to its autoscaler.
+    /// Passes an instance's load report to the autoscaler.
     fn reported(&mut self, from: Peer, life: u32, load: Load, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         if let (Role::Scaler(scaler), Some(of)) = (&mut self.role, scaled(plan, part)) {
             scaler.hear(of, from, life, load, ctx.now());
         }
     }
 
-    /// A call comes to an instance or a topic.
+    /// Handles a call to an instance, a topic or a database.
     fn asked(&mut self, came: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
         let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
             return;
@@ -408,7 +410,7 @@ impl ServiceNode {
         }
         let Some(program) = self.program(part) else { return };
         let Some(entry) = program.entry(route) else {
-            // An instance of another version, which does not know the method.
+            // This instance runs a version that lacks the method.
             return ctx.send(from, Message::Return { attempt, edge, outcome: Outcome::Fatal, bytes: HEADER });
         };
         let origin =
@@ -479,7 +481,7 @@ impl ServiceNode {
         }
     }
 
-    /// Takes up what the policies ask for, until they ask for nothing more.
+    /// Executes the actions queued by policies until none are left.
     fn pump(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         while let Some((edge, act)) = self.caller.next_act() {
             match act {
@@ -488,7 +490,7 @@ impl ServiceNode {
                         Role::Users(users) => users.baggage(tag),
                         Role::Server(server) => Some(server.jobs.get(tag as u32).baggage),
                         Role::Topic(topic) => topic.baggage(edge, tag),
-                        // It calls nobody.
+                        // These roles make no calls.
                         Role::Store(_) | Role::Scaler(_) | Role::Controller(_) => None,
                     };
                     let (baggage, timers) = (baggage.unwrap_or_default(), &mut self.timers);
@@ -519,13 +521,13 @@ impl ServiceNode {
         }
     }
 
-    /// Tells the figures of a window.
+    /// Emits the metrics of the current window and schedules the next window.
     fn tell(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         let Some(window) = plan.window else { return };
         let now = ctx.now();
         match (&mut self.role, &part.kind) {
             (Role::Users(users), _) => users.red.tell(|name, value| ctx.measure(name, value)),
-            // An instance that an autoscaler has not started has no figures.
+            // An instance that the autoscaler has not started emits no metrics.
             (Role::Server(server), _) if server.is_off() => {}
             (Role::Server(server), PartKind::Service(spec, _)) => {
                 server.red.tell(|name, value| ctx.measure(name, value));
@@ -540,7 +542,7 @@ impl ServiceNode {
     }
 }
 
-/// The service that a part scales.
+/// Returns the service that `part` scales, if `part` is an autoscaler.
 fn scaled<'a>(plan: &'a Plan, part: &Part) -> Option<Scaled<'a>> {
     let PartKind::Scaler(of) = part.kind else { return None };
     let of = &plan.parts[usize::from(of)];
@@ -548,7 +550,7 @@ fn scaled<'a>(plan: &'a Plan, part: &Part) -> Option<Scaled<'a>> {
     Some(Scaled { config: spec.autoscale.as_ref()?, fleet: of.fleet.as_ref()?, first: of.first })
 }
 
-/// The service whose instances a part replaces.
+/// Returns the service that `part` manages, if `part` is a controller.
 fn ruled<'a>(plan: &'a Plan, part: &Part) -> Option<Ruled<'a>> {
     let PartKind::Controller(of) = part.kind else { return None };
     let of = &plan.parts[usize::from(of)];

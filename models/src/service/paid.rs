@@ -1,31 +1,31 @@
-//! How long instances have cost something, added up, and what an hour costs at which time of the day.
+//! Accumulates billed instance time, weighted by time-of-day price factors.
 
 use sim_core::time::{Span, Time};
 
-/// Factors of a price by time of day, each from a time on.
+/// Price factors by time of day, as (start time, factor).
 #[derive(Clone, Debug, Default)]
 pub struct Tariff(Vec<(Span, f64)>);
 
-/// A day of a run. The first begins with it.
+/// Length of a simulated day. The first day starts with the run.
 pub(super) const DAY: Span = Span::secs(86_400);
 
 impl Tariff {
-    /// The tariff of a price. Without factors, it is always 1.
+    /// Creates a schedule from `by_day`. An empty schedule has the factor 1 at all times.
     #[must_use]
     pub fn new(by_day: &[(Span, f64)]) -> Tariff {
         Tariff(by_day.to_vec())
     }
 
-    /// The factor at a time.
+    /// Returns the price factor at `time`.
     #[must_use]
     pub fn at(&self, time: Time) -> f64 {
         let within = Span(time.0 % DAY.0);
         let latest = self.0.iter().take_while(|(from, _)| *from <= within).last();
-        // Before the first of a day, that of the evening before holds.
+        // Before the day's first entry, the previous day's last factor applies.
         latest.or(self.0.last()).map_or(1.0, |(_, factor)| *factor)
     }
 
-    /// The factors from the start of the run until `time`, each as long as it held, in nanoseconds.
+    /// Integrates the factor from the start of the run to `time`, in nanoseconds.
     fn until(&self, time: Time) -> f64 {
         if self.0.is_empty() {
             return time.0 as f64;
@@ -43,24 +43,24 @@ impl Tariff {
     }
 }
 
-/// The sum over all instances of the time that they were paid for.
+/// Total billed time of all instances of a service.
 #[derive(Clone, Debug, Default)]
 pub struct Paid {
     tariff: Tariff,
-    /// How many cost something since when, and what came before, in nanoseconds.
+    /// Number of instances billed since `since`; `before_ns` is the total up to then.
     count: u32,
     since: Time,
     before_ns: f64,
 }
 
 impl Paid {
-    /// The sum from the start of a run on, for this many instances.
+    /// Starts billing `count` instances at the start of the run.
     #[must_use]
     pub fn new(tariff: Tariff, count: u32) -> Paid {
         Paid { tariff, count, since: Time::ZERO, before_ns: 0.0 }
     }
 
-    /// From now on, this many cost something.
+    /// Sets the number of billed instances from `now` on.
     pub fn settle(&mut self, count: u32, now: Time) {
         self.before_ns = self.until_ns(now);
         self.since = self.since.max(now);
@@ -72,7 +72,7 @@ impl Paid {
         self.before_ns + f64::from(self.count) * length
     }
 
-    /// The sum until `at`. An hour at half the price counts as half an hour.
+    /// Returns the billed time up to `at`. An hour at half price counts as half an hour.
     #[must_use]
     pub fn until(&self, at: Time) -> Span {
         Span::from_ns_f64(self.until_ns(at))
@@ -88,7 +88,7 @@ mod tests {
     fn an_hour_costs_what_its_time_of_day_says() {
         let hours = |hours: u64| Span::secs(hours * 3_600);
         let at = |count: u64| Time::ZERO + hours(count);
-        // Half price from 1 to 5 o'clock, twice from 18 to 1.
+        // Half price from 01:00 to 05:00, double from 18:00 to 01:00.
         let tariff = Tariff::new(&[(hours(1), 0.5), (hours(5), 1.0), (hours(18), 2.0)]);
         assert_eq!(
             [0, 1, 4, 12, 23, 24, 26].map(|hour| tariff.at(at(hour))),

@@ -1,4 +1,5 @@
-//! A graph of services made ready to run: nodes numbered, steps as short programs with jumps, edges in a row.
+//! Compiles a service graph's settings for a run: numbers the nodes, indexes the edges, and turns steps into short
+//! programs with jumps.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -20,10 +21,10 @@ use super::store::Lodgings;
 use crate::policy::Layer;
 use crate::policy::cache::CacheConfig;
 
-/// The route of a call that reads from a database; any other writes.
+/// Route name that makes a database call a read; any other route is a write.
 pub(super) const READ: &str = "read";
 
-/// The name of the node that starts and stops the instances of a service, if there is one.
+/// Returns the name of a service's autoscaler or controller node, if it has one.
 pub(super) fn manager_name(service: &str, spec: &ServiceSpec) -> Option<String> {
     let kind = if spec.has_scaler() {
         "autoscaler"
@@ -35,171 +36,171 @@ pub(super) fn manager_name(service: &str, spec: &ServiceSpec) -> Option<String> 
     Some(format!("{service}-{kind}"))
 }
 
-/// A whole graph.
+/// A compiled service graph.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Users, services, topics, databases, then the nodes that start and stop instances, in the order of their nodes.
+    /// Node groups in node order: users, services, topics, databases, then autoscalers and controllers.
     pub parts: Vec<Part>,
-    /// How often figures are told.
+    /// Interval at which nodes emit metrics.
     pub window: Option<Span>,
-    /// Every n-th request leaves a trace.
+    /// Every n-th request is traced.
     pub trace_every: Option<u64>,
 }
 
-/// Users, a service or a topic.
+/// A group of nodes with one role: the users, a service, a topic, a database, an autoscaler or a controller.
 #[derive(Clone, Debug)]
 pub struct Part {
-    /// Its name.
+    /// Name used for the group's nodes and metrics.
     pub name: &'static str,
-    /// Its first node.
+    /// Index of the group's first node in the cluster.
     pub first: u32,
-    /// How many nodes.
+    /// Number of nodes in the group.
     pub count: u32,
-    /// The zone of each node, as a number.
+    /// Zone index of each node.
     pub zones: Vec<u16>,
-    /// What discovery says when; everything, always, if empty.
+    /// Service discovery schedule, as (time, registered instances). Empty means that all are always registered.
     pub registered: Vec<(Span, Vec<u32>)>,
-    /// Its instances, if it is an autoscaled service.
+    /// Platform state of the instances, for an autoscaled service.
     pub fleet: Option<Fleet>,
-    /// Its instances, if a kubelet looks after them.
+    /// Platform state of the instances, for a service managed by a kubelet.
     pub endpoints: Option<Endpoints>,
-    /// What it costs, if it has a price.
+    /// Cost accounting, if the group has a price.
     pub bill: Option<Bill>,
-    /// Whom it calls.
+    /// Outgoing edges.
     pub edges: Vec<PlanEdge>,
-    /// What it is.
+    /// The group's role and its settings.
     pub kind: PartKind,
 }
 
-/// What a part is.
+/// Role of a group of nodes.
 #[derive(Clone, Debug)]
 pub enum PartKind {
-    /// Users.
+    /// The users, which send requests into the graph.
     Users,
-    /// A service and its program.
+    /// A service and its compiled steps.
     Service(Box<ServiceSpec>, Program),
-    /// A topic.
+    /// A publish-subscribe topic.
     Topic(TopicSpec),
-    /// A database.
+    /// An embedded database.
     Store(Arc<Lodgings>),
-    /// What scales the service that is this part.
+    /// The autoscaler of the service with this part index.
     Scaler(u16),
-    /// What replaces the instances of the service that is this part.
+    /// The rollout controller of the service with this part index.
     Controller(u16),
 }
 
-/// An edge.
+/// A compiled edge: a call from one part of the graph to another.
 #[derive(Clone, Debug)]
 pub struct PlanEdge {
-    /// Its settings.
+    /// Edge settings from the scenario.
     pub spec: Edge,
-    /// The part it leads to.
+    /// Index of the target part.
     pub to: u16,
-    /// The callee's method; its steps without one.
+    /// Method to call on the target.
     pub route: Route,
-    /// The names of its figures.
+    /// Names of the edge's metrics.
     pub names: EdgeNames,
-    /// Whether its calls may get lesser answers: there is a fallback on it or below it.
+    /// Whether calls can get degraded responses, because of a fallback on this edge or downstream.
     pub lesser: bool,
 }
 
-/// A service's steps.
+/// A service's steps, compiled to instructions.
 #[derive(Clone, Debug, Default)]
 pub struct Program {
-    /// In order; it ends behind the last.
+    /// Instructions. A job finishes at `Op::End` or after the last instruction.
     pub ops: Vec<Op>,
-    /// The caches that lookups name.
+    /// Settings of each cache, and whether it coalesces concurrent misses.
     pub caches: Vec<(CacheConfig, bool)>,
-    /// Where routes begin.
+    /// Name and first instruction of each route.
     pub routes: Vec<(String, u16)>,
-    /// How long writes wait in memory, and where the steps begin that write them.
+    /// For each write-back step, its delay and the first instruction of its flush.
     pub write_backs: Vec<(Span, u16)>,
-    /// Effects of all instances.
+    /// Side effects recorded by all instances.
     pub ledger: Ledger,
-    /// The program of the version that rollouts bring, if it is another one.
+    /// Program of the version that rollouts deploy, if it differs.
     pub changed: Option<Box<Program>>,
 }
 
-/// The effects of a service in the outside world, by idempotency key. An instance that restarts does not undo them, and other
-/// instances find them there.
+/// A service's external side effects, by idempotency key. The ledger is shared by all instances and survives restarts.
 #[derive(Debug, Default)]
 pub struct Ledger {
     effects: Mutex<SortedSet<u64>>,
-    /// How many writes each node has only in its memory.
+    /// Number of unflushed write-back keys per node.
     unwritten: Mutex<SortedMap<usize, u32>>,
 }
 
 impl Clone for Ledger {
-    /// Another run begins without effects.
+    /// Returns an empty ledger, because a clone is used for a new run.
     fn clone(&self) -> Ledger {
         Ledger::default()
     }
 }
 
 impl Ledger {
-    /// Enters an effect. Returns whether it is the first under its key.
+    /// Records a side effect. Returns whether it is the first for this request.
     pub fn enter(&self, request: u64) -> bool {
         self.effects.lock().unwrap_or_else(PoisonError::into_inner).insert(request)
     }
 
-    /// This many writes are only in a node's memory from now on. Returns how many there were.
+    /// Sets a node's number of unflushed writes and returns the previous number.
     pub fn owes(&self, node: Peer, writes: u32) -> u32 {
         let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
         unwritten.insert(node.index(), writes).unwrap_or(0)
     }
 }
 
-/// One instruction.
+/// An instruction of a service's program.
 #[derive(Clone, Debug)]
 pub enum Op {
-    /// A worker is busy.
+    /// Occupies a worker for a sampled duration.
     Work(Distribution),
-    /// Calls over these edges (first, how many), each so many times; goes on when so many have succeeded.
+    /// Makes calls in parallel on consecutive edges, and continues once `need` of them have succeeded.
     Calls {
-        /// The first edge.
+        /// Index of the first edge.
         first: u16,
-        /// How many edges.
+        /// Number of consecutive edges.
         edges: u16,
-        /// How many calls over each.
+        /// Number of calls per edge.
         copies: u32,
-        /// How many must succeed; all that are made if absent.
+        /// Number of calls that must succeed; `None` means all calls made.
         need: Option<u32>,
     },
-    /// Goes on with this probability, else at the place given.
+    /// Continues with the given probability, and otherwise jumps to the given instruction.
     Chance(f64, u16),
-    /// Looks into a cache; if the key is there, goes on at the place given.
+    /// Looks the key up in the given cache, and jumps to the given instruction on a hit.
     Lookup(u16, u16),
-    /// Stores the key in a cache.
+    /// Stores the key in the given cache.
     Fill(u16),
     /// Drops the key from all caches.
     Invalidate,
-    /// Leaves the key to be written later; goes on at the place given.
+    /// Schedules the given write-back for the key, and jumps to the given instruction.
     WriteBack(u16, u16),
-    /// Goes on if the feature is on for the key, else at the place given. Shares grow with time.
+    /// Continues if the feature flag is on for the key, and otherwise jumps to the given instruction. The list gives
+    /// the enabled share of keys over time.
     Flag(Vec<(Time, f64)>, u16),
-    /// Goes on at the place given.
+    /// Jumps to the given instruction.
     Jump(u16),
     /// Fails with this probability.
     Fail(f64),
-    /// Does something that must happen once.
+    /// Performs a side effect that must happen only once per request.
     Effect,
     /// Stores the key in all caches.
     FillAll,
-    /// Is done: what follows belongs to another route.
+    /// Finishes the job. The following instructions belong to another entry point.
     End,
 }
 
-/// Which part a node belongs to, with the graph around it: the configuration of a node.
+/// Boot configuration of a service node: the compiled graph and the node's part in it.
 #[derive(Clone, Debug)]
 pub struct NodePlan {
-    /// The graph.
+    /// Compiled graph, shared by all nodes.
     pub plan: Arc<Plan>,
-    /// The part.
+    /// Index of this node's part.
     pub part: u16,
 }
 
 impl Plan {
-    /// The plan of a graph that has been validated, on machines whose zones go round in this order.
+    /// Compiles a validated graph. `places` are the default zones, assigned round-robin.
     #[must_use]
     pub fn new(service: &Service, places: &[String]) -> Plan {
         let mut zones: Vec<String> = Vec::new();
@@ -240,7 +241,7 @@ impl Plan {
             let lodgings = Lodgings::new(&spec.model, &spec.machines());
             add(&mut parts, label, spec.nodes, &spec.places, PartKind::Store(Arc::new(lodgings)));
         }
-        // Users are the first part.
+        // Part 0 is the users, so services start at index 1.
         for (of, (label, spec)) in (1..).zip(&service.services) {
             let kind = if spec.has_scaler() { PartKind::Scaler(of) } else { PartKind::Controller(of) };
             if let Some(name) = manager_name(label, spec) {
@@ -274,13 +275,13 @@ impl Plan {
 }
 
 impl Program {
-    /// The program of an instance whose version is the changed one, or is not.
+    /// Returns the rolled-out version's program if `is_changed` and there is one, otherwise this program.
     #[must_use]
     pub fn of(&self, is_changed: bool) -> &Program {
         self.changed.as_deref().filter(|_| is_changed).unwrap_or(self)
     }
 
-    /// Where a route begins; `None` if this version of the service does not have it.
+    /// Returns the first instruction of a route, or `None` if this version of the service lacks the route.
     #[must_use]
     pub fn entry(&self, route: Route) -> Option<u16> {
         let Some(name) = route.0 else { return Some(0) };
@@ -288,19 +289,19 @@ impl Program {
     }
 }
 
-/// The instances of an autoscaled service.
+/// Creates the fleet of an autoscaled service.
 fn fleet(kind: &PartKind, tariff: &Tariff) -> Option<Fleet> {
     let PartKind::Service(spec, _) = kind else { return None };
     spec.autoscale.as_ref().map(|config| Fleet::new(config, spec.workers, spec.instances, tariff.clone()))
 }
 
-/// The instances of a service with a kubelet.
+/// Creates the endpoints of a service that is managed by a kubelet.
 fn endpoints(kind: &PartKind, machines: u32, tariff: Tariff) -> Option<Endpoints> {
     let PartKind::Service(spec, _) = kind else { return None };
     spec.has_kubelet().then(|| Endpoints::new(spec.instances, machines, tariff))
 }
 
-/// Tells services which node decides about their instances.
+/// Links each service to its autoscaler or controller node.
 fn tell_managers(parts: &mut [Part]) {
     let manages = |part: &Part| match part.kind {
         PartKind::Scaler(of) | PartKind::Controller(of) => Some((usize::from(of), Peer::node(part.first))),
@@ -313,7 +314,7 @@ fn tell_managers(parts: &mut [Part]) {
     }
 }
 
-/// Finds the edges whose calls may get lesser answers.
+/// Marks the edges whose calls can get degraded responses, propagating upstream to a fixed point.
 fn lesser(parts: &mut [Part]) {
     let falls = |edge: &PlanEdge| edge.spec.policies.contains(&Layer::Fallback);
     loop {

@@ -1,23 +1,23 @@
-//! A ring of consistent hashing: every instance has points on it, a key belongs to the next point (Karger et al. 1997).
+//! A consistent-hash ring: each instance owns several points, and a key belongs to the next point (Karger et al. 1997).
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
 use crate::hash::mix;
 
-/// The ring.
+/// A consistent-hash ring of instance indexes.
 #[derive(Clone, Debug)]
 pub struct Ring {
     points: Vec<(u64, u32)>,
 }
 
 impl Ring {
-    /// A ring of instances 0..n with so many points each.
+    /// Creates a ring with `points` points for each of `instances` instances.
     #[must_use]
     pub fn new(instances: u32, points: u32) -> Ring {
         Ring::salted(instances, points, 0)
     }
 
-    /// Another ring of the same kind for every salt.
+    /// Creates a ring like `new`, with point positions that depend on `salt`.
     #[must_use]
     pub fn salted(instances: u32, points: u32, salt: u64) -> Ring {
         let place =
@@ -28,13 +28,13 @@ impl Ring {
         Ring { points }
     }
 
-    /// The instances from a key's place on, once round; an instance appears at each of its points.
+    /// Returns the owner of every point, going once round the ring from the key's position. Instances repeat.
     pub fn walk(&self, key: u64) -> impl Iterator<Item = u32> {
         let start = self.points.partition_point(|(place, _)| *place < mix(key ^ 0x5bd1_e995));
         (0..self.points.len()).map(move |i| self.points[(start + i) % self.points.len()].1)
     }
 
-    /// The share of the ring that belongs to each of n instances.
+    /// Returns the share of the ring that each instance owns.
     #[must_use]
     pub fn shares(&self, instances: u32) -> Vec<f64> {
         let mut shares = vec![0.0; instances as usize];
@@ -50,7 +50,7 @@ impl Ring {
 mod tests {
     use super::Ring;
 
-    /// The relative standard deviation of shares, over many rings.
+    /// Returns the relative standard deviation of instance shares over 200 rings.
     fn spread(instances: u32, points: u32) -> f64 {
         let (mut sum, mut count) = (0.0, 0.0);
         for salt in 0..200 {

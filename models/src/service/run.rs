@@ -1,4 +1,4 @@
-//! A service's program at work: one piece of work goes from step to step until it must wait.
+//! The interpreter for a service's program: it runs a job's instructions until the job finishes or must wait.
 
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
@@ -12,23 +12,23 @@ use crate::hash::unit;
 use crate::policy::Outcome;
 use crate::policy::cache::Found;
 
-/// A heap that is full makes work fifty times as long, no more: it would never end.
+/// Cap on the load-dependent slowdown factor, so that work at saturation still finishes.
 const STRAIN_MOST: f64 = 50.0;
 
-/// What a look into a cache has found.
+/// Result of a job's cache lookup.
 enum Looked {
-    /// The value.
+    /// The value is cached.
     There,
-    /// Nothing: it must be computed.
+    /// The job must compute the value.
     Missing,
-    /// That it could not be computed lately.
+    /// A recent failure to compute the value is cached.
     Failed,
-    /// Somebody else who computes it.
+    /// Another job is already computing the value, so this job waits for it.
     Followed,
 }
 
 impl Server {
-    /// Goes on with a piece of work.
+    /// Runs a job's instructions until the job finishes or must wait.
     pub(super) fn run(&mut self, slot: u32, env: &mut Env<'_, '_>) {
         self.leave_calls(slot, env);
         self.computes(slot, false, env.ctx.now());
@@ -69,7 +69,7 @@ impl Server {
                     Looked::Missing => at + 1,
                     Looked::Failed => return self.finish(slot, Outcome::Failed, env),
                     Looked::Followed => {
-                        // It waits for the one who looks already, and goes on as if it had been there.
+                        // Wait for the job that is computing the value, then continue as on a hit.
                         self.jobs.get_mut(slot).at = *hit;
                         return self.rest(slot, env);
                     }
@@ -85,7 +85,7 @@ impl Server {
                     self.at_once(slot, op, env);
                     at + 1
                 }
-                // Handled above: nothing follows it.
+                // Unreachable: `End` is handled above.
                 Op::End => return,
                 Op::Fail(chance) if env.ctx.rng().chance(*chance) => {
                     return self.finish(slot, Outcome::Failed, env);
@@ -96,7 +96,8 @@ impl Server {
         }
     }
 
-    /// Where the program goes on behind an instruction that may leave something out; `next` follows it.
+    /// Executes a branching instruction and returns the index of the instruction to run next. `next` is the
+    /// fall-through index.
     fn branch(&mut self, slot: u32, op: &Op, next: u16, env: &mut Env<'_, '_>) -> u16 {
         let baggage = self.jobs.get(slot).baggage;
         match op {
@@ -121,7 +122,7 @@ impl Server {
         }
     }
 
-    /// A worker begins a step's work, after which `next` follows; whether it takes any time.
+    /// Starts a CPU step, after which the job continues at `next`. Returns whether the job must wait for the step.
     fn work(&mut self, slot: u32, next: u16, time: &Distribution, env: &mut Env<'_, '_>) -> bool {
         let cost = self.cost(time.sample(env.ctx.rng()), env);
         if env.spec.cores.is_some() && cost > Span::ZERO {
@@ -148,7 +149,7 @@ impl Server {
         true
     }
 
-    /// A step that takes no time and always goes on.
+    /// Executes an instruction that takes no time and never branches.
     fn at_once(&mut self, slot: u32, op: &Op, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         let (lesser, key) = (self.jobs.get(slot).lesser, self.jobs.get(slot).baggage.key);
@@ -165,7 +166,7 @@ impl Server {
         }
     }
 
-    /// The processor has become faster: what is left of the steps under way takes less time.
+    /// Reschedules the running steps after the CPU has become faster.
     pub(super) fn faster(&mut self, env: &mut Env<'_, '_>) {
         if env.spec.cores.is_some() {
             return self.other_speed(Span::ZERO, env);
@@ -188,7 +189,7 @@ impl Server {
         self.slowed = slowed;
     }
 
-    /// The processor has become slower, or the process stood still for so long: the steps under way take longer.
+    /// Reschedules the running steps after the CPU has become slower or the process was paused for `stood`.
     pub(super) fn slower(&mut self, stood: Span, env: &mut Env<'_, '_>) {
         if env.spec.cores.is_some() {
             return self.other_speed(stood, env);
@@ -211,7 +212,7 @@ impl Server {
         self.slowed = slowed;
     }
 
-    /// How long work takes on a processor that no fault slows.
+    /// Scales `work` by the scalability and load-dependent slowdowns. Faults are applied separately.
     fn cost(&self, work: Span, env: &Env<'_, '_>) -> Span {
         let scale = match env.fleet {
             Some(fleet) => slowdown(env.spec, fleet.ready()),
@@ -224,7 +225,7 @@ impl Server {
         }
     }
 
-    /// Calls that were not needed in the end are given up.
+    /// Abandons a job's outstanding calls, whose results are no longer needed.
     #[inline]
     pub(super) fn leave_calls(&mut self, slot: u32, env: &mut Env<'_, '_>) {
         let job = self.jobs.get_mut(slot);
@@ -245,7 +246,7 @@ impl Server {
         }
     }
 
-    /// Makes a step's calls; whether there is anything to wait for.
+    /// Starts a step's downstream calls. Returns whether any call was made.
     fn call(
         &mut self,
         slot: u32,
@@ -278,7 +279,7 @@ impl Server {
         made > 0
     }
 
-    /// A piece of work waits for answers.
+    /// Releases a waiting job's worker under `Threads::Released`.
     fn rest(&mut self, slot: u32, env: &mut Env<'_, '_>) {
         if env.spec.threads == Threads::Released {
             self.release(slot, env.ctx.now());
@@ -321,7 +322,7 @@ impl Server {
         let job = self.jobs.get_mut(slot);
         let (missed, leads) = (job.missed, job.leads.take());
         job.computing = None;
-        // What a fallback gave is not kept.
+        // Do not cache a degraded response.
         if !self.jobs.get(slot).lesser {
             self.caches[usize::from(cache)].put(key, now.since(missed), now);
         }
@@ -329,7 +330,7 @@ impl Server {
         self.followers(leads, key, outcome, env);
     }
 
-    /// Those who waited for a key go on, or fail with who looked.
+    /// Resumes or fails the jobs that were waiting for a coalesced cache miss on `key`.
     pub(super) fn followers(
         &mut self,
         leads: Option<u16>,
@@ -351,13 +352,13 @@ impl Server {
     }
 }
 
-/// How many times as long work takes with so many instances.
+/// Returns the slowdown factor of the universal scalability law for `instances` instances.
 pub(super) fn slowdown(spec: &ServiceSpec, instances: u32) -> f64 {
     let n = f64::from(instances.max(1));
     spec.scaling.map_or(1.0, |s| 1.0 + s.contention * (n - 1.0) + s.coherence * n * (n - 1.0))
 }
 
-/// How many times as long work takes with so many inside.
+/// Returns the load-dependent slowdown factor for an instance with `inside` jobs.
 fn strain(spec: &ServiceSpec, inside: u32) -> f64 {
     let Some(strain) = spec.strain else { return 1.0 };
     let free = 1.0 - f64::from(inside) / f64::from(strain.full);

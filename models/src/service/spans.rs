@@ -1,7 +1,8 @@
-//! The kind of each span that services record.
+//! Classifies the trace spans of services as client, server, producer, consumer or internal.
 //!
-//! A span's id holds its origin. The high 32 bits are 1 plus the index of the calling node. The low two bits are 0 for an
-//! attempt of a call, 1 for a user's whole request, 2 for the callee's handling of the attempt, and 3 for its wait in the queue.
+//! A span's id encodes its origin. The high 32 bits are 1 plus the index of the calling node. The low two bits are 0
+//! for an attempt of a call, 1 for a user's whole request, 2 for the callee's handling of the attempt, and 3 for its
+//! wait in the queue.
 
 use sim_core::record::TraceSpan;
 
@@ -11,7 +12,7 @@ use crate::spans::SpanKind;
 const ATTEMPT: u64 = 0;
 const HANDLING: u64 = 2;
 
-/// The kind of a span that a node of this plan recorded.
+/// Returns the kind of a trace span, decoded from the span's id.
 pub(super) fn kind(plan: &Plan, span: &TraceSpan) -> SpanKind {
     let is_topic = |part: &Part| matches!(part.kind, PartKind::Topic(_));
     let node = ((span.span >> 32) as u32).wrapping_sub(1);

@@ -1,8 +1,8 @@
-//! What an instance is told while it stands still (`pauses`), until it goes on.
+//! Buffering of messages and timers while an instance is paused (`pauses`).
 //!
-//! A process whose collector stops the world reads nothing, answers nothing, and neither its work nor its patience with others goes
-//! on: that is put off, in the order in which it came. What is not the process' own doing is not: the system below it
-//! accepts connections and so answers probes that ask for no more, and neither who deploys it nor a kubelet asks it.
+//! During a stop-the-world pause, the process reads no messages, and its work and timeouts do not advance. These events
+//! are buffered in arrival order. Activity outside the process continues: the OS accepts connections and so passes TCP
+//! probes, and deployments and the kubelet proceed.
 
 use sim_core::peer::Peer;
 use sim_core::time::Time;
@@ -11,16 +11,16 @@ use super::config::Probe;
 use super::message::Message;
 use super::timers::Wake;
 
-/// What waits until an instance goes on.
+/// An event that is buffered until a paused instance resumes.
 #[derive(Debug)]
 pub(super) enum Held {
-    /// A message, and when it came.
+    /// A message with its arrival time and sender.
     Message(Time, Peer, Message),
-    /// Something of its own was due.
+    /// An expired timer.
     Wake(Wake),
 }
 
-/// Whether a message to an instance that answers probes like this waits.
+/// Returns whether a paused instance must buffer this message. `probe` is the service's kind of health check.
 pub(super) fn holds_message(message: &Message, probe: Probe) -> bool {
     match message {
         Message::Connect { .. } | Message::Scale { .. } => false,
@@ -29,7 +29,8 @@ pub(super) fn holds_message(message: &Message, probe: Probe) -> bool {
     }
 }
 
-/// Whether something that is due waits. The figures of a window are the simulator's, not the instance's.
+/// Returns whether a paused instance must buffer this timer. Metric windows belong to the simulator and are never
+/// buffered.
 pub(super) fn holds_wake(wake: &Wake) -> bool {
     match wake {
         Wake::Kubelet { duty, .. } => duty.needs_process(),

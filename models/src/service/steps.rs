@@ -1,4 +1,4 @@
-//! Steps of a service's work and the calls among them, as scenario files write them.
+//! Scenario settings for the steps that a service executes and the calls that it makes.
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
@@ -11,14 +11,14 @@ use super::balance::BalancerConfig;
 use crate::policy::Layer;
 use crate::policy::cache::CacheConfig;
 
-/// Steps of methods, by name.
+/// The steps of each method of a service, by method name.
 pub(super) type Routes = IndexMap<String, Vec<Step>>;
 
 /// A step of a service's work.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Step {
-    /// Work that takes a worker this long.
+    /// Work that occupies a worker for this long.
     Work(Distribution),
     /// A call; the step waits for the reply.
     Call(Edge),
@@ -64,21 +64,23 @@ pub enum Step {
     /// Steps that compute the key's value again, before the instance stores it in all its caches. Meanwhile, lookups
     /// return the old value.
     Refresh(Vec<Step>),
-    /// Write-back: the step ends at once, and the instance carries out these steps later. Until then, the value is only in its memory:
-    /// if the process ends abruptly, the write is lost (the mark `write lost`).
+    /// Write-back: the step ends at once, and the instance runs the `write` steps later. Until then, the value is only
+    /// in memory. If the process ends abruptly, the write is lost (the mark `write lost`).
     WriteBack {
         /// Time from the first change of a key until its steps begin. Changes in this time are written together.
         after: Span,
-        /// Steps that write the value of a key. If they fail (the mark `write failed`), they begin again after this time.
+        /// Steps that write the value of a key. If they fail (the mark `write failed`), they are retried after the
+        /// delay `after`.
         write: Vec<Step>,
     },
-    /// Feature flag: steps for a share of the users, which grows with time. The call's key decides, so a user keeps the choice.
+    /// Feature flag: steps for a share of the users that changes over time. The call's key selects the branch, so the
+    /// choice is sticky per user.
     Flag {
-        /// Shares, each from a time on: (time, share).
+        /// Rollout schedule, as pairs of (start time, share of users).
         shares: Vec<(Span, Ratio)>,
         /// Steps with the feature.
         on: Vec<Step>,
-        /// Steps without it. Default: none.
+        /// Steps without the feature. Default: none.
         #[serde(default)]
         off: Vec<Step>,
     },
@@ -94,7 +96,8 @@ pub enum Step {
 pub struct Edge {
     /// Name of the service, database or topic.
     pub to: String,
-    /// Name of the service's method, from its `routes`; `read` or `write` of a database. Default: its `steps`, or `write`.
+    /// Method to call: a name from the service's `routes`, or `read` or `write` for a database. Default: the service's
+    /// `steps`, or `write`.
     #[serde(default)]
     pub route: Option<String>,
     /// Resilience policies of the caller, outermost first; at most 30. Default: none.
@@ -119,11 +122,11 @@ pub struct Edge {
     #[serde(default, alias = "connect_timeout")]
     #[describe(prefer_alias)]
     pub connect: Option<Span>,
-    /// Time after which the caller no longer uses an idle connection, but opens another one. Needs `connect`. Default: never.
+    /// Idle time after which the caller discards a connection and opens a new one. Requires `connect_timeout`. Default: never.
     #[serde(default, alias = "idle_timeout")]
     #[describe(prefer_alias)]
     pub idle: Option<Span>,
-    /// Time for which the caller caches the result of service discovery, at least 1 ms. Default: it is always current.
+    /// Time for which the caller caches the result of service discovery, at least 1 ms. Default: no caching.
     #[serde(default)]
     pub ttl: Option<Span>,
     /// Priority class of the call; 0 is the most important. Default: the class of the caller's own work.

@@ -1,6 +1,6 @@
-//! The databases that can stand behind services: the nodes of other models, each inside a node of the graph.
+//! Databases in a service graph: nodes of other models, each embedded in a node of the graph.
 //!
-//! A node of a database keeps the name that it has among its own.
+//! An embedded node sees node ids relative to its database, starting at 0.
 
 use std::fmt;
 use std::ops::Range;
@@ -25,33 +25,33 @@ use super::message::Message;
 use crate::model::{Cluster, Held, Model, NodeState, StateView, Words};
 use crate::survivors::{Acknowledged, Survivors};
 
-/// Declares which models can be databases, and what their nodes have in common here.
+/// Generates the enums and dispatch code for the models that can serve as databases.
 macro_rules! stores {
     ($($(#[$doc:meta])* $name:ident($model:ty)),+ $(,)?) => {
-        /// A database behind services, with its settings.
+        /// A database that services can call, with its settings.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
         #[serde(deny_unknown_fields)]
         pub enum Store { $($(#[$doc])* $name($model)),+ }
 
-        /// What a node of a database is given at its boot.
+        /// The boot configuration of an embedded database node.
         pub(super) enum Settings { $($name(<<$model as Model>::Node as Node>::Config)),+ }
 
-        /// A node of a database.
+        /// An embedded database node.
         pub(super) enum Guest { $($name(<$model as Model>::Node)),+ }
 
-        /// What nodes of a database send each other.
+        /// A message between the nodes of an embedded database.
         #[derive(Clone, PartialEq, Hash)]
         pub enum Mail { $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Message)),+ }
 
-        /// What a node of a graph can be reminded of: its own affairs, or those of a database.
+        /// An engine timer of a graph node: the node's timer heap, or a timer of its embedded database.
         #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         pub enum Reminder {
-            /// The first of `super::timers`.
+            /// The earliest timer in the heap of `super::timers`.
             Own,
             $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Timer)),+
         }
 
-        /// The words of a graph's own nodes, and those of all databases.
+        /// The vocabularies of the service graph and of every database model.
         pub(super) const WORDS: &[Option<Words>] = &[Some(super::words::OWN), $(<$model as Model>::WORDS),+];
 
         /// The terminologies of all databases.
@@ -60,7 +60,7 @@ macro_rules! stores {
         }
 
         impl Store {
-            /// The configurations of its nodes: each holds for so many.
+            /// Returns the database's node groups as (number of nodes, configuration).
             fn groups(&self, cluster: &Cluster) -> Vec<(u32, Settings)> {
                 match self {
                     $(Store::$name(model) => {
@@ -89,7 +89,7 @@ macro_rules! stores {
                     $((Guest::$name(node), Mail::$name(message)) => {
                         host.within(Mail::$name, Reminder::$name, |ctx| node.on_message(from, message, ctx));
                     })+
-                    // A database has nodes of one kind.
+                    // Unreachable: all nodes of a database belong to the same model.
                     _ => {}
                 }
             }
@@ -123,7 +123,7 @@ macro_rules! stores {
                 match self { $(Guest::$name(node) => node.progress()),+ }
             }
 
-            /// The clients' writes in the log of a database.
+            /// Returns the client writes that survive in the database's log.
             pub(super) fn survivors(all: &[(Peer, &Guest)], at: Time) -> Option<Survivors> {
                 match all.first()?.1 {
                     $(Guest::$name(_) => <$model as Model>::survivors(all.iter().filter_map(|(peer, guest)| match guest {
@@ -133,7 +133,7 @@ macro_rules! stores {
                 }
             }
 
-            /// The objects that the nodes of a database hold.
+            /// Returns the objects that the database's nodes store.
             pub(super) fn held(all: &[(Peer, &Guest)]) -> Option<Held> {
                 match all.first()?.1 {
                     $(Guest::$name(_) => {
@@ -183,9 +183,9 @@ macro_rules! stores {
 }
 
 stores! {
-    /// A replicated log by Raft.
+    /// A log replicated with Raft.
     Raft(crate::raft::Raft),
-    /// Quorums of replicas without a leader.
+    /// Leaderless quorum replication.
     Quorum(crate::quorum::Quorum),
     /// A primary and its replicas. The last node is the lock service, which services do not call.
     Replication(crate::replication::Replication),
@@ -195,14 +195,15 @@ stores! {
     Zab(crate::zab::Zab),
     /// Chain replication. The last node is the master, which services do not call.
     Chain(crate::chain::Chain),
-    /// Byzantine agreement. Services call the nodes behind the replicas, which run the client's library.
+    /// Byzantine agreement (PBFT). Services call the nodes listed after the replicas, which run the PBFT client.
     Pbft(crate::pbft::Pbft),
     /// A single server.
     Solo(crate::solo::Solo),
 }
 
 impl StoreSpec {
-    /// Its nodes as a cluster of their own; the graph's machines have their processors, disks and clocks.
+    /// Returns the database's nodes as a separate cluster. CPU, disk and clock are placeholders, because the graph's
+    /// machines provide them.
     pub(super) fn machines(&self) -> Cluster {
         Cluster {
             nodes: self.nodes,
@@ -214,12 +215,12 @@ impl StoreSpec {
     }
 }
 
-/// A database made ready to run.
+/// The runtime configuration and shared state of an embedded database.
 pub struct Lodgings {
     groups: Vec<(u32, Settings)>,
     /// The nodes that services call.
     pub(super) doors: Range<u32>,
-    /// The writes that it has acknowledged to services.
+    /// The writes that the database has acknowledged to services.
     acknowledged: Mutex<Vec<Acknowledged>>,
 }
 
@@ -237,17 +238,17 @@ impl Lodgings {
         Lodgings { groups, doors, acknowledged: Mutex::default() }
     }
 
-    /// Number of its nodes.
+    /// Returns the number of database nodes.
     pub(super) fn size(&self) -> usize {
         self.groups.iter().map(|(count, _)| *count as usize).sum()
     }
 
-    /// The writes that the database has acknowledged to services.
+    /// Locks and returns the writes that the database has acknowledged to services.
     pub(super) fn acknowledged(&self) -> MutexGuard<'_, Vec<Acknowledged>> {
         self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What the node of this number is given.
+    /// Returns the boot configuration of the database node with this index.
     pub(super) fn settings(&self, node: u32) -> Option<&Settings> {
         let mut end = 0;
         let found = self.groups.iter().find(|(count, _)| {
@@ -258,12 +259,12 @@ impl Lodgings {
     }
 }
 
-/// The surroundings of a node of a database, in which it has the name that it has among its own.
+/// The context of an embedded database node. Translates between database node ids and graph node ids.
 pub(super) struct Host<'c, 'w> {
     pub(super) ctx: &'c mut Ctx<'w>,
-    /// The database's first node.
+    /// Graph index of the database's first node.
     pub(super) first: u32,
-    /// Its answers to clients.
+    /// Client replies that the embedded node has produced.
     pub(super) replies: Vec<(RequestId, Reply)>,
 }
 

@@ -1,13 +1,15 @@
-//! Messages that cannot be meant for this node. They come from nodes that lie: a forged sender makes a server reply to a
-//! node that never called it, and a replayed message reaches another receiver.
+//! Filters out messages that cannot be meant for a node.
+//!
+//! Byzantine nodes cause these messages. A forged sender makes a server reply to a node that never called it, and a
+//! replayed message reaches a different receiver.
 
 use sim_core::peer::Peer;
 
 use super::message::Message;
 use super::plan::{Part, Plan};
 
-/// Whether a node of this part can receive this message from this sender. Replies must come from the callee of one of its
-/// edges, and a database's own messages from that database.
+/// Returns whether a node of `part` could legitimately receive `message` from `from`. Replies must come from the callee
+/// of the edge, and database messages from the same database.
 #[inline]
 pub(super) fn is_plausible(plan: &Plan, part: &Part, from: Peer, message: &Message) -> bool {
     let is_from = |part: &Part| (part.first..part.first + part.count).contains(&(from.index() as u32));

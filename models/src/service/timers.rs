@@ -1,4 +1,5 @@
-//! A node's own reminders: a heap over one timer of the engine, so that thousands cost no more than one.
+//! Per-node timers, multiplexed over one engine timer with a heap, so that the engine's cost is independent of their
+//! number.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -10,56 +11,56 @@ use sim_core::time::Time;
 use super::pod::kubelet::Duty;
 use crate::policy::Token;
 
-/// What a node can be reminded of.
+/// A timer of a service-graph node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Wake {
-    /// A policy of an edge is due.
+    /// A timer of an edge's resilience policy expires.
     Policy { edge: u16, token: Token },
-    /// A worker is done with a step.
+    /// A worker finishes a step.
     Work { job: u32, epoch: u32 },
-    /// The next step on shared cores is done.
+    /// The next step on shared cores finishes.
     Cores { round: u32 },
-    /// Nobody waits for a piece of work any longer.
+    /// A job's deadline expires.
     Overdue { job: u32 },
-    /// The figures of a window are due.
+    /// A metrics window ends.
     Window,
-    /// The instances of an edge are probed.
+    /// The caller sends health checks to the instances of an edge.
     Probe { edge: u16 },
-    /// Probes of an edge that are not answered have failed.
+    /// The unanswered health checks of an edge time out.
     ProbeLate { edge: u16, round: u32 },
-    /// Discovery's answer has grown old.
+    /// The cached service-discovery result expires.
     Lookup { edge: u16 },
-    /// A connection has not come in time.
+    /// A connection attempt times out.
     ConnectLate { edge: u16, instance: u32, round: u32 },
     /// A connection to this instance may have been idle for too long.
     Idle { caller: Peer, edge: u16 },
-    /// The next stage of a deployment.
+    /// The next stage of a deployment begins.
     Deploy { stage: u8 },
-    /// A pause begins.
+    /// A process pause begins or ends.
     Pause,
-    /// A message of a subscription may be delivered again.
+    /// A subscription's message becomes eligible for redelivery.
     Redeliver { subscription: u16, message: u32 },
-    /// A stage in the life of an autoscaled instance ends.
+    /// A lifecycle stage of an autoscaled instance ends.
     Stage { round: u32 },
-    /// An instance may have been without work for long enough to stop.
+    /// The idle timer of an on-demand instance expires.
     Unused,
     /// An instance reports its load.
     Report { life: u32 },
-    /// An autoscaler decides.
+    /// The autoscaler makes its next decision.
     Decide,
-    /// A subscription opens for the day.
+    /// A subscription's daily delivery window opens.
     Open { subscription: u16 },
-    /// A key that is only in memory is written.
+    /// The write-back of a dirty key starts.
     WriteBack { number: u16, key: u64 },
-    /// A controller of instances looks at them, if it has not done so since.
+    /// The rollout controller reconciles its instances, unless this timer has been superseded.
     Look { at: Time },
     /// Machines are drained.
     Drain,
-    /// The kubelet of an instance does something about the process with this number.
+    /// A kubelet task is due for the given incarnation of the process.
     Kubelet { life: u32, duty: Duty },
 }
 
-/// The reminders.
+/// The pending timers of a node, ordered by expiry time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
     heap: BinaryHeap<Reverse<(Time, u64, Wake)>>,
@@ -75,7 +76,7 @@ impl Timers {
         }
     }
 
-    /// The ends of steps under way, in order.
+    /// Returns the completion timers of the steps in progress, earliest first.
     pub(super) fn steps(&self) -> Vec<(Time, Wake)> {
         let steps = self.heap.iter().filter(|Reverse((_, _, wake))| matches!(wake, Wake::Work { .. }));
         let mut steps = steps.map(|Reverse(step)| *step).collect_vec();
@@ -83,12 +84,12 @@ impl Timers {
         steps.into_iter().map(|(at, _, wake)| (at, wake)).collect_vec()
     }
 
-    /// The engine's timer has fired.
+    /// Records that the engine's timer has fired.
     pub(super) fn fired(&mut self) {
         self.armed = None;
     }
 
-    /// The next that is due.
+    /// Removes and returns the earliest timer if it has expired.
     pub(super) fn due(&mut self, now: Time) -> Option<Wake> {
         let Reverse((at, _, _)) = self.heap.peek()?;
         if *at > now {
@@ -97,8 +98,8 @@ impl Timers {
         self.heap.pop().map(|Reverse((_, _, wake))| wake)
     }
 
-    /// When the engine's timer must be armed anew; `None` if it stands right. What `dead` says has lost its reason is
-    /// forgotten.
+    /// Returns the time to set the engine's timer to, or `None` if it needs no change. First drops leading timers for
+    /// which `dead` returns true.
     pub(super) fn next(&mut self, dead: impl Fn(&Wake) -> bool) -> Option<Time> {
         while let Some(Reverse((_, _, wake))) = self.heap.peek()
             && dead(wake)

@@ -1,8 +1,8 @@
-//! A topic: what is published is kept, answered for at once, and delivered later to every subscription.
+//! A pub/sub topic: stores each published message, acknowledges it at once, and later delivers it to every
+//! subscription.
 //!
-//! Delivery is at least once: a message is gone only when a delivery has ended well, or when it is put aside as a dead
-//! letter. A message that waits to be delivered again keeps its place among those under way. Not modelled:
-//! durability; a broker that crashes forgets.
+//! Delivery is at least once: a message is removed only after a successful delivery or as a dead letter. A message
+//! awaiting redelivery still counts as in flight. Durability is not modelled: a broker that crashes loses its messages.
 
 use std::collections::VecDeque;
 
@@ -17,7 +17,7 @@ use super::timers::{Timers, Wake};
 use crate::policy::Outcome;
 
 impl Subscription {
-    /// Whether messages are delivered at this time.
+    /// Returns whether `now` is within the subscription's daily delivery window.
     fn is_open(&self, now: Time) -> bool {
         let within = Span(now.0 % DAY.0);
         self.hours.is_none_or(|(from, until)| match from <= until {
@@ -27,7 +27,7 @@ impl Subscription {
     }
 }
 
-/// A topic at work.
+/// The runtime state of a topic: one queue per subscription.
 pub(super) struct Topic {
     lines: Vec<Line>,
 }
@@ -51,7 +51,7 @@ impl Topic {
         Topic { lines: spec.subscriptions.iter().map(|_| Line::default()).collect_vec() }
     }
 
-    /// Remembers when subscriptions with hours open next.
+    /// Schedules the next opening of each subscription that has a delivery window.
     pub(super) fn start(&self, spec: &TopicSpec, timers: &mut Timers, now: Time) {
         for (number, subscription) in (0..).zip(&spec.subscriptions) {
             if let Some((from, _)) = subscription.hours {
@@ -61,7 +61,7 @@ impl Topic {
         }
     }
 
-    /// A subscription opens for the hours of a day.
+    /// Opens a subscription's daily delivery window, and schedules the next day's.
     pub(super) fn open(
         &mut self,
         spec: &TopicSpec,
@@ -74,7 +74,7 @@ impl Topic {
         self.deliver(spec, number, caller, ctx);
     }
 
-    /// Something is published; whether it is taken.
+    /// Queues a message for every subscription. Returns `false` if the topic is full.
     pub(super) fn publish(
         &mut self,
         spec: &TopicSpec,
@@ -124,7 +124,7 @@ impl Topic {
         line.messages.get(tag as usize).map(|letter| letter.baggage)
     }
 
-    /// A delivery has ended.
+    /// Handles the outcome of a delivery: removes the message, schedules a redelivery, or dead-letters it.
     #[expect(clippy::too_many_arguments, reason = "the parts of one act and its surroundings")]
     pub(super) fn done(
         &mut self,
@@ -157,7 +157,7 @@ impl Topic {
         caller.begin(subscription, u64::from(message), key, Time::NEVER, ctx);
     }
 
-    /// How many messages are not delivered yet.
+    /// Returns the number of undelivered messages across all subscriptions.
     pub(super) fn lag(&self) -> u64 {
         self.lines.iter().map(|line| line.waiting.len() as u64 + u64::from(line.under_way)).sum()
     }

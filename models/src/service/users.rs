@@ -1,7 +1,7 @@
-//! Those who call from outside: an operation of the engine's clients becomes a call into the graph.
+//! The entry nodes of a service graph, which turn client operations into calls.
 //!
-//! A client is told how its call ended for it. Whether something happened downstream all the same is not what its
-//! answer says; effects that must happen once are counted where they happen.
+//! The reply gives the outcome as the user saw it, and does not say whether the call took effect downstream. Effects
+//! that must happen once are counted where they happen.
 
 use sim_core::history::{LESSER, Reason};
 use sim_core::node::{Reply, Request, RequestId};
@@ -15,7 +15,7 @@ use super::message::Baggage;
 use super::plan::{Part, Plan};
 use crate::policy::Outcome;
 
-/// Users at work.
+/// The state of a user node: its pending requests and request metrics.
 #[derive(Default)]
 pub(super) struct Users {
     pending: Vec<Option<Pending>>,

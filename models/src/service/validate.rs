@@ -1,4 +1,4 @@
-//! What a graph of services is refused for, before it runs.
+//! Validation of a service graph's settings before a run.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::Span;
@@ -12,11 +12,11 @@ use super::scale::config::Autoscale;
 use crate::model::Cluster;
 use crate::policy::shed::ShedConfig;
 
-/// What repeats by itself repeats no more often.
+/// Minimum interval of any periodic activity.
 const OFTEN: Span = Span::ms(1);
-/// Pauses and the work between them last at least so long together, on average.
+/// Minimum for the mean pause duration plus the mean time between pauses.
 const PAUSES: Span = Span::us(10);
-/// At most so many copies of one call at once.
+/// Maximum number of parallel copies of one call.
 const COPIES_MAX: u32 = 100_000;
 
 pub(super) type Refusal = (String, String);
@@ -26,10 +26,10 @@ pub(super) fn refuse<T>(path: impl Into<String>, why: impl Into<String>) -> Resu
 }
 
 impl Service {
-    /// How many nodes the graph takes.
+    /// Returns the number of nodes that the graph needs.
     #[must_use]
     pub fn nodes(&self) -> u32 {
-        // More than fit are more than any cluster has.
+        // Saturating is safe: no cluster has `u32::MAX` nodes.
         let services = self.services.values().map(ServiceSpec::nodes);
         let managed = |spec: &&ServiceSpec| spec.has_scaler() || spec.has_controller();
         let managers = self.services.values().filter(managed).count();
@@ -48,13 +48,13 @@ impl Service {
         placed.check_placed(cluster)
     }
 
-    /// Checks a graph whose services say where they are.
+    /// Validates a graph whose services have already inherited the cluster's zones.
     fn check_placed(&self, cluster: &Cluster) -> Result<(), Refusal> {
         if self.users.nodes == 0 {
             return refuse("users.nodes", "at least 1");
         }
         if self.users.calls.is_empty() {
-            return refuse("users.calls", "users call something");
+            return refuse("users.calls", "at least one call is required");
         }
         if self.window.is_some_and(|window| window < OFTEN) {
             return refuse("window", format!("at least {OFTEN}"));
@@ -70,7 +70,7 @@ impl Service {
             if let Some(manager) = manager_name(name, spec).filter(|manager| self.has_part(manager)) {
                 return refuse(
                     path,
-                    format!("a node of its own would be called {manager}, and this name is taken"),
+                    format!("its autoscaler or controller would be named {manager}, and this name is taken"),
                 );
             }
             self.service(&path, spec)?;
@@ -98,7 +98,7 @@ impl Service {
         let endless = Graph::new(self).endless().or_else(|| Graph::new(&changed).endless());
         if let Some(endless) = endless {
             let why = format!(
-                "{} call each other without end: each of these calls leads to {:.2} more on average (a look into a cache \
+                "{} call each other without end: each of these calls leads to {:.2} more on average (a cache lookup \
                  counts as a miss); give a call a `probability`, or put it into a `Maybe`, so that it is below 1",
                 endless.path.join(" → "),
                 endless.growth
@@ -111,7 +111,7 @@ impl Service {
         Ok(())
     }
 
-    /// Refuses a cluster that does not have as many nodes as the graph.
+    /// Returns the error for a cluster whose size differs from the graph's.
     fn of_another_size(&self, cluster: &Cluster) -> Result<(), Refusal> {
         let why = format!(
             "this graph has {} nodes ({} of users, then the instances, the topics and the databases{}), the cluster has {}",
@@ -127,7 +127,7 @@ impl Service {
         refuse("services", why)
     }
 
-    /// The graph once all services have the versions that rollouts bring.
+    /// Returns the graph as it is after all rollouts have completed.
     fn changed(&self) -> Service {
         let mut all = self.clone();
         for spec in all.services.values_mut() {
@@ -197,7 +197,7 @@ impl Service {
         }
         if let Some(i) = (1..spec.registered.len()).find(|i| spec.registered[*i].0 < spec.registered[i - 1].0)
         {
-            return refuse(format!("{path}.registered[{i}]"), "times must not fall");
+            return refuse(format!("{path}.registered[{i}]"), "times must be in ascending order");
         }
         for (i, (_, instances)) in spec.registered.iter().enumerate() {
             if let Some(missing) = instances.iter().find(|instance| **instance >= spec.instances) {
@@ -269,7 +269,7 @@ impl Service {
                 }
                 Step::Flag { shares, on, off } => {
                     if shares.windows(2).any(|pair| pair[1].0 < pair[0].0) {
-                        return refuse(format!("{at}.shares"), "times must not fall");
+                        return refuse(format!("{at}.shares"), "times must be in ascending order");
                     }
                     self.steps(&format!("{at}.on"), on)?;
                     self.steps(&format!("{at}.off"), off)?;
@@ -327,7 +327,7 @@ impl Service {
             return refuse(format!("{path}.route"), why);
         }
         if edge.connect.is_none() {
-            let why = "needed, for connections that are closed must be opened again";
+            let why = "required, because closed connections must be reopened";
             if edge.idle.is_some() {
                 return refuse(format!("{path}.connect"), format!("{why}: see `idle_timeout`"));
             }
@@ -338,7 +338,7 @@ impl Service {
         if edge.ttl.is_some_and(|ttl| ttl < OFTEN) {
             return refuse(
                 format!("{path}.ttl"),
-                format!("at least {OFTEN}; leave it out for an answer that is always fresh"),
+                format!("at least {OFTEN}; omit it to disable caching"),
             );
         }
         edge.balancer
@@ -381,7 +381,7 @@ fn autoscaled(path: &str, spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(
     }
 }
 
-/// Checks what a kubelet does with the instances.
+/// Validates a service's kubelet settings: probes, lifecycle and conflicting fields.
 fn probes(path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
     for (name, probe, stops) in [
         ("liveness", &spec.liveness, true),
@@ -441,7 +441,7 @@ fn stands_still(path: &str, pauses: &Pauses) -> Result<(), Refusal> {
     let (Some(every), Some(lasts)) = (pauses.every.mean(), pauses.lasts.mean()) else { return Ok(()) };
     if every.saturating_add(lasts) < PAUSES {
         let why = format!(
-            "interval and duration: {PAUSES} at least together, on average, or there is nothing but pauses"
+            "interval and duration: {PAUSES} or more in total, on average, so that time remains for work"
         );
         return refuse(path, why);
     }

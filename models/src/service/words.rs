@@ -1,17 +1,17 @@
-//! The words that nodes of a graph use of themselves.
+//! The vocabulary of the service model: the roles, marks and message kinds that its nodes use.
 
 use sim_core::kinds::{count, join};
 
 use super::store::WORDS as ALL;
 use crate::model::Words;
 
-/// All of them, those of databases included.
+/// The complete vocabulary, including that of the embedded databases.
 pub(super) const WORDS: Words = Words { roles: &ROLES, marks: &MARKS, messages: &MESSAGES };
 const ROLES: [&str; count(ALL, 0)] = join(ALL, 0);
 const MARKS: [&str; count(ALL, 1)] = join(ALL, 1);
 const MESSAGES: [&str; count(ALL, 2)] = join(ALL, 2);
 
-/// Those of the graph itself. What ends badly for users is marked with the word of its outcome.
+/// The vocabulary without the databases. The marks include the name of each unsuccessful outcome of a user's call.
 pub(super) const OWN: Words = Words {
     roles: &["empty", "idle", "leaving", "rollback", "rollout", "serving", "starting", "unready"],
     marks: &[
@@ -124,7 +124,7 @@ mod tests {
         ];
         let mut found = 0;
         for source in sources {
-            // What stands in quotes between a mark's call and the end of its statement.
+            // Collect the string literals between each `mark(` and the end of its statement.
             for after in source.split("mark(").skip(1).chain(source.split("Mark(").skip(1)) {
                 let statement = after.split(';').next().unwrap_or("");
                 for word in statement.split('"').skip(1).step_by(2) {

@@ -1,7 +1,7 @@
-//! One server with a map in memory and, optionally, on its disk: the baseline for replicated stores. All other nodes
-//! redirect clients to it.
+//! A single-server key-value store, optionally durable: the baseline for replicated stores.
 //!
-//! There is no replication. When the server is down, so is the service.
+//! All other nodes redirect clients to the server. There is no replication, so the service is down whenever the server
+//! is down.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
@@ -33,7 +33,7 @@ pub struct SoloNode {
     map: SortedMap<Option<Key>, Value>,
     /// Latest reply to each process, so that a retry is not applied twice.
     sessions: SortedMap<u32, (u32, Reply)>,
-    /// With `durable`: the writes, and the replies that wait for the disk.
+    /// The write-ahead log, with the replies that await a sync. Present only with `durable`.
     journal: Option<Journal<(RequestId, Reply)>>,
 }
 
@@ -72,7 +72,7 @@ impl Node for SoloNode {
         let Some((reply, written)) = self.apply(&operation) else {
             return ctx.reply(id, Reply::Rejected);
         };
-        // A swap that was refused must not take effect when it is tried again.
+        // Record failed compare-and-set operations too, so that a retry cannot take effect.
         let is_change = !operation.call.is_read_only();
         if is_change {
             self.sessions.insert(id.process, (id.serial, reply.clone()));
@@ -112,8 +112,7 @@ impl SoloNode {
         Some((reply, written))
     }
 
-    /// Replies at once, or once everything before the reply is on disk: a read must not reveal a write that a crash can
-    /// undo.
+    /// Sends a reply once all earlier writes are on disk, because a read must not reveal a write that a crash can undo.
     fn answer(&mut self, id: RequestId, reply: Reply, wrote: bool, ctx: &mut Ctx<'_>) {
         match &mut self.journal {
             Some(journal) if wrote || journal.is_busy() => journal.wait((id, reply), ctx),
@@ -121,7 +120,7 @@ impl SoloNode {
         }
     }
 
-    /// Takes in a record from disk.
+    /// Replays one record of the write-ahead log.
     fn restore(&mut self, record: &[u8]) -> Option<()> {
         let mut reader = Reader(record);
         let (process, serial) =
@@ -135,7 +134,7 @@ impl SoloNode {
     }
 }
 
-/// Writes the record of an operation: its session and reply, then the key and the value if it wrote one.
+/// Encodes an operation's log record: its session and reply, then the key and value if it wrote one.
 fn save(key: Option<Key>, written: Option<&Value>, id: RequestId, reply: &Reply, out: &mut Vec<u8>) {
     let mut writer = Writer(out);
     writer.number(u64::from(id.process));

@@ -29,8 +29,8 @@ pub struct Swim {
     pub suspicion: Suspicion,
     /// Number of times that a node sends each update, as a multiple of ⌈log10(n+1)⌉. At least 1.
     pub transmissions: u32,
-    /// TCP ping: after a missed timeout, a node pings the member directly once more, as memberlist does over TCP. As
-    /// there, the timeout then stays the same when the node doubts itself; only the period stretches. Default: false.
+    /// TCP ping: after a timeout, a node pings the member directly once more, as memberlist does over TCP. As in
+    /// memberlist, Lifeguard's self-awareness then stretches only the period, not the timeout. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tcp_ping: bool,
     /// Maximum number of updates in one message, at least 1.
@@ -78,11 +78,11 @@ pub enum Suspicion {
     None,
     /// Constant time (SWIM §4.2).
     Fixed(Span),
-    /// `multiplier` · max(1, log10 n) periods. With Lifeguard's suspicion, that is the minimum, and the time starts at
-    /// `max` times as long.
+    /// `multiplier` · max(1, log10 n) periods for n members. With Lifeguard's dynamic suspicion, this is the minimum,
+    /// and the timeout starts at `max` times the minimum.
     Scaled {
-        /// Number of periods for each power of ten of members, at least 1. Lifeguard expects two confirmations fewer
-        /// than this.
+        /// Number of periods per power of ten of the cluster size, at least 1. Lifeguard expects `multiplier` − 2
+        /// confirmations.
         multiplier: u32,
         /// Maximum time, as a multiple of the minimum. At least 1.
         max: f64,
@@ -103,18 +103,18 @@ pub struct Gossip {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Lifeguard {
-    /// Self-awareness: a node with signs of being slow itself probes less often and waits longer.
+    /// Self-awareness: a node that detects signs of its own slowness probes less often and waits longer.
     pub probe: bool,
-    /// Maximum factor of this slowdown, at least 1; memberlist uses 8.
+    /// Maximum factor by which self-awareness slows probing, at least 1; memberlist uses 8.
     pub awareness_max: u32,
     /// Dynamic suspicion: the timeout starts long, and shortens with each independent confirmation.
     pub suspicion: bool,
-    /// Buddy system: the next probe of a suspect tells it of the suspicion.
+    /// Buddy system: a probe of a suspect always notifies it of the suspicion.
     pub buddy: bool,
 }
 
 impl Swim {
-    /// Minimum and maximum suspicion time among `n` members, and the number of expected confirmations.
+    /// Returns the minimum and maximum suspicion timeout for `n` members, and the number of expected confirmations.
     #[must_use]
     pub fn suspicion(&self, n: u32) -> (Span, Span, u32) {
         match self.suspicion {
@@ -126,7 +126,7 @@ impl Swim {
                     return (min, min, 0);
                 }
                 let expected = multiplier.saturating_sub(2);
-                // Too few members to confirm: as memberlist has it, the least time at once.
+                // With too few members to confirm, use the minimum timeout from the start, as memberlist does.
                 let expected = if n < expected + 2 { 0 } else { expected };
                 (min, min.times(max), expected)
             }
@@ -146,10 +146,10 @@ impl Swim {
             return fail("timeout", "more than 0 and less than the period");
         }
         if self.piggyback == 0 {
-            return fail("piggyback", "room for at least 1");
+            return fail("piggyback", "at least 1 update per message");
         }
         if self.transmissions == 0 {
-            return fail("transmissions", "at least 1, for else nobody hears of anything");
+            return fail("transmissions", "at least 1, or updates never spread");
         }
         if self.gossip.is_some_and(|gossip| gossip.interval == Span::ZERO) {
             return fail("gossip.interval", "more than 0");

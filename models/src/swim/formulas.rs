@@ -1,19 +1,21 @@
-//! The formulas of SWIM (Das et al., DSN'02), Lifeguard (Dadgar et al., DSN'18) and of memberlist, which has both.
+//! The formulas of SWIM (Das et al., DSN'02), Lifeguard (Dadgar et al., DSN'18) and memberlist, which implements both.
 //!
-//! Pure functions over numbers, so that they can be read beside their sources.
+//! They are pure functions, so that they are easy to compare with their sources.
 
 use sim_core::time::Span;
 
-/// The expected number of periods until somebody probes a given member of `n`, if all choose at random at the same
-/// instants: 1/(1−(1−1/(n−1))^(n−1)) (SWIM §3.1).
+/// Returns the expected number of periods until a given member of `n` is probed, with synchronised periods and random
+/// targets: 1/(1−(1−1/(n−1))^(n−1)) (SWIM §3.1).
 #[must_use]
 pub fn periods_to_first_probe(n: u32) -> f64 {
     let others = f64::from(n) - 1.0;
     1.0 / (1.0 - libm::pow(1.0 - 1.0 / others, others))
 }
 
-/// The same where each node's periods begin at an instant of its own. Of `m` = n−1 others each probes a given member once
-/// a period with chance 1/m, so nobody has by t within a period with chance (1−t/m)^m; whole periods multiply.
+/// Returns the expected number of periods until a given member of `n` is probed, with unsynchronised periods.
+///
+/// Each of the m = n−1 other nodes probes the member with probability 1/m per period. So the probability of no probe by
+/// fraction t of a period is (1−t/m)^m. The probabilities of whole periods multiply.
 #[must_use]
 pub fn periods_to_first_probe_unsynchronised(n: u32) -> f64 {
     let m = f64::from(n) - 1.0;
@@ -22,21 +24,21 @@ pub fn periods_to_first_probe_unsynchronised(n: u32) -> f64 {
     within / (1.0 - libm::pow(none, m))
 }
 
-/// How often an update is sent on: `multiplier` · ⌈log10(n+1)⌉.
+/// Returns the number of times that a node sends each update: `multiplier` · ⌈log10(n+1)⌉.
 #[must_use]
 pub fn transmissions(multiplier: u32, n: u32) -> u32 {
     multiplier.saturating_mul(libm::ceil(libm::log10(f64::from(n) + 1.0)) as u32)
 }
 
-/// The least suspicion time: `multiplier` · max(1, log10 n) · the probe interval.
+/// Returns the minimum suspicion timeout: `multiplier` · max(1, log10 n) · the probe interval.
 #[must_use]
 pub fn suspicion_min(multiplier: f64, n: u32, interval: Span) -> Span {
     let scale = libm::log10(f64::from(n.max(1))).max(1.0);
     interval.times(multiplier * scale)
 }
 
-/// The suspicion time after `confirmations` of the `expected` independent ones: max − (max−min)·ln(c+1)/ln(k+1), and
-/// never below min (Lifeguard §IV-B). With none expected it is min at once.
+/// Returns the suspicion timeout after c `confirmations` out of k `expected`: max − (max−min)·ln(c+1)/ln(k+1), at least
+/// min (Lifeguard §IV-B). Returns min if k is 0.
 #[must_use]
 pub fn suspicion_after(min: Span, max: Span, confirmations: u32, expected: u32) -> Span {
     if expected == 0 {
@@ -47,8 +49,8 @@ pub fn suspicion_after(min: Span, max: Span, confirmations: u32, expected: u32) 
     Span::from_ns_f64(time).max(min)
 }
 
-/// The time between full exchanges in memberlist: the interval among up to 32 members, twice that among up to 64, three
-/// times among up to 128, and so on.
+/// Returns memberlist's time between full state exchanges: `interval` for up to 32 members, twice that for up to 64,
+/// three times for up to 128, and so on.
 #[must_use]
 pub fn push_pull(interval: Span, n: u32) -> Span {
     let doublings = n.div_ceil(32).max(1).next_power_of_two().ilog2();
@@ -75,7 +77,7 @@ mod tests {
 
     #[test]
     fn memberlist_exchanges() {
-        // The values that memberlist's own test has, and a cluster of 128.
+        // The values from memberlist's own test, plus a cluster of 128.
         let ours = [1, 32, 33, 64, 65, 128, 129].map(|n| push_pull(Span::secs(1), n).0 / 1_000_000_000);
         assert_eq!(ours, [1, 1, 2, 2, 3, 3, 4]);
     }
@@ -93,7 +95,7 @@ mod tests {
         let min: Vec<u64> =
             [1, 5, 10, 50, 100, 1000].map(|n| suspicion_min(4.0, n, second).0 / 1_000_000).to_vec();
         assert_eq!(min, [4000, 4000, 4000, 6795, 8000, 12000]);
-        // Between 2 s and 30 s with three expected: the values that memberlist's own test has.
+        // Values from memberlist's own test: a timeout of 2 s to 30 s with three expected confirmations.
         let after = |confirmations, expected| {
             suspicion_after(Span::secs(2), Span::secs(30), confirmations, expected).0 / 1_000_000_000
         };

@@ -1,8 +1,8 @@
-//! SWIM as in HashiCorp's memberlist, which Consul, Nomad and Serf use: its own names for the settings, and its
-//! defaults for a local network.
+//! A SWIM preset with the setting names and LAN defaults of HashiCorp's memberlist, which Consul, Nomad and Serf use.
 //!
-//! The source is `config.go` (`DefaultLANConfig`), `state.go` and `util.go`. [`Memberlist::swim`] derives the settings
-//! of [`Swim`] for a cluster's size. A TCP ping has the same losses and delays as all other messages on its link.
+//! The sources are `config.go` (`DefaultLANConfig`), `state.go` and `util.go`. [`Memberlist::swim`] derives the
+//! settings of [`Swim`] for a cluster's size. A TCP ping has the same losses and delays as all other messages on its
+//! link.
 
 use std::sync::Arc;
 
@@ -42,9 +42,9 @@ pub struct Memberlist {
     pub push_pull_interval: Span,
     /// Interval between messages that carry only updates. 0: never. Default: 200 ms.
     pub gossip_interval: Span,
-    /// Number of members that receive each of these messages. 0: none. Default: 3.
+    /// Number of members that receive each gossip message. 0: none. Default: 3.
     pub gossip_nodes: u32,
-    /// Maximum factor by which a node that doubts itself stretches its probe interval. Default: 8.
+    /// Maximum factor by which a node stretches its probe interval when it detects its own slowness. Default: 8.
     pub awareness_max_multiplier: u32,
     /// Whether to omit the TCP ping that follows an unanswered probe. Default: false.
     pub disable_tcp_pings: bool,
@@ -69,7 +69,7 @@ impl Default for Memberlist {
 }
 
 impl Memberlist {
-    /// The settings of SWIM that memberlist derives from these for a cluster of `nodes`.
+    /// Returns the SWIM settings that memberlist derives for a cluster of `nodes` members.
     #[must_use]
     pub fn swim(&self, nodes: u32) -> Swim {
         let some = |span: Span| Some(span).filter(|span| *span != Span::ZERO);
@@ -102,7 +102,7 @@ impl Memberlist {
     }
 }
 
-/// Fields that [`Swim`] checks, each with memberlist's name for it.
+/// Maps the field paths in validation errors of [`Swim`] to memberlist's names.
 const NAMES: [(&str, &str); 7] = [
     ("period", "probe_interval"),
     ("timeout", "probe_timeout"),

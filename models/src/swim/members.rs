@@ -1,66 +1,66 @@
-//! What a node believes of the others, and the updates it passes on.
+//! SWIM's member states, membership updates, and the queue of updates to gossip.
 //!
-//! An update beats another about the same member by its incarnation, and among equals by being the worse news (SWIM
-//! §4.2). Passing on: those sent least often go first, each a limited number of times (§4.1).
+//! An update overrides another about the same member if its incarnation is higher, or equal with a worse status (SWIM
+//! §4.2). The least-sent updates go out first, each a limited number of times (§4.1).
 
 use sim_core::lists::CollectVec as _;
 
-/// What is said of a member.
+/// The status of a member, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Status {
-    /// It answers.
+    /// The member is believed to be up.
     Alive,
-    /// It did not answer somebody, and may still defend itself.
+    /// The member failed a probe, but can still refute the suspicion.
     Suspect,
-    /// It has been given up.
+    /// The member has been declared dead.
     Dead,
 }
 
-/// A belief as it is passed on.
+/// A gossiped update of one member's status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Update {
-    /// Of whom.
+    /// Index of the member that the update describes.
     pub member: u32,
-    /// What.
+    /// The member's claimed status.
     pub status: Status,
-    /// The member's own count of its defences, which the belief refers to.
+    /// The member's incarnation number, which it raises to refute a suspicion.
     pub incarnation: u32,
-    /// Who says so.
+    /// Index of the node that originated the update.
     pub from: u32,
 }
 
 impl Update {
-    /// Whether it is news to one who believes `status` of this `incarnation`.
+    /// Returns whether this update overrides a known `status` and `incarnation`.
     #[must_use]
     pub fn beats(&self, status: Status, incarnation: u32) -> bool {
         (self.incarnation, self.status) > (incarnation, status)
     }
 }
 
-/// What a node believes of one member. Eight bytes.
+/// A node's view of one member. Takes eight bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// What.
+    /// The member's last known status.
     pub status: Status,
-    /// Of which incarnation.
+    /// The incarnation number that `status` refers to.
     pub incarnation: u32,
 }
 
-/// The updates a node passes on.
+/// The queue of updates that a node piggybacks on its messages.
 #[derive(Clone, Debug, Default)]
 pub struct Outbox {
-    /// With how often each was sent; the least often first, and among equals the newest first.
+    /// Updates with their send counts, sorted by count and then newest first.
     queue: Vec<(Update, u32)>,
 }
 
 impl Outbox {
-    /// Adds an update; it replaces what was said of the same member.
+    /// Adds an update, replacing any queued update about the same member.
     pub fn add(&mut self, update: Update) {
         self.queue.retain(|(old, _)| old.member != update.member);
         self.queue.insert(0, (update, 0));
     }
 
-    /// The next updates to send, at most `room`; each goes out at most `limit` times in all.
+    /// Returns the next updates to send, at most `max_updates`. Drops those that have been sent `limit` times.
     pub fn take(&mut self, room: usize, limit: u32) -> Vec<Update> {
         let count = room.min(self.queue.len());
         let taken: Vec<Update> = self.queue[..count].iter().map(|(update, _)| *update).collect_vec();
@@ -72,7 +72,7 @@ impl Outbox {
         taken
     }
 
-    /// Whether there is nothing to pass on.
+    /// Returns whether no updates are queued.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.queue.is_empty()

@@ -1,7 +1,6 @@
-//! The members as each node believes them to be: for a look at one node, and for the judge who asks whether all beliefs came to
-//! be alike, and right.
+//! Displays a node's membership list, and compares all lists for the convergence check.
 //!
-//! A suspect counts as a member: it may still defend itself.
+//! A suspect counts as a member, because it can still refute the suspicion.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -11,7 +10,8 @@ use super::members::Status;
 use super::node::SwimNode;
 use crate::model::{ReplicaState, Replicas};
 
-/// Compares what live nodes believe of each member with whether it is up. What they agree on is whether it is.
+/// Compares each live node's membership list with the nodes that are really up. A member counts as agreed only if every
+/// list is right about it.
 pub(super) fn compare(nodes: &[(Peer, &SwimNode)]) -> Replicas {
     let mut found = Replicas::default();
     let Some((_, first)) = nodes.first() else { return found };
@@ -35,7 +35,7 @@ pub(super) fn compare(nodes: &[(Peer, &SwimNode)]) -> Replicas {
     found
 }
 
-/// Who is what, in the order of the members' indices; the node itself is left out.
+/// Formats a node's membership list, grouped by status and ordered by index. Omits the node itself.
 pub(super) fn view(node: &SwimNode) -> String {
     let lines = [("alive", Status::Alive), ("suspected", Status::Suspect), ("dead", Status::Dead)];
     let lines = lines.iter().filter_map(|(word, status)| {

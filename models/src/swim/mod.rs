@@ -1,10 +1,11 @@
-//! SWIM: membership by random probing and piggybacked gossip (Das et al., DSN'02), with Lifeguard's additions (Dadgar
-//! et al., DSN'18) by memberlist's formulas.
+//! SWIM: membership by random probing and piggybacked gossip (Das et al., DSN'02), with Lifeguard (Dadgar et al.,
+//! DSN'18) as memberlist implements it.
 //!
-//! [`config`] the settings, [`formulas`] the formulas, [`members`] what a node believes and what it passes on,
-//! `membership` whether all believe the same, [`node`] the protocol, [`memberlist`] a product's names and defaults.
-//! Every node knows all members from the start. Not modelled: joining by members that nobody heard of, leaving in
-//! good order, and encryption.
+//! [`node`] has the protocol, [`members`] the member states and update queue, and `membership` the convergence check.
+//! [`config`] has the settings, [`formulas`] the papers' formulas, and [`memberlist`] a preset.
+//!
+//! Every node knows all members from the start. Not modelled: joins of unknown members, graceful leaves, and
+//! encryption.
 
 pub mod config;
 pub mod formulas;
@@ -45,7 +46,7 @@ impl Model for Swim {
         self.check(cluster)
     }
 
-    /// Each member knows the status of all, and the order in which it asks them.
+    /// Estimates memory use: each node stores the status and the probe order of all members.
     fn memory(&self, cluster: &Cluster) -> u64 {
         cluster.squared(12)
     }

@@ -1,8 +1,8 @@
-//! The protocol: probes, direct and by others; suspicions and defences; the spread of updates.
+//! The SWIM protocol: direct and indirect probes, suspicion, refutation and dissemination.
 //!
-//! A period: ping a member; if no answer comes in time, ask others to ping it; if none has come when the period ends,
-//! suspect it. A suspect that hears of it raises its incarnation. Lifeguard's awareness stretches period and time-out
-//! while a node has reason to doubt itself.
+//! In each period, a node pings one member. After a timeout, it asks other members to ping the target. Without an ack
+//! by the end of the period, it suspects the target. A suspect refutes the suspicion by raising its incarnation.
+//! Lifeguard's awareness stretches the period and timeout while a node sees signs of its own slowness.
 
 use std::sync::Arc;
 
@@ -18,69 +18,68 @@ use crate::swim::config::{Choice, Lifeguard, Phases, Swim};
 use crate::swim::formulas;
 use crate::swim::members::{Member, Outbox, Status, Update};
 
-/// How many pings made for others are remembered, so that those never answered do not pile up.
+/// Maximum number of pending indirect pings, so that unanswered ones do not pile up.
 const RELAYS_MAX: usize = 64;
 
-/// How many members a glance shows.
+/// Maximum number of members shown in a state snapshot.
 const MEMBERS_GLANCED: usize = 12;
 
-/// A message: what it is about, and the updates it carries.
+/// A SWIM message with piggybacked updates.
 #[derive(Clone, Debug, Hash)]
 pub struct Message {
-    /// What it is about.
     pub body: Body,
-    /// What else is new.
+    /// Piggybacked membership updates.
     pub updates: Vec<Update>,
 }
 
-/// What a message is about.
+/// The type of a SWIM message and its arguments.
 #[derive(Clone, Copy, Debug, Hash)]
 pub enum Body {
-    /// Are you there?
+    /// A direct probe, with its sequence number.
     Ping(u32),
-    /// Ping this member for me.
+    /// A request for an indirect probe (ping-req): sequence number and target member.
     Request(u32, u32),
-    /// Yes, to the ping or the request of this number.
+    /// The reply to the ping or ping-req with this sequence number.
     Ack(u32),
-    /// I asked for you, and have heard nothing yet.
+    /// A reply to a ping-req whose target has not answered in time (Lifeguard).
     Nack(u32),
-    /// Updates only.
+    /// A message that carries only updates.
     Gossip,
-    /// All I know; tell me all you know.
+    /// The sender's full state, with a request for the receiver's (push-pull).
     Sync,
-    /// All I know.
+    /// The sender's full state, in reply to `Sync`.
     State,
 }
 
-/// What a node is reminded of.
+/// The timers of a SWIM node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// A period begins.
+    /// The next protocol period begins.
     Period,
-    /// The direct answer is overdue.
+    /// The direct probe times out.
     Direct,
-    /// A ping made for another is overdue.
+    /// The ping with this sequence number, sent for another member, times out.
     Relay(u32),
-    /// A suspect's time is over.
+    /// The suspicion of this member times out.
     Suspect(u32),
-    /// Send updates.
+    /// The next gossip round is due.
     Gossip,
-    /// Exchange all.
+    /// The next full state exchange is due.
     Sync,
 }
 
-/// What the nodes of a run share.
+/// The configuration that all nodes of a run share.
 #[derive(Debug)]
 pub struct Shared {
     settings: Swim,
     nodes: u32,
     transmissions: u32,
-    /// Least and longest suspicion time, and confirmations expected.
+    /// Minimum suspicion timeout, maximum suspicion timeout, and expected confirmations.
     suspicion: (Span, Span, u32),
 }
 
 impl Shared {
-    /// What follows from the settings for so many nodes.
+    /// Derives the node configuration for a cluster of `nodes` members.
     #[must_use]
     pub fn new(settings: Swim, nodes: u32) -> Shared {
         let transmissions = formulas::transmissions(settings.transmissions, nodes);
@@ -89,7 +88,7 @@ impl Shared {
     }
 }
 
-/// The probe of the present period.
+/// The probe of the current protocol period.
 struct Probe {
     number: u32,
     target: u32,
@@ -99,27 +98,27 @@ struct Probe {
     nacks: u32,
 }
 
-/// A suspicion: since when, and who said so.
+/// An open suspicion: its start time and the nodes that reported it.
 struct Suspected {
     since: Time,
     by: Vec<u32>,
 }
 
-/// A member.
+/// A member of a SWIM cluster.
 pub struct SwimNode {
     shared: Arc<Shared>,
     me: u32,
     members: Vec<Member>,
     outbox: Outbox,
     incarnation: u32,
-    /// Lifeguard's local health: 0 is well.
+    /// Lifeguard's local health score: 0 is healthy, and higher values slow probing.
     awareness: u32,
     order: Vec<u32>,
     next: usize,
     probe: Option<Probe>,
-    /// The number of its latest ping; an answer to a ping of an earlier life has another.
+    /// Sequence number of the latest ping. Starts at a random value, so that acks from before a restart do not match.
     number: u32,
-    /// Pings made for others: own number to (who asked, their number).
+    /// Pending indirect pings: local sequence number to (requester, requester's sequence number).
     relays: SortedMap<u32, (Peer, u32)>,
     suspects: SortedMap<u32, Suspected>,
 }
@@ -207,7 +206,7 @@ impl Node for SwimNode {
             }
             Timer::Direct => self.ask_others(ctx),
             Timer::Relay(own) => {
-                // The relay stays for a late answer.
+                // Keep the relay entry, so that a late ack is still forwarded.
                 if let Some((origin, number)) = self.relays.get(&own).copied()
                     && self.lifeguard().is_some()
                 {
@@ -247,7 +246,7 @@ impl Node for SwimNode {
 }
 
 impl SwimNode {
-    /// Its list of members; of many only those that it does not believe alive.
+    /// Adds the membership list to a state snapshot. In large clusters, lists only suspect and dead members.
     pub(super) fn glance(&self, glance: &mut Glance) {
         glance.put("incarnation", self.incarnation);
         let is_small = self.members.len() <= MEMBERS_GLANCED;
@@ -262,19 +261,19 @@ impl SwimNode {
         }
     }
 
-    /// What it believes of a member.
+    /// Returns this node's view of a member.
     #[must_use]
     pub fn belief(&self, member: u32) -> Member {
         self.members[member as usize]
     }
 
-    /// What it believes of all members, by index; of itself too, which tells nothing.
+    /// Returns this node's view of all members, by index. The node's entry for itself is meaningless.
     #[must_use]
     pub fn members(&self) -> &[Member] {
         &self.members
     }
 
-    /// Its own index.
+    /// Returns this node's index.
     #[must_use]
     pub fn index(&self) -> usize {
         self.me as usize
@@ -289,7 +288,7 @@ impl SwimNode {
         self.number
     }
 
-    /// A time as long as this node's awareness has it.
+    /// Scales a duration by Lifeguard's awareness score plus one.
     fn stretched(&self, span: Span) -> Span {
         Span(span.0 * (u64::from(self.awareness) + 1))
     }
@@ -316,7 +315,7 @@ impl SwimNode {
         ctx.send(to, Message { body, updates });
     }
 
-    /// The next member to probe: one that is not dead; `None` if there is none.
+    /// Returns the next member to probe, skipping dead members. Returns `None` if it finds no candidate.
     fn choose(&mut self, ctx: &mut Ctx<'_>) -> Option<u32> {
         for _ in 0..2 * self.order.len() {
             let member = match self.shared.settings.choice {
@@ -361,7 +360,7 @@ impl SwimNode {
         }
     }
 
-    /// No direct answer in time: others are asked to try.
+    /// Sends indirect probe requests after the direct probe has timed out.
     fn ask_others(&mut self, ctx: &mut Ctx<'_>) {
         let Some((number, target)) =
             self.probe.as_ref().filter(|probe| !probe.answered).map(|probe| (probe.number, probe.target))
@@ -384,11 +383,11 @@ impl SwimNode {
         }
     }
 
-    /// The period is over: whoever has not answered is suspected.
+    /// Ends the period's probe, and suspects the target if it has not acked.
     fn end_probe(&mut self, ctx: &mut Ctx<'_>) {
         ctx.disarm(Timer::Direct);
         let Some(probe) = self.probe.take().filter(|probe| !probe.answered) else { return };
-        // Helpers who say that they heard nothing show that the fault is not here; silent ones cast doubt.
+        // A nack shows that this node can reach the helper. Each missing nack suggests a local problem.
         let doubt = if probe.asked == 0 { 1 } else { i64::from(probe.asked) - i64::from(probe.nacks) };
         self.aware(doubt.max(0));
         ctx.measure("unanswered", i64::from(probe.target));
@@ -398,7 +397,7 @@ impl SwimNode {
         self.hear(Update { member, status, incarnation, from: ctx.me().raw() }, ctx);
     }
 
-    /// Takes an update in, and passes it on if it is news.
+    /// Applies a membership update, and queues it for gossip if it is new.
     fn hear(&mut self, update: Update, ctx: &mut Ctx<'_>) {
         if update.member == ctx.me().raw() {
             return self.hear_of_self(update, ctx);
@@ -437,7 +436,7 @@ impl SwimNode {
         }
     }
 
-    /// Another member suspects the same: with Lifeguard, the suspect has less time.
+    /// Records an independent confirmation of a suspicion, which shortens the timeout under Lifeguard.
     fn confirm(&mut self, update: Update, ctx: &mut Ctx<'_>) {
         assert_eq!(update.status, Status::Suspect);
         let (min, max, expected) = self.shared.suspicion;
@@ -452,7 +451,7 @@ impl SwimNode {
         self.outbox.add(update);
     }
 
-    /// What others say of this node: anything but that it is alive must be answered.
+    /// Refutes an update about this node by raising the incarnation, unless the update is stale or harmless.
     fn hear_of_self(&mut self, update: Update, ctx: &mut Ctx<'_>) {
         assert_eq!(update.member, self.me);
         let harmless = update.status == Status::Alive && update.incarnation <= self.incarnation;
@@ -478,14 +477,14 @@ impl SwimNode {
         for _ in 0..gossip.fanout {
             let pick = ctx.rng().below(self.order.len() as u64) as usize;
             let member = self.order[pick];
-            // The dead are told too, so that one who is not dead may say so.
+            // Gossip to dead members too, so that a wrongly declared member can refute.
             if !self.outbox.is_empty() {
                 self.send(Peer::node(member), Body::Gossip, ctx);
             }
         }
     }
 
-    /// All it believes, as updates.
+    /// Returns the full membership list as updates.
     fn all(&self, ctx: &Ctx<'_>) -> Vec<Update> {
         let from = ctx.me().raw();
         let update = |(member, known): (usize, &Member)| Update {

@@ -1,4 +1,4 @@
-//! Members and updates by hand.
+//! Unit tests of the SWIM member list and its updates.
 
 use super::members::{Outbox, Status, Update};
 
@@ -6,7 +6,7 @@ fn update(member: u32, status: Status, incarnation: u32) -> Update {
     Update { member, status, incarnation, from: 0 }
 }
 
-/// What is said, what is believed, and whether the former is news.
+/// Each case is an incoming update, the current state, and whether the update overrides it.
 #[test]
 fn worse_news_and_later_incarnations_win() {
     use Status::{Alive, Dead, Suspect};

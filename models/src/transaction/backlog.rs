@@ -8,7 +8,7 @@ use super::Member;
 use super::message::Order;
 use super::service::State;
 
-/// Each unfinished order with a node that works on it.
+/// Returns each unfinished order, paired with one node that is working on it.
 pub(super) fn of<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Vec<(Peer, i64)> {
     let mut unfinished = BTreeMap::new();
     for (peer, node) in nodes {

@@ -5,53 +5,53 @@ use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
-/// Orders of a shop that three services must carry out together, each with a database of its own: the first creates the
-/// order, the second takes the payment, the third takes the goods from stock. The last three nodes of the cluster are these
-/// services, and all others are coordinators. An append places an order at a coordinator. A read of key k returns the
+/// Shop orders that three services must carry out together, each with its own database. The first creates the order,
+/// the second takes the payment, and the third takes the goods from stock. The last three nodes of the cluster are
+/// these services; all others are coordinators. An append places an order at a coordinator. A read of key k returns the
 /// orders in the database of service k, from 0 to 2.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Transactions {
-    /// What makes the services agree. Default: `TwoPhase`.
+    /// Protocol that keeps the services consistent. Default: `TwoPhase`.
     pub protocol: Protocol,
-    /// Whether the coordinators agree on their records by Raft, so that one of them goes on for another. Otherwise each has
-    /// its own records, on its own disk. Default: false.
+    /// Whether the coordinators replicate their records with Raft, so that one can take over from another. Otherwise
+    /// each stores its records only on its own disk. Default: false.
     pub replicated: bool,
     /// Time after which a coordinator cancels an order that a service has not answered. Default: 5 s.
     pub timeout: Span,
-    /// Interval at which coordinators and services repeat messages without an answer. Default: 200 ms.
+    /// Interval at which coordinators and services resend unanswered messages. Default: 200 ms.
     #[serde(alias = "retry_interval")]
     #[describe(prefer_alias)]
     pub repeat: Span,
-    /// Share of orders that each service refuses: a card without cover, goods out of stock. Default: 0%.
+    /// Share of orders that each service refuses, as with a declined card or goods out of stock. Default: 0%.
     #[serde(alias = "refusal_rate")]
     #[describe(prefer_alias)]
     pub refusals: Ratio,
     /// Share of compensations that fail. Default: 0%.
     pub failing_compensations: Ratio,
-    /// Number of attempts at a compensation, after which the service is left as it is. 0 is no limit. Default: 0.
+    /// Maximum number of attempts at a compensation, after which it is abandoned. 0 means no limit. Default: 0.
     pub compensation_attempts: u32,
-    /// Whether services recognise events that they have handled. Default: true.
+    /// Whether services ignore duplicates of events that they have already handled. Default: true.
     pub deduplicate: bool,
     /// Idempotency keys, by which a coordinator recognises a client's retry. Default: none.
     pub keys: Option<IdempotencyKeys>,
 }
 
-/// What makes the services agree.
+/// Protocol that keeps the services consistent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Protocol {
-    /// Two-phase commit with presumed abort. Services lock the key of an order from their vote until the decision, and vote
-    /// no on others with that key.
+    /// Two-phase commit with presumed abort. A service locks an order's key from its vote until the decision, and votes
+    /// no on other orders with that key.
     #[default]
     TwoPhase,
-    /// An orchestrated saga: the coordinator asks one service after another, and has all of them undo their part if one
-    /// refuses.
+    /// An orchestrated saga: the coordinator calls the services in turn. If one refuses, the coordinator has all of
+    /// them compensate.
     Saga,
-    /// A saga by events: each service does its part, and publishes an event for the next. If it refuses, it publishes one for
-    /// those before it.
+    /// A choreographed saga: each service does its part and publishes an event for the next. A service that refuses
+    /// publishes an event for the earlier services.
     Events {
-        /// How a service publishes events. Default: `Outbox`.
+        /// Method by which a service publishes events. Default: `Outbox`.
         #[serde(default)]
         publish: Publish,
         /// Moment at which the client receives its reply. Default: `AtEnd`.
@@ -60,12 +60,12 @@ pub enum Protocol {
     },
 }
 
-/// How a service publishes an event about a change of its database.
+/// Method by which a service publishes an event about a change to its database.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Publish {
-    /// Transactional outbox: the event is in the same transaction as the change. A worker sends it once that is on disk, and
-    /// repeats it until it is confirmed.
+    /// Transactional outbox: the event is stored in the same transaction as the change. A worker sends the event once
+    /// it is on disk, and resends it until it is acknowledged.
     #[default]
     Outbox,
     /// Dual write: the service writes to its database, and sends the event from memory. A crash can lose either.
@@ -79,7 +79,7 @@ pub enum Answers {
     /// When all services have done their part, or one has refused.
     #[default]
     AtEnd,
-    /// When the first service has the order. Requires `refusals: 0%`.
+    /// As soon as the first service has the order. Requires `refusal_rate: 0%`.
     AtOnce,
 }
 
@@ -99,10 +99,11 @@ pub struct IdempotencyKeys {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Stored {
-    /// In one record with the order that it is for. If the order fails, the key is free again.
+    /// Atomically with its order. If the order fails, the key is released.
     #[default]
     WithWork,
-    /// Before the order. If the order fails, the key stays, and a retry is taken for one of an order that was carried out.
+    /// Before the order. If the order fails, the key remains, so a retry is mistaken for a duplicate of a completed
+    /// order.
     BeforeWork,
 }
 
@@ -111,7 +112,7 @@ fn day() -> Span {
 }
 
 impl Default for Transactions {
-    /// The defaults that the fields document.
+    /// Returns the defaults that are documented on the fields.
     fn default() -> Transactions {
         Transactions {
             protocol: Protocol::TwoPhase,
@@ -130,11 +131,11 @@ impl Default for Transactions {
 /// Number of services.
 pub(super) const SERVICES: u32 = 3;
 
-/// Minimum of most lengths, which bounds the number of messages.
+/// Minimum of `timeout` and `repeat`, which bounds the number of messages.
 const SHORTEST: Span = Span::ms(10);
 
 impl Transactions {
-    /// Whether clients receive their replies before all services have done their part.
+    /// Returns whether clients receive their replies before all services have done their part.
     pub(super) fn answers_at_once(&self) -> bool {
         matches!(self.protocol, Protocol::Events { reply: Answers::AtOnce, .. })
     }

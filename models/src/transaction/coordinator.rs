@@ -1,7 +1,7 @@
-//! A coordinator: clients place orders with it, and it has the services carry them out together.
+//! The coordinator, which accepts orders from clients and drives each transaction across the services.
 //!
-//! The ledger has what must survive the coordinator. A two-phase commit is in it once it is decided, and one that is not was
-//! aborted. A saga is in it from its beginning.
+//! Its ledger stores the state that must survive a crash. A two-phase commit is logged only when it commits; one
+//! without a record is presumed aborted. A saga is logged when it begins.
 
 use std::sync::Arc;
 
@@ -19,23 +19,23 @@ use super::ledger::{Ledger, Operation, Record};
 use super::message::{Act, Message, Order, Timer, Tx};
 use super::{MESSAGES, Shared};
 
-/// A coordinator.
+/// A node that coordinates two-phase commits and sagas.
 #[derive(Debug)]
 pub struct Coordinator {
     shared: Arc<Shared>,
     ledger: Ledger,
-    /// Transactions of the ledger that have not ended.
+    /// Transactions in the ledger that have no `End` record.
     pub(super) open: SortedMap<Tx, (Order, Fate)>,
-    /// Idempotency keys: when each was stored, and the transaction that it is for.
+    /// Idempotency keys, each with the time it was stored and its transaction.
     keys: SortedMap<Operation, (Time, Option<Tx>)>,
-    /// Transactions in work, while this coordinator leads.
+    /// Transactions that this coordinator is driving as the leader.
     pub(super) runs: SortedMap<Tx, Run>,
     leads: bool,
-    /// Number of the latest transaction.
+    /// Sequence number of the latest transaction.
     latest: u32,
 }
 
-/// What the ledger says of a transaction.
+/// The state of a transaction according to the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
     Begun,
@@ -43,18 +43,18 @@ pub(super) enum Fate {
     Cancelled,
 }
 
-/// A transaction in work.
+/// The in-memory state of a transaction in progress.
 #[derive(Debug)]
 pub(super) struct Run {
     order: Order,
-    /// The client's latest attempt, until it has its reply.
+    /// The client's latest attempt; `None` after the reply.
     request: Option<RequestId>,
-    /// The client's operation, if that has an idempotency key and no reply.
+    /// The operation's idempotency key, if it has one; `None` after the reply.
     operation: Option<Operation>,
     since: Time,
-    /// What the coordinator asks for at present; nothing while it waits for the ledger or for events.
+    /// The request currently sent to services; `None` while waiting for the ledger or for events.
     act: Option<Act>,
-    /// Services that have not answered.
+    /// Services that have not replied to `act`.
     missing: SortedSet<u32>,
     /// Number of compensations that failed.
     failures: u32,
@@ -142,7 +142,7 @@ impl Node for Coordinator {
     }
 }
 
-/// Takes in a record of the ledger.
+/// Applies a ledger record to the open transactions and idempotency keys.
 fn take(
     record: &Record,
     open: &mut SortedMap<Tx, (Order, Fate)>,
@@ -158,7 +158,7 @@ fn take(
             if let Some((_, fate)) = open.get_mut(tx) {
                 *fate = Fate::Cancelled;
             }
-            // The client may try again.
+            // Release the idempotency key, so that the client can retry.
             keys.retain(|_, (_, own)| *own != Some(*tx));
         }
         Record::End(tx) => _ = open.remove(tx),
@@ -167,7 +167,7 @@ fn take(
 }
 
 impl Coordinator {
-    /// Takes in records that are safe, and begins or ceases to lead.
+    /// Applies newly durable ledger records, and handles gaining or losing leadership.
     fn settle(&mut self, ctx: &mut Ctx<'_>) {
         while let Some(record) = self.ledger.next() {
             take(&record, &mut self.open, &mut self.keys);
@@ -180,18 +180,18 @@ impl Coordinator {
             self.resume(ctx);
         } else if !leads && self.leads {
             let runs = std::mem::take(&mut self.runs);
-            // Another coordinator goes on with what the ledger has.
+            // The next leader resumes the transactions that are in the ledger.
             runs.into_values().filter_map(|run| run.request).for_each(|id| ctx.reply(id, Reply::Reset));
         }
         self.leads = leads;
     }
 
-    /// Goes on with the open transactions of the ledger.
+    /// Resumes the ledger's open transactions after becoming the leader.
     fn resume(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.runs.is_empty(), "a coordinator drops its transactions when it steps down");
         for (tx, (order, fate)) in self.open.clone() {
             ctx.mark("transaction resumed");
-            // The client may have heard of its success, so it is not cancelled for being late.
+            // The client may already have a success reply, so this transaction must never time out.
             let since = Time::NEVER;
             let run = Run {
                 order,
@@ -211,7 +211,7 @@ impl Coordinator {
         }
     }
 
-    /// A client places an order.
+    /// Starts a transaction for a client's order, unless the idempotency key shows that it is a retry.
     fn place(&mut self, id: RequestId, order: Order, ctx: &mut Ctx<'_>) {
         assert!(self.leads);
         let keys = self.shared.settings.keys;
@@ -225,7 +225,7 @@ impl Coordinator {
             match self.keys.get(&own).copied() {
                 Some((at, tx)) if ctx.now().since(at) < ttl => {
                     ctx.mark("retry recognised");
-                    // A saga has its key from the beginning.
+                    // A saga stores its key when it begins, so it may still be running.
                     let begun =
                         tx.filter(|tx| self.open.get(tx).is_some_and(|(_, fate)| *fate == Fate::Begun));
                     return match begun.and_then(|tx| self.runs.get_mut(&tx)) {
@@ -263,13 +263,13 @@ impl Coordinator {
         }
     }
 
-    /// The idempotency key that is stored with an order.
+    /// Returns the idempotency key to store atomically with the order, if any.
     fn key_of(&self, run: &Run) -> Option<Operation> {
         let with_work = self.shared.settings.keys.is_some_and(|keys| keys.stored == Stored::WithWork);
         run.operation.filter(|_| with_work)
     }
 
-    /// A record of this coordinator is safe.
+    /// Advances a transaction after one of its ledger records has become durable.
     fn go_on(&mut self, record: &Record, ctx: &mut Ctx<'_>) {
         match record {
             Record::Begin(tx, ..) if self.runs.contains_key(tx) => self.step(*tx, 0, ctx),
@@ -282,7 +282,7 @@ impl Coordinator {
                 if self.shared.settings.protocol == Protocol::Saga {
                     self.ask_all(*tx, Act::Undo, ctx);
                 } else {
-                    // The services have undone their parts, and told each other by events.
+                    // In a choreographed saga, the services have already compensated through events.
                     self.end(*tx, ctx);
                 }
             }
@@ -305,12 +305,12 @@ impl Coordinator {
         }
     }
 
-    /// Asks all services for something.
+    /// Sends a request to all services.
     fn ask_all(&mut self, tx: Tx, act: Act, ctx: &mut Ctx<'_>) {
         self.ask(tx, act, 0..SERVICES, ctx);
     }
 
-    /// Asks a service to do its part of a saga. By events, the first service tells the others.
+    /// Requests one service's step of a saga. In a choreographed saga, only the first service gets a request.
     fn step(&mut self, tx: Tx, service: u32, ctx: &mut Ctx<'_>) {
         assert!(service < SERVICES);
         let act = if self.shared.settings.protocol == Protocol::Saga { Act::Do } else { Act::Forward };
@@ -326,7 +326,7 @@ impl Coordinator {
         }
     }
 
-    /// A service has answered.
+    /// Handles a service's reply.
     fn on_told(&mut self, from: Peer, tx: Tx, act: Act, ok: bool, ctx: &mut Ctx<'_>) {
         let Some(service) = self.shared.place(from) else { return };
         let limit = self.shared.settings.compensation_attempts;
@@ -361,7 +361,7 @@ impl Coordinator {
                 self.reply(tx, Reply::done(), ctx);
                 self.end(tx, ctx);
             }
-            // The services tell when they have finished.
+            // Wait for the services' `Finished` event.
             Act::Forward => run.act = None,
             Act::Abort if is_last => _ = self.runs.remove(&tx),
             Act::Commit | Act::Undo if is_last => self.end(tx, ctx),
@@ -369,7 +369,7 @@ impl Coordinator {
         }
     }
 
-    /// The services have finished a saga by events.
+    /// Handles the `Finished` event of a choreographed saga.
     fn on_finished(&mut self, from: Peer, tx: Tx, ok: bool, ctx: &mut Ctx<'_>) {
         if self.runs.contains_key(&tx) {
             if ok {
@@ -379,12 +379,12 @@ impl Coordinator {
                 self.ledger.write(Record::Cancel(tx), ctx);
             }
         } else if !self.open.contains_key(&tx) {
-            // The ledger has the end, so nobody waits for this event any more.
+            // The ledger has recorded the end, so the event can be acknowledged.
             ctx.send(from, Message::Told { tx, act: Act::Finished(ok), ok: true });
         }
     }
 
-    /// Gives up a two-phase commit that is not decided. There is no record of it.
+    /// Aborts an undecided two-phase commit. Presumed abort needs no ledger record.
     fn abort(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
         assert_eq!(self.shared.settings.protocol, Protocol::TwoPhase);
         ctx.mark("transaction aborted");
@@ -392,7 +392,7 @@ impl Coordinator {
         self.ask_all(tx, Act::Abort, ctx);
     }
 
-    /// Gives up a saga. The services undo their parts once the ledger has it.
+    /// Cancels a saga. Compensation starts once the cancellation is durable in the ledger.
     fn cancel(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
         assert_eq!(self.shared.settings.protocol, Protocol::Saga);
         ctx.mark("saga cancelled");
@@ -407,17 +407,18 @@ impl Coordinator {
         self.ledger.write(Record::End(tx), ctx);
     }
 
-    /// A service has voted yes and does not know the decision. Without a record, there was none. The abort goes to the ledger
-    /// first: a coordinator that leads no more knows nothing of the transactions of its successor.
+    /// Handles a prepared service's request for the decision. A transaction without a record is presumed aborted.
+    ///
+    /// The abort goes through the ledger first, because a deposed leader does not know its successor's transactions.
     fn on_inquire(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
-        // A late question must not free the key of an order that was carried out.
+        // A delayed inquiry must not release the idempotency key of a completed order.
         let has_key = self.keys.values().any(|(_, own)| *own == Some(tx));
         if !self.open.contains_key(&tx) && !self.runs.contains_key(&tx) && !has_key {
             self.ledger.write(Record::Cancel(tx), ctx);
         }
     }
 
-    /// Repeats what has no answer, and gives up what takes too long.
+    /// Aborts or cancels transactions that have timed out, and resends unanswered requests.
     fn repeat(&mut self, ctx: &mut Ctx<'_>) {
         let (now, timeout) = (ctx.now(), self.shared.settings.timeout);
         let late = |run: &Run| now.since(run.since) >= timeout;
@@ -445,7 +446,7 @@ impl Coordinator {
 }
 
 impl Shared {
-    /// The service that has what a client reads.
+    /// Returns the service that serves reads of this key.
     pub(super) fn read_at(&self, key: Option<Key>) -> Peer {
         self.service(key.map_or(0, |Key(key)| (key % u64::from(SERVICES)) as u32))
     }

@@ -1,4 +1,5 @@
-//! Atomic commitment, watched at every step: no service commits what another one has aborted.
+//! The atomic commitment invariant, checked after every step: no service commits a transaction that another has
+//! aborted.
 
 use std::ops::ControlFlow;
 
@@ -11,7 +12,7 @@ use super::Member;
 use super::message::Tx;
 use super::service::State;
 
-/// What services have decided so far, in a two-phase commit.
+/// The decisions that services have applied so far in two-phase commits.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
     /// For each transaction, whether it was committed, and the first service that decided.

@@ -1,4 +1,4 @@
-//! The records of coordinators: on the disk of each, or agreed on by all.
+//! The coordinator's durable log, stored on its local disk or replicated with Raft.
 
 use std::sync::Arc;
 
@@ -15,37 +15,37 @@ use crate::raft::hosted::Hosted;
 use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
-/// An operation of a client, whichever attempt at it: its idempotency key.
+/// An idempotency key: the client's (process, serial number), which all retries of an operation share.
 pub(super) type Operation = (u32, u32);
 
-/// What a coordinator must remember.
+/// An entry in the coordinator's durable log.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Record {
-    /// A saga begins, for an operation if that has an idempotency key.
+    /// A saga has begun. Includes the operation's idempotency key, if any.
     Begin(Tx, Order, Option<Operation>, Time),
-    /// A two-phase commit is decided.
+    /// A two-phase commit has committed.
     Commit(Tx, Order, Option<Operation>, Time),
-    /// A saga is cancelled, or a two-phase commit without a decision aborted.
+    /// A saga was cancelled, or an undecided two-phase commit was aborted.
     Cancel(Tx),
-    /// All services have heard of the end of a transaction.
+    /// All services have acknowledged the outcome of the transaction.
     End(Tx),
-    /// An idempotency key without an order.
+    /// An idempotency key, stored before its order.
     Key(Operation, Time),
 }
 
-/// The records in their order.
+/// The coordinator's ordered log of records.
 #[derive(Debug)]
 pub(super) enum Ledger {
-    /// On the coordinator's own disk.
+    /// Stored on the coordinator's local disk.
     Own(Box<Journal<Record>>),
-    /// Agreed on by all coordinators.
+    /// Replicated among all coordinators with Raft.
     Agreed(Box<Hosted>),
 }
 
 type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl Ledger {
-    /// Opens the ledger. Records that are on the coordinator's own disk are handed over at once.
+    /// Opens the ledger. A local ledger passes its existing records to `record` at once.
     pub(super) fn open(
         replicated: Option<&Arc<RaftConfig>>,
         mut record: impl FnMut(Record),
@@ -61,7 +61,7 @@ impl Ledger {
         }
     }
 
-    /// Writes a record. [`Ledger::next`] returns it once it is safe.
+    /// Appends a record. [`Ledger::next`] returns it once it is durable.
     pub(super) fn write(&mut self, record: Record, ctx: &mut Ctx<'_>) {
         let mut bytes = Vec::new();
         record.write(&mut bytes);
@@ -77,7 +77,7 @@ impl Ledger {
         }
     }
 
-    /// The next record that is safe.
+    /// Returns the next record that has become durable.
     pub(super) fn next(&mut self) -> Option<Record> {
         match self {
             Ledger::Own(journal) => journal.released(),
@@ -91,12 +91,12 @@ impl Ledger {
         }
     }
 
-    /// Whether this coordinator may begin transactions, and has all records before that.
+    /// Returns whether this coordinator is the leader and has all earlier records. Always true without replication.
     pub(super) fn leads(&self) -> bool {
         if let Ledger::Agreed(hosted) = self { hosted.leads() } else { true }
     }
 
-    /// The coordinator that leads, as far as this one knows.
+    /// Returns the current leader, as far as this coordinator knows.
     pub(super) fn leader(&self, me: Peer) -> Option<Peer> {
         if let Ledger::Agreed(hosted) = self { hosted.leader() } else { Some(me) }
     }
@@ -143,7 +143,7 @@ impl Record {
             kind @ (0 | 1) => {
                 let (tx, at) = (Tx(reader.number()?), Time(reader.number()?));
                 let operation = (small(&mut reader)?, small(&mut reader)?);
-                // Serial numbers begin with 1.
+                // Serial numbers start at 1, so 0 encodes the absence of a key.
                 let operation = Some(operation).filter(|(_, serial)| *serial > 0);
                 let order = Order::read(&mut reader)?;
                 if kind == 0 {

@@ -1,4 +1,4 @@
-//! Messages between coordinators and services; timers; orders and their numbers.
+//! Messages, timers, orders and transaction ids of the transactions model.
 
 use std::fmt;
 
@@ -9,66 +9,62 @@ use sim_core::value::{Key, Value};
 use crate::raft;
 use crate::wal::bytes::{Reader, Writer};
 
-/// Number of a transaction: the coordinator that began it, its life, and a count.
+/// A transaction id, which packs the coordinator, its incarnation and a sequence number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tx(pub u64);
 
 /// An order, as a client placed it.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Order {
-    /// What it locks: the article, the customer.
+    /// The key that the order locks, such as an article or a customer.
     pub key: Option<Key>,
-    /// Its content.
+    /// The value that the client appended.
     pub value: Value,
 }
 
-/// What one node asks of another.
+/// The action that a request or event calls for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Act {
-    /// Votes on a commit, and is bound by a yes.
+    /// Vote on a two-phase commit. A yes vote is binding.
     Prepare,
-    /// Commits what it voted for.
+    /// Commit the prepared transaction.
     Commit,
-    /// Aborts what it may have voted for.
+    /// Abort the transaction, whether or not it was prepared.
     Abort,
-    /// Does its part of a saga.
+    /// Execute the receiver's step of a saga.
     Do,
-    /// Undoes its part of a saga.
+    /// Compensate the receiver's step of a saga.
     Undo,
-    /// Event: the services before this one have done their part.
+    /// Event: all earlier services have completed their steps.
     Forward,
-    /// Event: a service behind this one has refused.
+    /// Event: a later service has refused the order, so the receiver must compensate.
     Back,
-    /// Event for the coordinator: all services have done their part, or none has.
+    /// Event for the coordinator: the saga has completed (`true`) or was rolled back (`false`).
     Finished(bool),
 }
 
 /// Messages of transactions over several services.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// Between coordinators that are replicated.
+    /// A Raft message between replicated coordinators.
     Raft(raft::message::Message),
-    /// Asks for something. Repeated until it is answered.
+    /// A request or event, resent until the receiver replies.
     Ask {
-        /// The transaction.
         tx: Tx,
-        /// What is ordered.
         order: Order,
-        /// What is asked.
+        /// The requested action.
         act: Act,
     },
-    /// The answer.
+    /// The reply to an `Ask`.
     Told {
-        /// The transaction.
         tx: Tx,
-        /// What was asked.
+        /// The action that was requested.
         act: Act,
-        /// Whether it is done.
+        /// Whether the action succeeded. For `Prepare`, the vote.
         ok: bool,
     },
     /// A service that voted yes asks for the decision.
     Inquire {
-        /// The transaction.
         tx: Tx,
     },
 }
@@ -76,9 +72,9 @@ pub enum Message {
 /// Timers of transactions over several services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Of the server of a replicated coordinator.
+    /// A Raft timer of a replicated coordinator.
     Raft(raft::message::Timer),
-    /// Messages without an answer are due again.
+    /// Resends unanswered messages.
     Repeat,
 }
 
@@ -95,19 +91,19 @@ impl From<raft::message::Timer> for Timer {
 }
 
 impl Tx {
-    /// The n-th transaction of a coordinator's life.
+    /// Returns the id of the `n`th transaction in this incarnation of a coordinator.
     pub(super) fn new(coordinator: Peer, life: u32, n: u32) -> Tx {
         Tx((coordinator.index() as u64) << 48 | u64::from(life & 0xffff) << 32 | u64::from(n))
     }
 
-    /// The coordinator that began it.
+    /// Returns the coordinator that began the transaction.
     pub(super) fn coordinator(self) -> Peer {
         Peer::node((self.0 >> 48) as u32)
     }
 }
 
 impl fmt::Display for Tx {
-    /// `n0.1.17`: coordinator, life, count.
+    /// Formats the id as `n0.1.17`: coordinator, incarnation, sequence number.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}.{}", self.coordinator(), self.0 >> 32 & 0xffff, self.0 & 0xffff_ffff)
     }
@@ -132,7 +128,7 @@ impl Order {
 }
 
 impl Act {
-    /// The name of the messages that ask for it.
+    /// Returns the message kind for a request of this action.
     fn name(self) -> &'static str {
         match self {
             Act::Prepare => "prepare",
@@ -148,11 +144,11 @@ impl Act {
 }
 
 impl Message {
-    /// Names of the kinds beside those of Raft.
+    /// The names of the message kinds, excluding Raft's.
     pub(super) const KINDS: &'static [&'static str] =
         &["prepare", "commit", "abort", "do", "undo", "event", "event back", "finished", "told", "inquire"];
 
-    /// The name of its kind.
+    /// Returns the name of the message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -163,7 +159,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value in the message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         match self {
             Message::Raft(message) => message.carries(tell),
@@ -172,7 +168,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         if let Message::Raft(message) = self { message.bytes() } else { 64 }
@@ -180,7 +176,7 @@ impl Message {
 }
 
 impl fmt::Debug for Message {
-    /// One line: `prepare n0.1.17 235`.
+    /// Formats the message on one line, such as `prepare n0.1.17 235`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Raft(message) => write!(f, "{message:?}"),

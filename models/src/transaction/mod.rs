@@ -1,14 +1,15 @@
-//! Transactions over several services, each with a database of its own: two-phase commit, sagas, events, idempotency keys.
+//! Transactions across services that each have their own database: two-phase commit, sagas, events and idempotency
+//! keys.
 //!
 //! | file | content |
 //! |---|---|
 //! | `config` | the settings |
-//! | `message` | orders, transactions, messages |
-//! | `coordinator`, `ledger` | clients, idempotency keys, decisions, and what survives a coordinator |
+//! | `message` | orders, transaction ids, messages |
+//! | `coordinator`, `ledger` | client requests, idempotency keys, decisions, and the coordinator's durable log |
 //! | `service` | votes, locks, compensations, events with or without an outbox |
 //! | `invariants` | atomic commitment |
 //! | `backlog` | orders that are unfinished at the end of a run |
-//! | `view` | what people and programs see of a node |
+//! | `view` | a node's state as text and JSON |
 //!
 //! Sources: Gray & Lamport, "Consensus on Transaction Commit" (2006), on two-phase commit and coordinators that block;
 //! Garcia-Molina & Salem, "Sagas" (SIGMOD 1987); Richardson's patterns "Saga" and "Transactional outbox"
@@ -41,48 +42,45 @@ pub use self::service::Service;
 use crate::model::{Cluster, Model, NodeState, StateView, Words};
 use crate::raft::{self, RaftConfig};
 
-/// What every node is booted with.
+/// The configuration that all nodes share.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
     pub settings: Transactions,
     /// Number of coordinators, which are the first nodes of the cluster. The services follow them.
     pub coordinators: u32,
-    /// Settings of the servers in replicated coordinators.
+    /// Raft configuration for replicated coordinators.
     raft: Arc<RaftConfig>,
 }
 
 impl Shared {
-    /// The service at a place.
+    /// Returns the node of the service with this index.
     fn service(&self, place: u32) -> Peer {
         Peer::node(self.coordinators + place)
     }
 
-    /// The coordinator for a client's attempt that came to a service. The next attempt goes to another one.
+    /// Returns the coordinator to redirect a client's attempt to. Successive attempts rotate through the coordinators.
     fn coordinator_of(&self, id: &RequestId) -> Peer {
         Peer::node((id.process + id.attempt) % self.coordinators)
     }
 
-    /// The place of a service.
+    /// Returns a node's service index, or `None` for a coordinator.
     fn place(&self, node: Peer) -> Option<u32> {
         (node.index() as u32).checked_sub(self.coordinators)
     }
 }
 
 sim_core::node_kinds! {
-    /// A node of the cluster.
+    /// A node of the cluster: a coordinator or a service.
     pub enum Member {
-        /// A coordinator.
         Coordinator(Coordinator),
-        /// A service.
         Service(Service),
     }
-    /// Its configuration.
+    /// The boot configuration of a `Member`.
     pub enum MemberConfig;
     messages Message, timers Timer;
 }
 
-/// The words of transactions, and those of the servers in replicated coordinators.
+/// The vocabularies of this model and of the Raft servers in replicated coordinators.
 const KINDS: &[Option<Words>] = &[
     Some(Words {
         roles: &[],

@@ -1,4 +1,4 @@
-//! A service: a small database with its part of each order, and the events that it publishes.
+//! A participant service: a small database with its part of each order, and the events that it publishes.
 
 use std::sync::Arc;
 
@@ -15,45 +15,45 @@ use super::message::{Act, Message, Order, Timer, Tx};
 use crate::wal::Journal;
 use crate::wal::bytes::{Reader, Writer};
 
-/// A service.
+/// A service that takes part in transactions.
 #[derive(Debug)]
 pub struct Service {
     shared: Arc<Shared>,
-    /// Its place among the services, from 0 up.
+    /// Zero-based index among the services.
     place: u32,
     journal: Journal<Wait>,
     pub(super) database: Database,
-    /// Keys of orders that it has voted for and that are not decided.
+    /// Keys locked by prepared transactions.
     locks: SortedSet<Option<Key>>,
-    /// Events that nobody has confirmed.
+    /// Published events that have not been acknowledged.
     pub(super) events: Vec<Event>,
-    /// Number of times that events have been repeated.
+    /// Number of times that the resend timer has fired; selects the coordinator to try.
     turns: u32,
-    /// Transactions that the latest message ended here.
+    /// Transactions that the latest message committed or aborted on this service.
     ended: Vec<(Tx, State)>,
 }
 
-/// What is in its database.
+/// The contents of a service's database.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Database {
-    /// Orders whose part is done, in their order.
+    /// Orders that this service has completed, oldest first.
     pub(super) done: Vec<(Tx, Value)>,
-    /// State of each transaction that it knows.
+    /// The state of each transaction known to this service.
     pub(super) states: SortedMap<Tx, (State, Order)>,
 }
 
 /// State of a transaction at a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum State {
-    /// It has voted yes, and waits for the decision.
+    /// The service has voted yes and awaits the decision.
     Prepared,
-    /// Its part is done.
+    /// The service has committed its part.
     Done,
-    /// Its part is undone, or was refused.
+    /// The service has refused, aborted or compensated its part.
     Undone,
 }
 
-/// An event on its way.
+/// An outgoing event of a choreographed saga.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Event {
     tx: Tx,
@@ -61,7 +61,7 @@ pub(super) struct Event {
     act: Act,
 }
 
-/// Something that waits for the disk.
+/// An output that is deferred until the log is synced.
 #[derive(Debug)]
 enum Wait {
     Answer(Peer, Message),
@@ -149,7 +149,7 @@ impl Node for Service {
 }
 
 impl Service {
-    /// Two-phase commits that the latest message ended here.
+    /// Returns the two-phase commits that the latest message committed or aborted on this service.
     pub(super) fn decided(&self) -> &[(Tx, State)] {
         if self.shared.settings.protocol == Protocol::TwoPhase { &self.ended } else { &[] }
     }
@@ -162,7 +162,7 @@ impl Service {
         }
     }
 
-    /// Writes a transaction's state to the database, in one transaction with an event if there is an outbox.
+    /// Stores a transaction's new state and publishes `event`. With an outbox, both go into one log record.
     fn write(&mut self, tx: Tx, state: State, order: &Order, event: Option<Event>, ctx: &mut Ctx<'_>) {
         let is_outbox = self.publish() == Some(Publish::Outbox);
         let recorded = event.as_ref().filter(|_| is_outbox);
@@ -175,13 +175,13 @@ impl Service {
         if is_outbox {
             self.journal.wait(Wait::Event(event), ctx);
         } else {
-            // The event is on its way before the database has synced.
+            // Dual write: send the event before the database has synced.
             ctx.send(self.receiver(&event), event.message());
             self.events.push(event);
         }
     }
 
-    /// Answers once everything so far is on disk.
+    /// Sends a reply once all earlier writes are on disk.
     fn answer(&mut self, to: Peer, tx: Tx, act: Act, ok: bool, ctx: &mut Ctx<'_>) {
         self.journal.wait(Wait::Answer(to, Message::Told { tx, act, ok }), ctx);
     }
@@ -202,7 +202,7 @@ impl Service {
         }
     }
 
-    /// Whether it refuses an order. The draw does not depend on whether it matters.
+    /// Decides at random whether to refuse an order. Draws a random number even if the refusal rate is 0.
     fn refuses(&self, ctx: &mut Ctx<'_>) -> bool {
         let refuses = ctx.rng().chance(self.shared.settings.refusals.get());
         if refuses {
@@ -211,7 +211,7 @@ impl Service {
         refuses
     }
 
-    /// Votes on a two-phase commit: no if another transaction has the key.
+    /// Votes on a two-phase commit. Votes no if another transaction has locked the key.
     fn prepare(&mut self, from: Peer, tx: Tx, order: Order, ctx: &mut Ctx<'_>) {
         if let Some((state, _)) = self.database.states.get(&tx) {
             return self.answer(from, tx, Act::Prepare, *state != State::Undone, ctx);
@@ -228,7 +228,7 @@ impl Service {
         self.answer(from, tx, Act::Prepare, !refuses, ctx);
     }
 
-    /// Hears the decision on a two-phase commit.
+    /// Applies the coordinator's commit or abort decision.
     fn decide(&mut self, from: Peer, tx: Tx, act: Act, order: Order, ctx: &mut Ctx<'_>) {
         assert!(matches!(act, Act::Commit | Act::Abort));
         match self.database.states.get(&tx).cloned() {
@@ -238,14 +238,14 @@ impl Service {
                 self.ended.push((tx, state));
                 self.locks.remove(&own.key);
             }
-            // A late question must not find it unknown.
+            // Record the abort, so that a delayed `Prepare` gets a no vote.
             None if act == Act::Abort => self.write(tx, State::Undone, &order, None, ctx),
             _ => {}
         }
         self.answer(from, tx, act, true, ctx);
     }
 
-    /// Does or undoes its part of an orchestrated saga.
+    /// Executes or compensates this service's step of an orchestrated saga.
     fn carry_out(&mut self, from: Peer, tx: Tx, act: Act, order: Order, ctx: &mut Ctx<'_>) {
         assert!(matches!(act, Act::Do | Act::Undo));
         let state = self.database.states.get(&tx).map(|(state, _)| *state);
@@ -262,7 +262,7 @@ impl Service {
         self.answer(from, tx, act, ok, ctx);
     }
 
-    /// Undoes its part, unless that fails.
+    /// Compensates this service's step. Returns `false` if the compensation fails.
     fn compensate(
         &mut self,
         tx: Tx,
@@ -296,7 +296,7 @@ impl Service {
                 (true, 0) => Some(Act::Finished(false)),
                 (true, _) => Some(Act::Back),
                 (false, place) if place + 1 < SERVICES => Some(Act::Forward),
-                // The client has its reply already, or waits for this event.
+                // Notify the coordinator only if the client is still waiting for its reply.
                 _ => (!self.shared.settings.answers_at_once()).then_some(Act::Finished(true)),
             };
             let event = next.map(|act| Event { tx, order: order.clone(), act });
@@ -305,14 +305,14 @@ impl Service {
             let next = if self.place == 0 { Act::Finished(false) } else { Act::Back };
             let event = Event { tx, order: order.clone(), act: next };
             if !self.compensate(tx, state, &order, Some(event), ctx) {
-                // The event returns, since nobody confirms it.
+                // Do not acknowledge the event, so that the sender resends it.
                 return;
             }
         }
         self.answer(from, tx, act, true, ctx);
     }
 
-    /// An event has arrived.
+    /// Stops resending an event that the receiver has acknowledged.
     fn on_confirmed(&mut self, tx: Tx, act: Act, ctx: &mut Ctx<'_>) {
         let before = self.events.len();
         self.events.retain(|event| (event.tx, event.act) != (tx, act));
@@ -321,7 +321,7 @@ impl Service {
         }
     }
 
-    /// The node that an event is for.
+    /// Returns the destination of an event.
     fn receiver(&self, event: &Event) -> Peer {
         match event.act {
             Act::Forward => self.shared.service(self.place + 1),
@@ -330,7 +330,7 @@ impl Service {
         }
     }
 
-    /// The coordinator of a transaction; each in turn if they go on for each other.
+    /// Returns the coordinator to contact about a transaction. Rotates through the coordinators if they are replicated.
     fn coordinator(&self, tx: Tx) -> Peer {
         if self.shared.settings.replicated {
             Peer::node((tx.coordinator().index() as u32 + self.turns) % self.shared.coordinators)
@@ -347,7 +347,7 @@ impl Event {
 }
 
 impl Database {
-    /// Takes in a new state of a transaction.
+    /// Applies a transaction's new state.
     fn take(&mut self, tx: Tx, state: State, order: Order) {
         match state {
             State::Done => self.done.push((tx, order.value.clone())),
@@ -361,7 +361,7 @@ impl Database {
 /// Events that can be in an outbox.
 const EVENTS: [Act; 4] = [Act::Forward, Act::Back, Act::Finished(false), Act::Finished(true)];
 
-/// Writes the record of a transaction's new state, perhaps with an event.
+/// Encodes the log record of a transaction's new state, with an optional outbox event.
 fn save(tx: Tx, state: State, order: &Order, event: Option<&Event>, out: &mut Vec<u8>) {
     let mut writer = Writer(out);
     writer.byte(match state {
@@ -374,7 +374,7 @@ fn save(tx: Tx, state: State, order: &Order, event: Option<&Event>, out: &mut Ve
     order.write(&mut writer);
 }
 
-/// Writes the record that an event has arrived.
+/// Encodes the log record that removes an acknowledged event from the outbox.
 fn forget(tx: Tx, act: Act, out: &mut Vec<u8>) {
     let mut writer = Writer(out);
     writer.byte(3);
@@ -382,12 +382,12 @@ fn forget(tx: Tx, act: Act, out: &mut Vec<u8>) {
     writer.number(number(act));
 }
 
-/// Number of an event in records, from 1 up.
+/// Returns the code of an event in log records, starting at 1.
 fn number(act: Act) -> u64 {
     EVENTS.iter().position(|own| *own == act).map_or(0, |place| place as u64 + 1)
 }
 
-/// Takes in a record from disk; `None` if the bytes are something else.
+/// Replays one log record. Returns `None` if the record is malformed.
 fn restore(record: &[u8], database: &mut Database, events: &mut Vec<Event>) -> Option<()> {
     let mut reader = Reader(record);
     let (kind, tx) = (reader.byte()?, Tx(reader.number()?));

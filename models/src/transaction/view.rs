@@ -1,4 +1,4 @@
-//! Coordinators and services as people and programs see them.
+//! Renders the state of coordinators and services as text, JSON and state snapshots.
 
 use serde_json::{Value as Json, json};
 use sim_core::recording::Glance;
@@ -6,12 +6,12 @@ use sim_core::recording::Glance;
 use super::Member;
 use super::service::{Database, State};
 
-/// Number of transactions that wait for a decision.
+/// Returns the number of prepared transactions that await a decision.
 fn prepared(database: &Database) -> usize {
     database.states.values().filter(|(state, _)| *state == State::Prepared).count()
 }
 
-/// A node in a few lines.
+/// Returns a one-line summary of a node's state.
 pub(super) fn text(node: &Member) -> String {
     match node {
         Member::Coordinator(own) => {
@@ -30,7 +30,7 @@ pub(super) fn text(node: &Member) -> String {
     }
 }
 
-/// The same for programs.
+/// Returns a summary of a node's state as JSON.
 pub(super) fn object(node: &Member) -> Json {
     match node {
         Member::Coordinator(own) => json!({ "in_work": own.runs.len(), "without_end": own.open.len() }),
@@ -42,7 +42,7 @@ pub(super) fn object(node: &Member) -> Json {
     }
 }
 
-/// What a node shows after each of its steps.
+/// Adds a node's counters to the state snapshot taken after each step.
 pub(super) fn glance(node: &Member, glance: &mut Glance) {
     match node {
         Member::Coordinator(own) => {

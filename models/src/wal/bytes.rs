@@ -1,17 +1,17 @@
-//! Bytes of records: whole numbers of variable length, lengths before contents, little by little in, little by little
-//! out. Reading answers `None` for what is not there, and never panics.
+//! The binary encoding of log records, with varints and length prefixes.
 //!
-//! Not covered: versions and schemas; a run's disk is written and read by one build.
+//! Decoding returns `None` for truncated or malformed input, and never panics. The format has no versions or schemas,
+//! because the same build writes and reads a run's disk.
 
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
-/// Where bytes go.
+/// A destination for encoded bytes.
 pub trait Sink {
-    /// One byte.
+    /// Appends one byte.
     fn byte(&mut self, byte: u8);
-    /// Several.
+    /// Appends a slice of bytes.
     fn bytes(&mut self, bytes: &[u8]);
-    /// A number, seven bits a byte, least significant first.
+    /// Appends a varint: seven bits per byte, least significant first.
     fn number(&mut self, n: u64);
 }
 
@@ -31,7 +31,7 @@ impl Sink for Vec<u8> {
     }
 }
 
-/// Counts bytes, and keeps none.
+/// A sink that counts bytes without storing them.
 #[derive(Debug, Default)]
 pub struct Count(pub usize);
 
@@ -49,31 +49,31 @@ impl Sink for Count {
     }
 }
 
-/// Writes numbers and values at the end of a buffer.
+/// An encoder that appends numbers and values to a sink.
 #[derive(Debug)]
 pub struct Writer<'a, S: Sink = Vec<u8>>(pub &'a mut S);
 
 impl<S: Sink> Writer<'_, S> {
-    /// One byte.
+    /// Writes one byte.
     #[inline]
     pub fn byte(&mut self, byte: u8) {
         self.0.byte(byte);
     }
-    /// A number, seven bits a byte, least significant first.
+    /// Writes a varint: seven bits per byte, least significant first.
     #[inline]
     pub fn number(&mut self, n: u64) {
         self.0.number(n);
     }
-    /// A signed number, small ones short.
+    /// Writes a signed number as a zigzag varint.
     pub fn signed(&mut self, n: i64) {
         self.number(((n << 1) ^ (n >> 63)) as u64);
     }
-    /// Bytes behind their length.
+    /// Writes a length-prefixed byte string.
     pub fn bytes(&mut self, bytes: &[u8]) {
         self.number(bytes.len() as u64);
         self.0.bytes(bytes);
     }
-    /// A value.
+    /// Writes a value as a type tag and its contents.
     pub fn value(&mut self, value: &Value) {
         match value {
             Value::Nil => self.byte(0),
@@ -93,7 +93,7 @@ impl<S: Sink> Writer<'_, S> {
             }
         }
     }
-    /// An operation; calls without an argument take one byte.
+    /// Writes an operation's key and call. A call without an argument takes one byte.
     pub fn operation(&mut self, operation: &Operation) {
         self.number(operation.key.map_or(0, |key| key.0.wrapping_add(1)));
         self.byte(u8::from(operation.key.is_some()));
@@ -141,7 +141,7 @@ impl<S: Sink> Writer<'_, S> {
         self.byte(tag);
         self.value(value);
     }
-    /// The steps of a transaction.
+    /// Writes the micro-operations of a transaction.
     pub fn steps(&mut self, steps: &[Micro]) {
         self.number(steps.len() as u64);
         for step in steps {
@@ -160,26 +160,26 @@ impl<S: Sink> Writer<'_, S> {
     }
 }
 
-/// Reads what a [`Writer`] wrote; `None` where the bytes are something else.
+/// A decoder for the output of [`Writer`]. Its methods return `None` for malformed input.
 #[derive(Clone, Debug)]
 pub struct Reader<'a>(pub &'a [u8]);
 
-/// How deep lists within lists may be, so that damaged bytes cannot exhaust the stack.
+/// Maximum nesting depth of lists, so that corrupt input cannot overflow the stack.
 const DEPTH_MAX: u32 = 32;
 
 impl<'a> Reader<'a> {
-    /// Whether everything has been read.
+    /// Returns whether all input has been consumed.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
-    /// One byte.
+    /// Reads one byte.
     pub fn byte(&mut self) -> Option<u8> {
         let (first, rest) = self.0.split_first()?;
         self.0 = rest;
         Some(*first)
     }
-    /// A number.
+    /// Reads a varint.
     pub fn number(&mut self) -> Option<u64> {
         let mut n = 0u64;
         for shift in (0..64).step_by(7) {
@@ -191,23 +191,23 @@ impl<'a> Reader<'a> {
         }
         None
     }
-    /// A signed number.
+    /// Reads a zigzag varint.
     pub fn signed(&mut self) -> Option<i64> {
         let n = self.number()?;
         Some((n >> 1) as i64 ^ -((n & 1) as i64))
     }
-    /// Bytes behind their length.
+    /// Reads a length-prefixed byte string.
     pub fn bytes(&mut self) -> Option<&'a [u8]> {
         let len = usize::try_from(self.number()?).ok()?;
         let (bytes, rest) = self.0.split_at_checked(len)?;
         self.0 = rest;
         Some(bytes)
     }
-    /// A length that what follows can have: each item takes a byte at least.
+    /// Reads an item count. Rejects a count above the remaining bytes, since each item takes at least one.
     pub fn count(&mut self) -> Option<usize> {
         usize::try_from(self.number()?).ok().filter(|count| *count <= self.0.len())
     }
-    /// A value.
+    /// Reads a value.
     pub fn value(&mut self) -> Option<Value> {
         self.nested(0)
     }
@@ -225,7 +225,7 @@ impl<'a> Reader<'a> {
             _ => return None,
         })
     }
-    /// An operation.
+    /// Reads an operation.
     pub fn operation(&mut self) -> Option<Operation> {
         let number = self.number()?;
         let key = match self.byte()? {
@@ -257,7 +257,7 @@ impl<'a> Reader<'a> {
         };
         Some(Operation { key, call })
     }
-    /// The steps of a transaction.
+    /// Reads the micro-operations of a transaction.
     pub fn steps(&mut self) -> Option<Vec<Micro>> {
         let count = self.count()?;
         (0..count)

@@ -1,28 +1,30 @@
-//! The frame of a record on disk, and the scan of a file at boot: where its records are, and what is wrong with it.
+//! The on-disk frame format of the write-ahead log, and the recovery scan that finds records and corruption.
 //!
-//! A frame is a checksum (8 bytes), the length of the contents (4), how much of the file was known to be durable when
-//! it was written (4), the generation (4), a kind (1), and the contents. The checksum is of the frame's place, what its head
-//! says, and the contents' own sum. So a frame that is found where it was not written does not pass for one that was; the
-//! generation tells what a dead life left from what this one wrote, also where the file's opening is lost.
+//! A frame has a checksum (8 bytes), the payload length (4), the file's durable length at the time of writing (4), the
+//! generation (4), a kind (1), and the payload.
+//!
+//! The checksum covers the frame's offset, its header and the payload's hash, so a misdirected frame fails it. The
+//! generation distinguishes current frames from leftovers of an earlier incarnation, even if the file's opening frame
+//! is lost.
 
 use std::ops::Range;
 
 use sim_core::fingerprint::content;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The bytes before a frame's contents.
+/// Size of a frame header in bytes.
 pub(super) const HEAD: usize = 21;
 
-/// What a frame holds.
+/// The type of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// A record of the log's owner.
+    /// A record appended by the log's user.
     Record = 1,
-    /// The start of a file, or of a log that is begun anew within it.
+    /// The start of a checkpoint, at the beginning of a file or within it.
     Opening = 2,
-    /// What precedes it from the opening on belongs together; without it the opening does not count.
+    /// The end of a checkpoint. Without this frame, the frames since `Opening` do not count.
     Complete = 3,
-    /// Nothing; it is there for what it says is durable.
+    /// An empty frame whose only purpose is to record the durable length.
     Mark = 4,
 }
 
@@ -38,15 +40,15 @@ impl Kind {
     }
 }
 
-/// Which of all logs ever begun on this disk: each has a larger number than any that can still be read there.
+/// The sequence number of a log on this disk. A new log gets a higher number than any that is still readable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Generation(pub(super) u32);
 
 impl Generation {
-    /// The mark of a log that replaces none: nothing had been promised before it.
+    /// Flag bit for the first log on a disk, before which nothing was durable.
     const FIRST: u32 = 1 << 31;
 
-    /// The one after it. `first` if it replaces none.
+    /// Returns the next generation. `first` marks a log that has no predecessor.
     pub(super) fn next(self, first: bool) -> Generation {
         Generation((self.number() + 1) | if first { Generation::FIRST } else { 0 })
     }
@@ -58,24 +60,24 @@ impl Generation {
     }
 }
 
-/// Where a frame stands, and whether sums guard it.
+/// A frame's file offset, and whether checksums are enabled.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     pub(super) offset: u64,
     pub(super) checksums: bool,
 }
 
-/// What a frame says besides its contents.
+/// The metadata in a frame header.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Head {
     pub(super) kind: Kind,
     pub(super) generation: Generation,
-    /// How much of the file is known to be durable.
+    /// Length of the file prefix that was known to be durable when the frame was written.
     pub(super) durable: u64,
 }
 
 impl Head {
-    /// Its two words in a frame of contents of so many bytes: length and durable, generation and kind.
+    /// Packs the header into two words: (payload length, durable length) and (generation, kind).
     #[inline]
     fn words(self, len: u32) -> (u64, u64) {
         let first = u64::from(len) | u64::from(self.durable as u32) << 32;
@@ -83,18 +85,18 @@ impl Head {
     }
 }
 
-/// The sum of a frame's contents, which its checksum is made of.
+/// Returns the hash of a frame's payload, which is an input to its checksum.
 fn digest(contents: &[u8]) -> u64 {
     xxh3_64(contents)
 }
 
-/// The checksum of a frame.
+/// Returns a frame's checksum over its offset, header words and payload hash.
 #[inline]
 fn checksum(offset: u64, (first, second): (u64, u64), digest: u64) -> u64 {
     content(&(offset, first, second, digest))
 }
 
-/// Writes a frame at the end of these bytes; `contents` writes what is in it.
+/// Appends a frame to `out`. The `contents` callback writes the payload.
 pub(super) fn append(out: &mut Vec<u8>, head: Head, place: Place, contents: impl FnOnce(&mut Vec<u8>)) {
     let start = out.len();
     out.extend_from_slice(&[0; HEAD]);
@@ -104,7 +106,7 @@ pub(super) fn append(out: &mut Vec<u8>, head: Head, place: Place, contents: impl
     }
 }
 
-/// Writes what precedes contents of so many bytes, whose digest this is.
+/// Writes the header for a payload of `len` bytes with hash `digest`.
 #[inline]
 fn fill_head(start: &mut [u8; HEAD], head: Head, place: Place, len: u32, digest: u64) {
     let (first, second) = head.words(len);
@@ -115,7 +117,7 @@ fn fill_head(start: &mut [u8; HEAD], head: Head, place: Place, len: u32, digest:
     start[20] = head.kind as u8;
 }
 
-/// One frame that was found.
+/// A parsed frame: its header and the byte range of its payload.
 struct Frame {
     head: Head,
     contents: Range<usize>,
@@ -138,24 +140,24 @@ fn read(bytes: &[u8], place: Place) -> Option<Frame> {
     Some(Frame { head: says, contents: at + HEAD..end })
 }
 
-/// What a scan found in a file.
+/// The result of scanning a log file.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Scan {
-    /// What the opening says; `None` if there is none.
+    /// The generation of the file's opening frame; `None` if there is no valid one.
     pub(super) generation: Option<Generation>,
-    /// Whether everything that belongs together at the start is there.
+    /// Whether the file contains a complete checkpoint.
     pub(super) complete: bool,
-    /// The contents of the records.
+    /// Byte ranges of the records' payloads.
     pub(super) records: Vec<Range<usize>>,
-    /// Where the sound part ends.
+    /// Offset at which the valid prefix ends.
     pub(super) end: usize,
-    /// What was known to be durable, by the last sound frame that says so.
+    /// The highest durable length recorded in a valid frame.
     pub(super) durable: u64,
-    /// How much follows the sound part.
+    /// Number of bytes after the valid prefix.
     pub(super) damaged: usize,
-    /// The sound frames behind the damage: of which generation, and what they say is durable of it.
+    /// Generation and durable length of each valid frame found after the valid prefix.
     pub(super) behind: Vec<(Generation, u64)>,
-    /// Whether the place of the opening holds zeros: it was never written.
+    /// Whether the opening frame is all zeros, which means that it was never written.
     pub(super) unopened: bool,
 }
 
@@ -164,14 +166,14 @@ impl Scan {
         self.end == 0 && self.damaged == 0
     }
 
-    /// The latest generation of which anything can be read.
+    /// Returns the highest generation of any readable frame.
     pub(super) fn latest(&self) -> u32 {
         let behind = self.behind.iter().map(|(generation, _)| *generation);
         self.generation.into_iter().chain(behind).map(Generation::number).max().unwrap_or(0)
     }
 
-    /// Whether something is missing that had been made durable, in a generation from this one on: bytes that no torn
-    /// write can explain.
+    /// Returns whether durable data is missing in the given generation or a later one. A torn write cannot explain such
+    /// a loss.
     pub(super) fn lost_durable(&self, least: u32) -> bool {
         let counts = |generation: Generation| generation.number() >= least;
         let end = |of: Generation| if self.generation == Some(of) { self.end as u64 } else { 0 };
@@ -180,11 +182,11 @@ impl Scan {
     }
 }
 
-/// Reads a file from its start.
+/// Parses a log file from its start, up to the first invalid frame.
 pub(super) fn scan(bytes: &[u8], checksums: bool) -> Scan {
     let mut scan = Scan::default();
     let mut at = 0;
-    // The records of a log that is begun anew within the file count once it is complete, instead of those before.
+    // Records of a checkpoint within the file. They replace the earlier records once the checkpoint is complete.
     let mut anew: Option<Vec<Range<usize>>> = None;
     while at < bytes.len() {
         let Some(Frame { head, contents }) = read(bytes, Place { offset: at as u64, checksums }) else {
@@ -202,7 +204,7 @@ pub(super) fn scan(bytes: &[u8], checksums: bool) -> Scan {
             Kind::Record => anew.as_mut().unwrap_or(&mut scan.records).push(contents.clone()),
             Kind::Mark => {}
         }
-        // What nothing guards is believed, or else skipped; it accuses nobody.
+        // Without checksums the durable length may be corrupt, so it is not evidence of data loss.
         if checksums {
             scan.durable = scan.durable.max(head.durable);
         }
@@ -219,7 +221,7 @@ pub(super) fn scan(bytes: &[u8], checksums: bool) -> Scan {
     scan
 }
 
-/// The sound frames behind a place, wherever they begin.
+/// Searches byte by byte for valid frames from an offset on. Returns their generations and durable lengths.
 fn sound_behind(bytes: &[u8], place: usize) -> Vec<(Generation, u64)> {
     let (mut at, mut found) = (place, Vec::new());
     while at < bytes.len() {

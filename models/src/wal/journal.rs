@@ -1,4 +1,4 @@
-//! A write-ahead log with a queue of what waits until its records are durable.
+//! A write-ahead log with a queue of items, such as replies, that are released once earlier records are durable.
 
 use sim_core::disk::{Disk, FileId, SyncId, SyncResult};
 use sim_core::node::Context;
@@ -9,14 +9,15 @@ use crate::kit::SyncQueue;
 /// The files of the log.
 const FILES: [FileId; 2] = [0, 1];
 
-/// The log, and what waits for it.
+/// A write-ahead log, and the items that wait for it to sync.
 #[derive(Debug)]
 pub(crate) struct Journal<W> {
     wal: Wal,
     waiting: SyncQueue<W>,
 }
 
-/// Hands over the records on a disk, oldest first, without touching it. Returns whether a node can boot from it.
+/// Passes the records on a disk to `record`, oldest first, without changing the disk. Returns whether a node can boot
+/// from it.
 pub(crate) fn peek(disk: &Disk, record: impl FnMut(&[u8])) -> bool {
     let (recovery, file, records) = Wal::peek(FILES, true, disk);
     let bytes = disk.read(file);
@@ -25,8 +26,7 @@ pub(crate) fn peek(disk: &Disk, record: impl FnMut(&[u8])) -> bool {
 }
 
 impl<W> Journal<W> {
-    /// Opens the log, and hands over its records, oldest first. If something is damaged that had been durable, the node
-    /// stops.
+    /// Opens the log and passes its records to `record`, oldest first. Halts the node if durable data is corrupt.
     pub(crate) fn open<M, T>(ctx: &mut Context<'_, M, T>, record: impl FnMut(&[u8])) -> Journal<W> {
         let Opened { wal, recovery, records }: Opened = Wal::open(FILES, true, ctx);
         if recovery == Recovery::Refused {
@@ -42,7 +42,7 @@ impl<W> Journal<W> {
         self.wal.append(ctx, record);
     }
 
-    /// Queues something until all records so far are durable. [`Journal::released`] returns it then, perhaps at once.
+    /// Queues an item until all records so far are durable. [`Journal::released`] then returns it, possibly at once.
     pub(crate) fn wait<M, T>(&mut self, what: W, ctx: &mut Context<'_, M, T>) {
         self.waiting.push(self.wal.ticket(), what);
         self.wal.sync(ctx);
@@ -62,17 +62,17 @@ impl<W> Journal<W> {
         works
     }
 
-    /// The next item whose records are durable.
+    /// Removes and returns the next item whose records are durable.
     pub(crate) fn released(&mut self) -> Option<W> {
         self.waiting.pop_durable(self.wal.durable())
     }
 
-    /// Whether something waits.
+    /// Returns whether any item is waiting for a sync.
     pub(crate) fn is_busy(&self) -> bool {
         !self.waiting.is_empty()
     }
 
-    /// All items that wait.
+    /// Iterates over the items that are waiting for a sync.
     pub(crate) fn waiting(&mut self) -> impl Iterator<Item = &mut W> {
         self.waiting.iter_mut()
     }

@@ -1,20 +1,20 @@
-//! A write-ahead log on a node's disk: records appended, made durable in groups, read back at boot. It knows no
-//! protocol; what records mean is their owner's business.
+//! A write-ahead log on a node's disk, with group commit and recovery at boot. Records are opaque bytes.
 //!
-//! Two files take turns. A checkpoint opens the other file with whatever the owner needs from then on, and the file
-//! before it is emptied once that is durable. Until then neither may be written over, so another checkpoint meanwhile
-//! begins the log anew within its file. Every record is framed with a checksum (`frame`), with its log's generation and
-//! with how much of its file was known to be durable. So at boot a tail that was torn by a crash, which nobody was
-//! promised, is told from damage to what had been promised: the one is left behind, the other refused. What was made
-//! durable last, with no later frame to say so, or with the only such frame lost in the same sector, cannot be told
-//! apart; [`Wal::mark`] writes such a frame, and its owner calls it now and then. (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18, on why
-//! this matters.)
+//! The log alternates between two files. A checkpoint writes all live state to the other file, and the old file is
+//! truncated once the new one is durable. Until then neither may be overwritten, so a second checkpoint starts within
+//! the current file.
 //!
-//! A file with a torn tail is never appended to: cutting the tail off is a change like any other, which the next crash
-//! may undo, and frames of the dead life would stand behind those of the new one. What is sound of it is copied to
-//! the other file, as a generation later than any that can be read on the disk.
+//! Each frame (`frame`) has a checksum, the log's generation and the file's durable length. Recovery can therefore
+//! distinguish a torn tail, which it discards, from corruption of durable data, where it refuses to open the log. It
+//! cannot do so for the last synced data unless a later frame survives that records the sync; that frame may be lost in
+//! the same sector. [`Wal::mark`] writes such a frame, and the log's user calls it periodically. See Alagappan et al.,
+//! "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18.
 //!
-//! Not modelled: the repair of what was refused from other nodes' copies.
+//! The log never appends to a file with a torn tail. The next crash could undo the truncation and leave old frames
+//! after the new ones. Instead, recovery copies the valid prefix to the other file, under a generation higher than any
+//! readable on the disk.
+//!
+//! Not modelled: repairing a corrupt log from other nodes' copies.
 
 pub mod bytes;
 mod frame;
@@ -35,62 +35,64 @@ pub(crate) use self::journal::{Journal, peek};
 use self::record::Frames;
 pub use self::record::{Never, Record};
 
-/// How much has been written in a life: whoever waits for something to be durable keeps the number.
+/// A log sequence number: the bytes written since boot. Compare with `Wal::durable` to see whether a write is durable.
 pub type Ticket = u64;
 
-/// What was found at boot.
+/// The state of the log at boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recovery {
-    /// Nothing: the first boot, or an empty disk.
+    /// There is no log: this is the first boot, or the disk is empty.
     Fresh,
-    /// Everything as it was written.
+    /// The log is intact.
     Clean,
-    /// A torn tail of so many bytes, which had not been made durable, was left behind.
+    /// Recovery discarded a torn tail of this many bytes, which had never been synced.
     Repaired(usize),
-    /// Something that had been made durable is damaged, or no file is complete: the log must not be used.
+    /// Durable data is corrupt, or neither file has a complete checkpoint. The log must not be used.
     Refused,
 }
 
-/// A write-ahead log that is open. Records `R` are written when somebody looks at the file; others at once.
+/// An open write-ahead log. Records of type `R` are encoded lazily, when the file is read; raw records are written at
+/// once.
 #[derive(Debug)]
 pub struct Wal<R = Never> {
     files: [FileId; 2],
     active: usize,
     generation: Generation,
-    /// The latest generation of which anything could be read, or that was begun since.
+    /// The highest generation that was readable at boot or has been started since.
     latest: u32,
     checksums: bool,
     /// The length of the active file.
     len: u64,
-    /// How much of the active file is known to be durable.
+    /// Length of the active file's prefix that is known to be durable.
     durable_len: u64,
-    /// What the last frame written says is durable.
+    /// The durable length recorded in the last frame written.
     marked: u64,
     written: Ticket,
     durable: Ticket,
-    /// Syncs under way: their number, what they cover, and the generation and its file's length then.
+    /// Syncs in progress: (sync id, log position covered, generation, file length at the start).
     syncs: VecDeque<(SyncId, Ticket, Generation, u64)>,
-    /// The other file is to be emptied once this is durable.
+    /// The log position that must be durable before the other file is truncated.
     replaces: Option<Ticket>,
-    /// Where frames are made that are written at once.
+    /// Scratch buffer for frames that are written at once.
     buffer: Vec<u8>,
-    /// Those of the active file that are not.
+    /// Frames of the active file whose encoding is deferred.
     unmade: Arc<Frames<R>>,
 }
 
-/// What opening a log gives.
+/// The result of opening a log.
 #[derive(Debug)]
 pub struct Opened<R = Never> {
-    /// The log, to be appended to.
+    /// The log, ready for appends unless recovery refused it.
     pub wal: Wal<R>,
-    /// What was found.
+    /// The state in which recovery found the log.
     pub recovery: Recovery,
-    /// Where the records are in the file [`Wal::file`] names, oldest first. Empty where the log was refused.
+    /// Byte ranges of the records in [`Wal::file`], oldest first. Empty if recovery refused the log.
     pub records: Vec<Range<usize>>,
 }
 
 impl Wal {
-    /// What opening it would find, without touching it: the state, the file, and the records in it.
+    /// Runs recovery without changing the disk. Returns the log's state, the active file, and the byte ranges of its
+    /// records.
     #[must_use]
     pub fn peek(files: [FileId; 2], checksums: bool, disk: &Disk) -> (Recovery, FileId, Vec<Range<usize>>) {
         let scans = files.map(|file| scan(disk.read(file), checksums));
@@ -103,7 +105,7 @@ impl Wal {
 }
 
 impl<R: Record + 'static> Wal<R> {
-    /// Opens the log in these two files, leaving a torn tail behind.
+    /// Opens the log in these two files, discarding any torn tail.
     pub fn open<M, T>(files: [FileId; 2], checksums: bool, ctx: &mut Context<'_, M, T>) -> Opened<R> {
         let scans = files.map(|file| scan(ctx.read(file), checksums));
         let (recovery, active) = choose(&scans, checksums);
@@ -149,7 +151,7 @@ impl<R: Record + 'static> Wal<R> {
         Opened { wal, recovery, records }
     }
 
-    /// Turns to the other file with these records, and says where they are then.
+    /// Copies the records to the other file, and updates their byte ranges.
     fn copy<M, T>(&mut self, records: &mut [Range<usize>], ctx: &mut Context<'_, M, T>) {
         let old = ctx.read(self.file()).to_vec();
         self.begin(false, ctx);
@@ -161,25 +163,25 @@ impl<R: Record + 'static> Wal<R> {
         self.complete(ctx);
     }
 
-    /// The file that holds the records.
+    /// Returns the active file.
     #[must_use]
     pub fn file(&self) -> FileId {
         self.files[self.active]
     }
 
-    /// Appends a record; `contents` writes it, at once.
+    /// Appends a record that the `contents` callback encodes immediately.
     pub fn append<M, T>(&mut self, ctx: &mut Context<'_, M, T>, contents: impl FnOnce(&mut Vec<u8>)) {
         self.frame(ctx, Kind::Record, contents);
     }
 
-    /// Appends a record that is written when somebody looks at the file.
+    /// Appends a record that is encoded lazily, when the file is read.
     #[inline(always)]
     pub fn append_record<M, T>(&mut self, ctx: &mut Context<'_, M, T>, record: &Arc<R>) {
         self.frame_later(ctx, Some(record));
     }
 
-    /// Leaves the frame of a record, or else of a mark, to be made later; at once where the file does not end with the log: then
-    /// damage follows, which its owner goes on in spite of.
+    /// Appends a lazily encoded frame: a record, or a durability mark for `None`. Encodes at once if the file does not
+    /// end where the log does, as after ignored corruption.
     #[inline(always)]
     fn frame_later<M, T>(&mut self, ctx: &mut Context<'_, M, T>, record: Option<&Arc<R>>) {
         if ctx.len(self.file()) as u64 != self.len {
@@ -191,7 +193,7 @@ impl<R: Record + 'static> Wal<R> {
         self.wrote(bytes);
     }
 
-    /// Puts a frame together where frames are made, and writes it.
+    /// Encodes a frame and writes it to the active file.
     fn frame<M, T>(&mut self, ctx: &mut Context<'_, M, T>, kind: Kind, contents: impl FnOnce(&mut Vec<u8>)) {
         let mut frame = std::mem::take(&mut self.buffer);
         frame.clear();
@@ -202,13 +204,13 @@ impl<R: Record + 'static> Wal<R> {
         self.buffer = frame;
     }
 
-    /// The next frame's head and place.
+    /// Returns the header and location of the next frame.
     fn next(&self, kind: Kind) -> (Head, Place) {
         let head = Head { kind, generation: self.generation, durable: self.durable_len };
         (head, Place { offset: self.len, checksums: self.checksums })
     }
 
-    /// A frame of so many bytes was written.
+    /// Advances the log's positions after a frame of `bytes` bytes was written.
     #[inline(always)]
     fn wrote(&mut self, bytes: usize) {
         self.marked = self.durable_len;
@@ -216,17 +218,17 @@ impl<R: Record + 'static> Wal<R> {
         self.written += bytes as u64;
     }
 
-    /// Begins the log anew. What is appended from here to [`Wal::complete`] must be all that is needed at boot.
+    /// Starts a checkpoint. The records appended before [`Wal::complete`] must contain all the state needed at boot.
     pub fn checkpoint<M, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         if self.replaces.is_some() {
-            // This file is not durable and the other is still needed, so it goes on in this one.
+            // This file is not durable yet and the other is still needed, so start the checkpoint within this file.
             self.frame(ctx, Kind::Opening, |_| ());
         } else {
             self.begin(false, ctx);
         }
     }
 
-    /// Turns to the other file. `first` if nothing was promised before.
+    /// Switches to the other file with a new generation. `first` means that there is no earlier log.
     fn begin<M, T>(&mut self, first: bool, ctx: &mut Context<'_, M, T>) {
         self.active = 1 - self.active;
         ctx.truncate(self.file(), 0);
@@ -237,43 +239,45 @@ impl<R: Record + 'static> Wal<R> {
         self.frame(ctx, Kind::Opening, |_| ());
     }
 
-    /// Ends what [`Wal::checkpoint`] began. The file before is emptied once this one is durable.
+    /// Completes the checkpoint started by [`Wal::checkpoint`]. The previous file is truncated once the checkpoint is
+    /// durable.
     pub fn complete<M, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         self.frame(ctx, Kind::Complete, |_| ());
         self.replaces = Some(self.written);
     }
 
-    /// What has been written so far.
+    /// Returns the log position after the last write.
     #[must_use]
     pub fn ticket(&self) -> Ticket {
         self.written
     }
 
-    /// What is durable of that.
+    /// Returns the position up to which the log is durable.
     #[must_use]
     pub fn durable(&self) -> Ticket {
         self.durable
     }
 
-    /// What the sync under way will make durable; what is already, if there is none.
+    /// Returns the position that the sync in progress will make durable, or the durable position if there is none.
     #[must_use]
     pub fn under_way(&self) -> Ticket {
         self.syncs.back().map_or(self.durable, |(_, ticket, ..)| *ticket)
     }
 
-    /// The length of the file.
+    /// Returns the length of the active file in bytes.
     #[must_use]
     pub fn len(&self) -> u64 {
         self.len
     }
 
-    /// Whether nothing has been written to the file.
+    /// Returns whether the active file is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// Begins a sync if something needs one and none is under way: the next covers what is written meanwhile.
+    /// Starts a sync if there are unsynced writes and none is in progress. Later writes share the next sync (group
+    /// commit).
     #[inline(always)]
     pub fn sync<M, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         if self.syncs.is_empty() && self.written > self.durable {
@@ -282,7 +286,7 @@ impl<R: Record + 'static> Wal<R> {
         }
     }
 
-    /// A sync ended. Answers whether the disk could do it; if not, nothing can be said of the disk any more.
+    /// Handles the completion of a sync. Returns `false` if it failed, after which the disk's contents are unknown.
     #[must_use]
     #[inline(always)]
     pub fn synced<M, T>(&mut self, sync: SyncId, result: SyncResult, ctx: &mut Context<'_, M, T>) -> bool {
@@ -309,20 +313,20 @@ impl<R: Record + 'static> Wal<R> {
         true
     }
 
-    /// Writes down how much is durable, unless the last frame says so already, and syncs that.
+    /// Appends and syncs a frame that records the durable length, unless the last frame already does.
     pub fn mark<M, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         if self.checksums && self.durable_len > self.marked && self.syncs.is_empty() {
             self.frame_later(ctx, None);
-            // The mark itself need not be marked.
+            // Do not write another mark just to cover this mark.
             self.marked = self.len;
             self.sync(ctx);
         }
     }
 }
 
-/// Which file to use, and in what state the log is.
+/// Returns the state of the log and the index of the file to use.
 fn choose(scans: &[Scan; 2], checksums: bool) -> (Recovery, usize) {
-    // A first log goes to file 0.
+    // `begin` switches files, so index 1 puts the first log into file 0.
     const FRESH: (Recovery, usize) = (Recovery::Fresh, 1);
     if scans.iter().all(Scan::is_empty) {
         return FRESH;
@@ -333,11 +337,11 @@ fn choose(scans: &[Scan; 2], checksums: bool) -> (Recovery, usize) {
     if scans.iter().any(|scan| scan.lost_durable(least)) {
         return (Recovery::Refused, 0);
     }
-    // Without checksums whatever can be read is believed, up to where it cannot.
+    // Without checksums, trust the newest file as far as it can be parsed.
     let readable = || (0..2).filter(|i| !checksums && scans[*i].generation.is_some()).max_by_key(number);
     let Some(active) = active.or_else(readable) else {
-        // A first log that is not complete was never durable, so nothing had been promised: some of it did not reach
-        // the disk, its opening perhaps, though what follows may have.
+        // An incomplete first log was never durable, so nothing is lost by starting fresh. Any part of it may be
+        // missing, including its opening frame.
         let all_first = scans[0].behind.iter().all(|(generation, _)| generation.is_first());
         let never = all_first && scans[0].generation.map_or(scans[0].unopened, Generation::is_first);
         return if never && scans[1].is_empty() { FRESH } else { (Recovery::Refused, 0) };

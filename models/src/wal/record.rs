@@ -1,4 +1,4 @@
-//! Records of the log that are written when somebody looks at the file: until then a frame is what says how to make it.
+//! Lazily encoded log records. Their frames become bytes only when the file is read.
 
 use std::fmt::Debug;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,15 +7,15 @@ use sim_core::disk::Owed;
 
 use super::frame::{self, Generation, Head, Kind, Place};
 
-/// A record of the log's owner, who can write it at any time.
+/// A log record that can be encoded at any later time.
 pub trait Record: Debug + Send + Sync {
-    /// How many bytes it has.
+    /// Returns the encoded size in bytes.
     fn size(&self) -> usize;
-    /// Writes them.
+    /// Appends the encoded record to `out`.
     fn write(&self, out: &mut Vec<u8>);
 }
 
-/// The record of those who write theirs at once.
+/// The record type of a log that has no lazily encoded records.
 #[derive(Debug)]
 pub enum Never {}
 
@@ -28,7 +28,7 @@ impl Record for Never {
     }
 }
 
-/// The frames at the end of a file that nobody has looked at.
+/// The frames at the end of a file that have not been encoded yet.
 #[derive(Debug)]
 pub(super) struct Frames<R> {
     generation: Generation,
@@ -36,33 +36,33 @@ pub(super) struct Frames<R> {
     list: Mutex<List<R>>,
 }
 
-/// Frames in the order in which they are in the file, in lists that never grow and so are never copied.
+/// Frames in file order, stored in fixed-size chunks to avoid reallocation.
 #[derive(Debug)]
 struct List<R> {
     full: Vec<Vec<Frame<R>>>,
     last: Vec<Frame<R>>,
 }
 
-/// How many the first list has, and each of the others.
+/// Capacity of the first chunk.
 const FIRST: usize = 32;
 const EACH: usize = 512;
 
 #[derive(Debug)]
 struct Frame<R> {
-    /// Its contents; nothing for a mark.
+    /// The payload, or `None` for a durability mark.
     record: Option<Arc<R>>,
-    /// How much of the file was known to be durable when it was written.
+    /// The file's durable length when the frame was appended.
     durable: u64,
 }
 
 impl<R> Frames<R> {
-    /// None yet, in a file of this generation.
+    /// Creates an empty list of frames for a file of this generation.
     pub(super) fn none(generation: Generation, checksums: bool) -> Arc<Frames<R>> {
         let list = List { full: Vec::new(), last: Vec::new() };
         Arc::new(Frames { generation, checksums, list: Mutex::new(list) })
     }
 
-    /// One more, of a record or else a mark; how much of the file is known to be `durable`.
+    /// Adds a frame for a record, or a durability mark for `None`. `durable` is the file's durable length.
     #[inline(always)]
     pub(super) fn add(&self, record: Option<Arc<R>>, durable: u64) {
         self.list.lock().unwrap_or_else(PoisonError::into_inner).push(Frame { record, durable });
@@ -89,7 +89,7 @@ impl<R> List<R> {
         }
     }
 
-    /// All, which leaves none.
+    /// Removes and returns all frames.
     fn take(&mut self) -> impl Iterator<Item = Frame<R>> {
         let last = std::mem::take(&mut self.last);
         std::mem::take(&mut self.full).into_iter().flatten().chain(last)
@@ -106,12 +106,12 @@ impl<R: Record> Owed for Frames<R> {
     }
 }
 
-/// What the frame of a record is, or else of a mark.
+/// Returns the frame kind: a record, or a durability mark for `None`.
 pub(super) fn kind<R>(record: Option<&Arc<R>>) -> Kind {
     if record.is_some() { Kind::Record } else { Kind::Mark }
 }
 
-/// Writes what is in it.
+/// Encodes the frame's payload. A durability mark has none.
 pub(super) fn write<R: Record>(record: Option<&Arc<R>>, out: &mut Vec<u8>) {
     if let Some(record) = record {
         record.write(out);

@@ -1,4 +1,5 @@
-//! The log under scripted crashes and damage: what was promised is there or is refused, what was not may go.
+//! Tests of the write-ahead log under scripted crashes and corruption. Durable records must be recovered, or recovery
+//! must fail. Unsynced records may be lost.
 
 mod driven;
 
@@ -13,7 +14,7 @@ use sim_core::random::Rng;
 
 use super::{Record, Recovery, Wal, frame};
 
-/// A text that is written when somebody looks.
+/// A text record that is serialised lazily, on first read.
 #[derive(Debug)]
 struct Text(&'static str);
 
@@ -26,8 +27,8 @@ impl Record for Text {
     }
 }
 
-/// Keeps texts in a log; a text that starts with `!` is a checkpoint with only itself in it, what follows `=` is written when
-/// somebody looks.
+/// A test node that appends texts to a write-ahead log. A text starting with `!` is a checkpoint containing only
+/// itself. A text starting with `=` is serialised lazily.
 struct Keeper {
     wal: Wal<Text>,
     recovery: Recovery,
@@ -81,7 +82,7 @@ fn sync_of(effects: &Effects<Keeper>) -> Option<SyncId> {
     effects.iter().find_map(|effect| if let Effect::Sync(sync) = effect { Some(*sync) } else { None })
 }
 
-/// Syncs until nothing more is asked for.
+/// Completes syncs until the node requests no more.
 fn settle(node: &mut Script, effects: &Effects<Keeper>) {
     let mut next = sync_of(effects);
     while let Some(sync) = next {
@@ -89,7 +90,7 @@ fn settle(node: &mut Script, effects: &Effects<Keeper>) {
     }
 }
 
-/// A node that has written these texts, each made durable before the next, and then stopped.
+/// Returns a node that has written `texts`, syncing each before the next.
 fn wrote(texts: &[&'static str]) -> Script {
     let mut node = Lone::new(Peer::node(0), 1);
     let effects = node.boot(&true);
@@ -153,7 +154,7 @@ fn a_torn_tail_is_cut_off_wherever_it_tore() {
 
 #[test]
 fn damage_to_what_was_promised_is_refused_wherever_it_is() {
-    // "three" follows and says that what precedes it is durable.
+    // The later record "three" proves that the corrupted bytes had been durable.
     let end = wrote(&["one", "two"]).disk().expect("written").read_durable(3).len();
     for at in 0..end {
         let mut node = wrote(&["one", "two", "three"]);
@@ -164,8 +165,8 @@ fn damage_to_what_was_promised_is_refused_wherever_it_is() {
     }
 }
 
-/// The twin of a record that is written when somebody looks is the same one written at once: the same is on both disks, whenever
-/// somebody looks and whatever happens.
+/// Writes the same records lazily on one node and eagerly on another. Both disks must match after any sequence of reads
+/// and faults.
 #[test]
 fn a_record_that_is_written_later_is_on_disk_what_any_other_is() {
     let mut found = [0; 4];
@@ -220,7 +221,7 @@ fn a_record_that_is_written_later_is_on_disk_what_any_other_is() {
     assert!(found[..3].iter().all(|times| *times > 100), "{found:?}");
 }
 
-/// However many nobody has looked at.
+/// Lazy records reach the disk correctly even when thousands are pending.
 #[test]
 fn many_records_wait_to_be_written() {
     let texts = ["one", "two", "three"].iter().cycle().take(2_000);
@@ -229,20 +230,20 @@ fn many_records_wait_to_be_written() {
     assert_eq!(files(&wrote(&later)), files(&wrote(&plain)));
 }
 
-/// What a node sees of its two files, and what of them is durable.
+/// Returns the visible and the durable contents of both log files.
 fn files(node: &Script) -> Vec<[Vec<u8>; 2]> {
     let disk = node.disk();
     let of = |file| disk.map(|disk| [disk.read(file).to_vec(), disk.read_durable(file).to_vec()]);
     [3, 4].into_iter().filter_map(of).collect()
 }
 
-/// Whoever goes on with a log that was refused writes behind what is sound of it, whatever damage follows there.
+/// After a failed recovery, new records go right after the last valid record, overwriting the corrupt data.
 #[test]
 fn what_is_written_after_a_refusal_is_readable_where_it_stands() {
     ["uno", "=uno"].into_iter().for_each(refused_and_written);
 }
 
-/// A node that has gone on with a log that was refused, since the first of its three records was damaged.
+/// Returns a node that keeps running after a failed recovery. The first of its three records is corrupt.
 fn refused() -> Script {
     let sound = wrote(&[]).disk().expect("written").read(3).len();
     let mut node = wrote(&["one", "two", "three"]);
@@ -262,7 +263,7 @@ fn refused_and_written(uno: &'static str) {
     assert_eq!((recovery, texts), (Recovery::Clean, vec!["uno".into(), "two".into(), "three".into()]));
 }
 
-/// A mark likewise is written where the log ends, not where the file does.
+/// A durability marker is also written at the end of the valid log, not at the end of the file.
 #[test]
 fn a_mark_after_a_refusal_is_written_over_what_follows() {
     let mut node = refused();
@@ -310,7 +311,7 @@ fn a_checkpoint_takes_over_once_it_is_durable() {
 fn a_checkpoint_that_is_half_written_is_passed_over() {
     let mut node = wrote(&["one"]);
     let effects = node.message(Peer::node(0), "!all");
-    // The crash tears it: the new file got its first 40 bytes, the old one is whole.
+    // The crash tears the checkpoint: the new file has only its first 40 bytes, and the old file is intact.
     let new = node.disk().expect("written").read(4)[..40].to_vec();
     drop(effects);
     node.crash();
@@ -325,7 +326,7 @@ fn checkpoints_faster_than_syncs_never_write_over_the_last_that_is_durable() {
         let first = sync_of(&node.message(Peer::node(0), "!all")).expect("a sync");
         node.message(Peer::node(0), "!again");
         if key % 2 == 1 {
-            // What was promised by now is "!all"; the next checkpoint must not harm it either.
+            // "!all" is durable from here on, so the next checkpoint must not overwrite it.
             node.synced(first, SyncResult::Durable);
             node.message(Peer::node(0), "!third");
         }
@@ -339,7 +340,7 @@ fn checkpoints_faster_than_syncs_never_write_over_the_last_that_is_durable() {
 
 #[test]
 fn what_a_dead_life_left_behind_a_torn_tail_never_comes_back() {
-    // "two" is lost and "tre" is there behind it. "new" takes the place of "two", and is as long.
+    // "two" is lost, but "tre" survives after it. "new" then overwrites "two" with a record of the same length.
     let start = wrote(&["one"]).disk().expect("written").read_durable(3).len();
     let mut node: Script = wrote(&["one"]);
     node.message(Peer::node(0), "two");
@@ -374,7 +375,7 @@ fn without_checksums_damage_goes_unseen() {
     node.boot(&false);
     let keeper: &Keeper = node.node().expect("up");
     assert_eq!((keeper.recovery, keeper.texts.clone()), (Recovery::Clean, vec!["one".into(), "twn".into()]));
-    // A frame that cannot be read ends the log, and what had been promised behind it is forgotten.
+    // Without checksums, an unreadable frame ends the log, and the durable records after it are lost.
     let whole = node.disk().expect("written").read_durable(3).to_vec();
     let second = whole.windows(3).position(|bytes| bytes == b"twn").expect("its place");
     node.crash();

@@ -1,4 +1,5 @@
-//! Phase 3: the leader proposes transactions, and commits what a majority has. Heartbeats repeat what was lost.
+//! Zab phase 3 (broadcast): the leader proposes transactions and commits those that a majority has acknowledged.
+//! Heartbeats trigger retransmission.
 
 use std::sync::Arc;
 
@@ -12,20 +13,20 @@ use super::server::{Ctx, Role, Server};
 use crate::kit::Command;
 use crate::kit::replicated_log::{Entry, Position};
 
-/// Most transactions that a leader repeats at a time.
+/// Maximum number of transactions in one retransmission.
 const BATCH: usize = 256;
 
-/// What a follower knows.
+/// The state of a server in the follower role.
 #[derive(Debug)]
 pub(super) struct Following {
     pub(super) leader: Peer,
-    /// It has the leader's history.
+    /// Whether the follower has received the leader's initial history.
     pub(super) is_synchronised: bool,
-    /// That is committed, so clients can ask this server.
+    /// Whether the initial history is committed, so that this server may serve clients.
     pub(super) is_active: bool,
     /// Number of committed transactions.
     committed: u64,
-    /// Transactions that overtook others.
+    /// Transactions that arrived out of order, by index.
     early: SortedMap<u64, Arc<Entry>>,
 }
 
@@ -35,34 +36,34 @@ impl Following {
     }
 }
 
-/// What a leader knows.
+/// The state of a server in the leader role.
 #[derive(Debug)]
 pub(super) struct Leading {
-    /// Its epoch; 0 before a majority has told which epochs it has promised.
+    /// The leader's epoch; 0 until a majority has reported its promised epochs.
     pub(super) epoch: u64,
-    /// Epochs that followers have promised: at first any, then this one.
+    /// The epoch promised by each follower: first as reported in `CEpoch`, then the leader's new epoch.
     pub(super) promised: SortedMap<Peer, u64>,
     /// Histories of followers that await phase 2.
     pub(super) histories: SortedMap<Peer, Vec<Position>>,
-    /// Phase 2 has begun.
+    /// Whether phase 2 has begun.
     pub(super) has_begun: bool,
     /// Length of the initial history.
     pub(super) initial: u64,
-    /// Servers that have got the history, itself included.
+    /// The servers that were sent the initial history, including the leader.
     pub(super) followers: SortedMap<Peer, Follower>,
-    /// Phase 3 has begun, with this number of committed transactions.
+    /// Number of committed transactions; `None` before phase 3.
     pub(super) committed: Option<u64>,
-    /// Time at which it last heard of each follower.
+    /// Time of the last `Pong` or `Ack` from each follower.
     heard: SortedMap<Peer, Time>,
     since: Time,
 }
 
-/// What a leader knows of a follower.
+/// The leader's record of one follower's replication progress.
 #[derive(Debug)]
 pub(super) struct Follower {
-    /// Number of transactions that it has on disk; nothing before it has the initial history.
+    /// Number of transactions on the follower's disk; `None` until it acknowledges the initial history.
     pub(super) acked: Option<u64>,
-    /// The same at the last heartbeat.
+    /// The value of `acked` at the previous heartbeat.
     pub(super) looked: Option<u64>,
 }
 
@@ -83,7 +84,7 @@ impl Leading {
 }
 
 impl Server {
-    /// The server that leads, as far as this one knows.
+    /// Returns the current leader, as far as this server knows.
     pub(super) fn leader(&self) -> Option<Peer> {
         match &self.role {
             Role::Looking(_) => None,
@@ -96,7 +97,7 @@ impl Server {
         matches!(&self.role, Role::Leading(leading) if leading.committed.is_some())
     }
 
-    /// The role in a word. A leader that is not established yet is a candidate.
+    /// Returns the name of the server's role. A leader that is not established yet is a "candidate".
     pub(super) fn role_name(&self) -> &'static str {
         match &self.role {
             Role::Looking(_) => "looking",
@@ -106,10 +107,11 @@ impl Server {
         }
     }
 
-    /// Notes signs of life of its leader, or of its followers.
+    /// Updates failure detection for a message from the leader or from a follower.
     pub(super) fn hear(&mut self, from: Peer, message: &Message, ctx: &mut Ctx<'_>) {
         match (&mut self.role, message) {
-            // Whoever votes or promises does not lead: two servers might follow each other for ever.
+            // A sender of `Vote` or `CEpoch` does not count as a live leader. Otherwise two servers could follow each
+            // other forever.
             (Role::Following(_), Message::Vote { .. } | Message::CEpoch { .. }) => {}
             (Role::Following(following), _) if following.leader == from => {
                 ctx.arm(Timer::Lost, self.shared.settings.timeout);
@@ -136,7 +138,7 @@ impl Server {
         self.send_durably(self.me, Message::Ack { epoch, index: after + 1 }, ctx);
     }
 
-    /// Transactions arrive, perhaps out of order.
+    /// Appends proposed transactions in order, buffering any that arrive early, and acknowledges them.
     pub(super) fn on_propose(
         &mut self,
         from: Peer,
@@ -164,7 +166,7 @@ impl Server {
         self.deliver(committed, ctx);
     }
 
-    /// A follower has transactions on disk.
+    /// Records a follower's acknowledgement, and commits the transactions that a majority has on disk.
     pub(super) fn on_ack(&mut self, from: Peer, epoch: u64, index: u64, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let Role::Leading(leading) = &mut self.role else { return };
@@ -193,7 +195,7 @@ impl Server {
         }
     }
 
-    /// The leader has committed transactions.
+    /// Advances a follower's commit index and delivers the committed transactions.
     pub(super) fn on_commit(&mut self, from: Peer, epoch: u64, index: u64, ctx: &mut Ctx<'_>) {
         let Role::Following(following) = &mut self.role else { return };
         if following.leader == from && following.is_synchronised && epoch == self.epochs.current {
@@ -204,7 +206,8 @@ impl Server {
         }
     }
 
-    /// Gives signs of life, and repeats what may have been lost.
+    /// Handles the heartbeat timer: resends messages that may be lost. A leader without a live majority starts an
+    /// election.
     pub(super) fn beat(&mut self, ctx: &mut Ctx<'_>) {
         ctx.arm(Timer::Beat, self.shared.settings.heartbeat);
         match &self.role {
@@ -228,7 +231,7 @@ impl Server {
         }
     }
 
-    /// As the leader, pings all followers and repeats transactions that they have not acknowledged since the last heartbeat.
+    /// Pings all followers, and resends transactions to those that made no progress since the last heartbeat.
     fn repeat(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leading(leading) = &mut self.role else { unreachable!("only the leader retransmits") };
         let (epoch, index, end) = (leading.epoch, leading.committed.unwrap_or(0), self.log.end());
@@ -236,7 +239,7 @@ impl Server {
             ctx.send(*peer, Message::Ping { epoch, index });
             let looked = std::mem::replace(&mut follower.looked, follower.acked);
             match follower.acked {
-                // It asks for the initial history again, or confirms that it has it.
+                // Make the follower either request the initial history again or acknowledge it.
                 None => ctx.send(*peer, Message::NewEpoch { epoch }),
                 Some(acked) if acked < end && looked == follower.acked => {
                     let entries = self.log.behind(acked, BATCH);

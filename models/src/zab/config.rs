@@ -4,17 +4,16 @@ use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 
-/// Servers of a key-value store that copy the transactions of one leader after another, as ZooKeeper's do. Clients may ask any of
-/// them.
+/// A key-value store replicated with Zab, ZooKeeper's atomic broadcast protocol. Clients may contact any server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Zab {
     /// Handling of reads. Default: `Local`.
     pub reads: Reads,
-    /// Interval between a leader's heartbeats. Servers repeat what was lost for as long. Default: 50 ms.
+    /// Interval between a leader's heartbeats, and between retransmissions of lost messages. Default: 50 ms.
     pub heartbeat: Span,
-    /// Time after which a follower that does not hear of its leader looks for another one. A leader that does not hear of a
-    /// majority does the same. Default: 200 ms.
+    /// Time without contact after which a follower starts a new election. A leader does the same without contact with a
+    /// majority. Default: 200 ms.
     pub timeout: Span,
     /// Time for which a server waits for a better candidate once a majority agrees on one: `finalizeWait` in ZooKeeper, where
     /// it is fixed. Default: 200 ms.
@@ -25,19 +24,19 @@ pub struct Zab {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Reads {
-    /// By the server that the client asks. What it returns may be stale, but never older than what the session has seen
-    /// under the same key.
+    /// The contacted server reads its own state. The result may be stale, but is never older than what the session has
+    /// seen for that key.
     #[default]
     Local,
-    /// The same after a `sync`: the server first asks the leader for everything up to now. A leader that does not know that it has
-    /// been replaced may be stale itself.
+    /// A local read after a `sync`: the server first catches up with the leader. A deposed leader that has not noticed
+    /// yet can still return stale data.
     Sync,
-    /// As a transaction, like a write.
+    /// The read goes through the log as a transaction, like a write.
     Log,
 }
 
 impl Default for Zab {
-    /// The defaults that the fields document.
+    /// Returns the defaults that are documented on the fields.
     fn default() -> Zab {
         Zab {
             reads: Reads::Local,
@@ -48,7 +47,7 @@ impl Default for Zab {
     }
 }
 
-/// Minimum of the interval between heartbeats, which bounds the number of messages.
+/// Minimum heartbeat interval, which bounds the number of messages.
 const SHORTEST: Span = Span::ms(1);
 
 impl Zab {

@@ -1,6 +1,6 @@
-//! The search for a leader: ZooKeeper's fast leader election. The paper leaves it open.
+//! ZooKeeper's fast leader election. The Zab paper does not specify an election algorithm.
 //!
-//! Safety does not depend on it. A candidate with an old history would lose in phase 1.
+//! Safety does not depend on the election: a candidate with a stale history fails in phase 1.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -8,12 +8,12 @@ use sim_core::sorted::SortedMap;
 use super::message::{Candidate, Message, Timer};
 use super::server::{Ctx, Role, Server};
 
-/// What a server knows while it looks for a leader.
+/// The state of a server that is looking for a leader.
 #[derive(Debug, Default)]
 pub(super) struct Election {
-    /// The latest vote of each server in this round, its own included.
+    /// The latest vote of each server in this round, including this server's.
     votes: SortedMap<Peer, Candidate>,
-    /// A majority agrees with it.
+    /// Whether a majority agrees with this server's vote, so that the final wait is running.
     ends: bool,
 }
 
@@ -22,7 +22,7 @@ impl Server {
         Candidate { current: self.epochs.current, last: self.log.last(), server: self.me }
     }
 
-    /// Looks for a leader in a new round.
+    /// Starts a new election round and votes for this server.
     pub(super) fn look(&mut self, ctx: &mut Ctx<'_>) {
         ctx.mark("election started");
         ctx.status("looking", self.epochs.current);
@@ -34,7 +34,7 @@ impl Server {
         ctx.arm(Timer::Beat, self.shared.settings.heartbeat);
     }
 
-    /// Votes for a candidate that is better than the one before.
+    /// Changes this server's vote to `candidate` and broadcasts it.
     fn vote(&mut self, candidate: Candidate, ctx: &mut Ctx<'_>) {
         ctx.disarm(Timer::Elected);
         let Role::Looking(election) = &mut self.role else { unreachable!("only a looking server votes") };
@@ -44,7 +44,7 @@ impl Server {
         self.count_votes(ctx);
     }
 
-    /// Tells everybody its vote.
+    /// Sends this server's vote to all other servers.
     pub(super) fn tell_vote(&self, ctx: &mut Ctx<'_>) {
         let Role::Looking(election) = &self.role else { return };
         if let Some(candidate) = election.votes.get(&self.me) {
@@ -53,7 +53,7 @@ impl Server {
         }
     }
 
-    /// Waits for better candidates if a majority agrees with it.
+    /// Starts the final wait for better candidates, if a majority agrees with this server's vote.
     fn count_votes(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let Role::Looking(election) = &mut self.role else { return };
@@ -61,13 +61,13 @@ impl Server {
         let agree = election.votes.values().filter(|vote| Some(*vote) == own).count();
         if agree >= majority && !std::mem::replace(&mut election.ends, true) {
             let wait = self.shared.settings.election_wait;
-            // A better candidate may come too late. Then phase 1 fails.
+            // Buggify: shorten the wait, so that a better candidate may arrive too late and phase 1 fails.
             let wait = if ctx.unusual("early election") { wait.times(0.1) } else { wait };
             ctx.arm(Timer::Elected, wait);
         }
     }
 
-    /// A server tells its vote, or that it leads.
+    /// Handles another server's vote, or a leader's announcement that it leads.
     pub(super) fn on_vote(
         &mut self,
         from: Peer,
@@ -83,7 +83,7 @@ impl Server {
                 return ctx
                     .send(from, Message::Vote { round: self.round, candidate: candidacy, leads: true });
             }
-            // Its leader has restarted, or has given up.
+            // The leader is voting again, so it has restarted or stepped down.
             Role::Following(following) if !leads && following.leader == from && following.is_synchronised => {
                 return self.look(ctx);
             }
@@ -93,7 +93,7 @@ impl Server {
             return self.follow(from, ctx);
         }
         if round < self.round {
-            // It learns of this round.
+            // Reply with the current round, so that the sender catches up.
             let own = election.votes.get(&self.me).copied().unwrap_or(candidate);
             return ctx.send(from, Message::Vote { round: self.round, candidate: own, leads: false });
         }
@@ -109,7 +109,7 @@ impl Server {
         if own == Some(best) { self.count_votes(ctx) } else { self.vote(best, ctx) }
     }
 
-    /// No better candidate has turned up.
+    /// Ends the election after the final wait, and leads or follows according to this server's vote.
     pub(super) fn end_election(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Looking(election) = &self.role else { return };
         match election.votes.get(&self.me).map(|candidate| candidate.server) {

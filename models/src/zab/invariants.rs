@@ -1,4 +1,5 @@
-//! Agreement and total order as the paper defines them, watched at every step: servers deliver the same transactions in the same order.
+//! Zab's agreement and total order invariants, checked after every step: all servers deliver the same transactions in
+//! the same order.
 
 use std::ops::ControlFlow;
 
@@ -9,7 +10,7 @@ use super::message::told;
 use super::server::Server;
 use crate::agreement::Agreement;
 
-/// What servers have delivered so far.
+/// The transactions delivered so far, against which each new delivery is compared.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants(Agreement);
 

@@ -11,104 +11,101 @@ use crate::kit::Command;
 use crate::kit::replicated_log::{Entry, Position};
 use crate::wal::bytes::{Reader, Writer};
 
-/// A candidate for leadership. The greatest has the latest history: the last epoch that began with it there, its last
-/// transaction, and its name.
+/// A candidate for leadership. Candidates compare by current epoch, then last transaction, then server id; the greatest
+/// wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Candidate {
-    /// Last epoch whose initial history it has.
+    /// The last epoch whose initial history the candidate has accepted.
     pub current: u64,
-    /// Its last transaction.
+    /// Position (zxid) of the candidate's last transaction.
     pub last: Position,
-    /// The candidate.
     pub server: Peer,
 }
 
-/// Messages between servers. The names are the paper's, where it has one.
+/// Messages between Zab servers, named as in the paper where it defines them.
 #[derive(Clone, PartialEq, Hash)]
 pub enum Message {
-    /// A server that looks for a leader tells its vote, or a leader tells that it leads.
+    /// An election vote, or a leader's announcement to a server that is still voting.
     Vote {
         /// Round of the election.
         round: u64,
         /// The best candidate that the sender knows.
         candidate: Candidate,
-        /// The candidate is the sender, and leads.
+        /// Whether the sender is the candidate and already leads.
         leads: bool,
     },
-    /// Phase 1: a follower tells the leader the last epoch that it has promised.
+    /// Phase 1: a follower reports its last promised epoch to the leader.
     CEpoch {
-        /// That epoch.
+        /// The follower's last promised epoch.
         promised: u64,
     },
-    /// The leader proposes a later one.
+    /// Phase 1: the leader proposes an epoch later than all reported ones.
     NewEpoch {
-        /// The epoch.
         epoch: u64,
     },
-    /// A follower accepts it.
+    /// Phase 1: a follower accepts the new epoch and describes its history.
     AckEpoch {
-        /// The epoch.
         epoch: u64,
-        /// It had not promised this epoch before, or not to another leader.
+        /// Whether the follower is known to have promised this epoch to this leader, so that it counts toward the
+        /// quorum.
         is_promise: bool,
-        /// Last epoch whose initial history it has.
+        /// The last epoch whose initial history the follower has accepted.
         current: u64,
-        /// Last position of each epoch in its history.
+        /// The last position of each epoch in the follower's history.
         history: Vec<Position>,
     },
-    /// Phase 2: the leader sends what a follower's history lacks.
+    /// Phase 2: the leader sends the transactions that a follower is missing.
     NewLeader {
         /// Epoch of the leader.
         epoch: u64,
         /// Last position that the follower keeps.
         after: Position,
-        /// Transactions behind it.
+        /// The transactions that follow `after`.
         entries: Vec<Arc<Entry>>,
     },
     /// Phase 3: the leader proposes transactions.
     Propose {
         /// Epoch of the leader.
         epoch: u64,
-        /// Number of transactions before them.
+        /// Number of transactions that precede `entries`.
         after: u64,
-        /// The transactions.
         entries: Vec<Arc<Entry>>,
     },
-    /// A follower has the leader's history up to here on disk.
+    /// A follower confirms that it has the leader's history on disk up to `index`.
     Ack {
         /// Epoch of the leader.
         epoch: u64,
-        /// Number of transactions.
+        /// Number of transactions on the follower's disk.
         index: u64,
     },
-    /// A majority has it.
+    /// The leader announces that transactions up to `index` are committed.
     Commit {
         /// Epoch of the leader.
-        epoch: u64,
-        /// Number of transactions.
-        index: u64,
-    },
-    /// The leader gives a sign of life.
-    Ping {
-        /// Its epoch.
         epoch: u64,
         /// Number of committed transactions.
         index: u64,
     },
-    /// So does a follower.
+    /// The leader's heartbeat.
+    Ping {
+        /// Epoch of the leader.
+        epoch: u64,
+        /// Number of committed transactions.
+        index: u64,
+    },
+    /// A follower's reply to `Ping`.
     Pong,
-    /// A follower passes on a client's command.
+    /// A follower forwards a client's command to the leader.
     Forward(Command),
-    /// A follower asks for everything up to now.
+    /// A follower requests the leader's latest position before it serves a read.
     Sync {
-        /// Number of its question.
+        /// Sequence number that matches the reply to this request.
         number: u64,
     },
-    /// The leader answers.
+    /// The leader's reply to `Sync`.
     Synced {
-        /// Number of the question.
+        /// Sequence number of the `Sync` request.
         number: u64,
-        /// Its last transaction.
+        /// Position of the leader's last transaction.
         last: Position,
     },
 }
@@ -116,16 +113,16 @@ pub enum Message {
 /// Timers of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// It is time for heartbeats, and for messages that may be lost.
+    /// Heartbeats and retransmissions are due.
     Beat,
-    /// No better candidate has turned up.
+    /// The election's final wait for a better candidate has ended.
     Elected,
-    /// The leader is silent.
+    /// The follower has not heard from its leader within the timeout.
     Lost,
 }
 
 impl Message {
-    /// Names of all kinds.
+    /// The names of all message kinds.
     pub(super) const KINDS: &'static [&'static str] = &[
         "vote",
         "cepoch",
@@ -142,7 +139,7 @@ impl Message {
         "synced",
     ];
 
-    /// The name of its kind.
+    /// Returns the name of the message's kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -162,7 +159,7 @@ impl Message {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes each client value in the message to the callback.
     pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         match self {
             Message::NewLeader { entries, .. } | Message::Propose { entries, .. } => {
@@ -174,7 +171,7 @@ impl Message {
         }
     }
 
-    /// Its size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         32 + match self {
@@ -188,13 +185,13 @@ impl Message {
     }
 }
 
-/// A transaction in words.
+/// Formats a transaction's operation, or `-` if it has none.
 pub(super) fn told(entry: &Entry) -> String {
     entry.command.as_ref().map_or_else(|| "-".to_string(), |command| command.operation.to_string())
 }
 
 impl fmt::Debug for Message {
-    /// One line: `propose e2 after 7 [write x1 235]`.
+    /// Formats the message on one line, such as `propose e2 after 7 [write x1 235]`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = self.kind();
         let list = |entries: &[Arc<Entry>]| entries.iter().map(|entry| told(entry)).collect_vec().join(", ");
@@ -228,24 +225,24 @@ impl fmt::Debug for Message {
     }
 }
 
-/// The record of a server's epochs. All other records are transactions.
+/// The log record that stores a server's epochs. All other log records are transactions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Epochs {
-    /// Last epoch that it has promised, the paper's f.p.
+    /// The last epoch that the server has promised (f.p in the paper).
     pub(super) promised: u64,
-    /// Last epoch whose initial history it has, the paper's f.a.
+    /// The last epoch whose initial history the server has accepted (f.a in the paper).
     pub(super) current: u64,
 }
 
 impl Epochs {
-    /// Writes the record. The history ends at this index.
+    /// Encodes the record. `end` is the index of the last transaction in the history.
     pub(super) fn write(self, end: u64, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // No transaction has this index.
+        // The leading 0 distinguishes this record from transactions, whose indexes start at 1.
         [0, self.promised, self.current, end].into_iter().for_each(|number| writer.number(number));
     }
 
-    /// The epochs of a record, and the end of the history; `None` if it is something else.
+    /// Decodes the epochs and the end of the history. Returns `None` for any other record.
     pub(super) fn read(record: &[u8]) -> Option<(Epochs, u64)> {
         let mut reader = Reader(record);
         reader.number().filter(|index| *index == 0)?;

@@ -1,7 +1,8 @@
-//! Phases 1 and 2: a new leader begins an epoch that is later than all before, and gives a majority its own history.
+//! Zab phases 1 and 2 (discovery and synchronisation): a new leader establishes a new epoch and copies its history to a
+//! majority.
 //!
-//! As in ZooKeeper, a follower with a later history does not send it to the leader. The leader gives up instead, and the next
-//! election finds a better one.
+//! As in ZooKeeper, a follower with a later history does not send it to the leader. The leader steps down instead, and
+//! the next election finds a better candidate.
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use super::server::{Ctx, Role, Server};
 use crate::kit::replicated_log::{Entry, Position};
 
 impl Server {
-    /// Phase 1, step 1: tells the leader which epoch it has promised.
+    /// Phase 1, step 1: becomes a follower and sends the last promised epoch to the leader.
     pub(super) fn follow(&mut self, leader: Peer, ctx: &mut Ctx<'_>) {
         assert!(matches!(self.role, Role::Looking(_)));
         ctx.disarm(Timer::Elected);
@@ -23,21 +24,21 @@ impl Server {
         ctx.send(leader, Message::CEpoch { promised: self.epochs.promised });
     }
 
-    /// Awaits followers.
+    /// Becomes the prospective leader and waits for the followers' `CEpoch` messages.
     pub(super) fn lead(&mut self, ctx: &mut Ctx<'_>) {
         assert!(matches!(self.role, Role::Looking(_)));
         self.role = Role::Leading(Leading::new(ctx.now()));
         self.on_cepoch(self.me, self.epochs.promised, ctx);
     }
 
-    /// A follower tells which epoch it has promised. Once a majority has, the leader proposes a later one.
+    /// Records a follower's promised epoch. Once a majority has reported, proposes a later epoch.
     pub(super) fn on_cepoch(&mut self, from: Peer, promised: u64, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let Role::Leading(leading) = &mut self.role else { return };
         let epoch = leading.epoch;
         if epoch > 0 {
             if promised > epoch {
-                // Another leader has begun.
+                // Another leader has started a later epoch.
                 return self.look(ctx);
             }
             return self.send_durably(from, Message::NewEpoch { epoch }, ctx);
@@ -48,7 +49,7 @@ impl Server {
         }
         let followers = std::mem::take(&mut leading.promised);
         leading.epoch = followers.values().max().copied().unwrap_or(0) + 1;
-        // It must not use this epoch again after a restart.
+        // Persist the epoch, so that this leader cannot reuse it after a restart.
         (self.epochs.promised, self.promised_to) = (leading.epoch, Some(self.me));
         self.keep_epochs(ctx);
         for follower in followers.into_keys() {
@@ -56,7 +57,7 @@ impl Server {
         }
     }
 
-    /// Phase 1, step 2: promises the leader its epoch.
+    /// Phase 1, step 2: promises the new epoch, and acknowledges it once the promise is on disk.
     pub(super) fn on_new_epoch(&mut self, from: Peer, epoch: u64, ctx: &mut Ctx<'_>) {
         if self.leader() != Some(from) || epoch < self.epochs.promised {
             return;
@@ -71,7 +72,7 @@ impl Server {
         self.send_durably(from, Message::AckEpoch { epoch, is_promise, current, history }, ctx);
     }
 
-    /// A follower has promised the epoch. Once a majority has, phase 2 begins.
+    /// Records a follower's promise of the new epoch. Once a majority has promised, starts phase 2.
     pub(super) fn on_ack_epoch(
         &mut self,
         from: Peer,
@@ -106,7 +107,7 @@ impl Server {
         }
     }
 
-    /// Phase 2, step 1: sends a follower what its history lacks.
+    /// Phase 2, step 1: sends a follower the transactions that it is missing.
     fn synchronise(&mut self, to: Peer, history: &[Position], ctx: &mut Ctx<'_>) {
         let Role::Leading(leading) = &mut self.role else { return };
         assert!(leading.has_begun, "phase 2 requires promises from a majority");
@@ -121,7 +122,7 @@ impl Server {
         }
     }
 
-    /// Phase 2, step 2: takes over the leader's history.
+    /// Phase 2, step 2: adopts the leader's history and acknowledges it.
     pub(super) fn on_new_leader(
         &mut self,
         from: Peer,
@@ -130,7 +131,7 @@ impl Server {
         entries: Vec<Arc<Entry>>,
         ctx: &mut Ctx<'_>,
     ) {
-        // A late message can be about a history that has changed meanwhile.
+        // Ignore a delayed message: the history may have changed since it was sent.
         let is_due = self.leader() == Some(from) && epoch == self.epochs.promised;
         if !is_due || self.log.position(after.index) != Some(after) {
             return;
@@ -140,13 +141,13 @@ impl Server {
             _ => true,
         };
         if is_new {
-            // What it has of this epoch already is the leader's.
+            // Truncate only on entering the epoch. Transactions accepted within the epoch came from this leader.
             if self.epochs.current < epoch && self.log.truncate(after.index) > 0 {
                 ctx.mark("history cut");
             }
             let known = self.log.end() - after.index;
             self.append(entries.into_iter().skip(known as usize), ctx);
-            // The last record: without it, the follower does not have this history after a restart.
+            // Write the epoch record last, so that the new history counts after a restart only if it is complete.
             self.epochs.current = epoch;
             self.keep_epochs(ctx);
             ctx.status(self.role_name(), epoch);

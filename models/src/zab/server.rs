@@ -1,7 +1,7 @@
-//! A server: its history, and the requests of its clients.
+//! A Zab server: its state, its transaction log, and the handling of client requests.
 //!
-//! The phases are methods in files of their own: `election`, `recovery` (phases 1 and 2) and `broadcast` (phase 3). A leader is
-//! among its own followers.
+//! The protocol phases are in `election`, `recovery` (phases 1 and 2) and `broadcast` (phase 3). A leader also acts as
+//! its own follower.
 
 use std::sync::Arc;
 
@@ -20,41 +20,40 @@ use crate::kit::replicated_log::{Entry, Log, Position};
 use crate::kit::{Command, KvStore};
 use crate::wal::Journal;
 
-/// What every server is booted with.
+/// The configuration that all servers share.
 #[derive(Debug)]
 pub struct Shared {
-    /// The settings.
     pub settings: Zab,
     /// Number of servers.
     pub count: u32,
 }
 
-/// A server.
+/// A Zab server.
 #[derive(Debug)]
 pub struct Server {
     pub(super) shared: Arc<Shared>,
     pub(super) me: Peer,
-    /// Its disk. Messages wait until what they promise is durable.
+    /// The write-ahead log, with outgoing messages that wait until their promises are durable.
     journal: Journal<(Peer, Message)>,
     pub(super) epochs: Epochs,
-    /// The leader that it has promised the last epoch to; unknown after a restart.
+    /// The leader to which the last epoch was promised; `None` after a restart.
     pub(super) promised_to: Option<Peer>,
     pub(super) log: Log,
-    /// Number of transactions that it has delivered to its machine.
+    /// Number of transactions applied to the key-value store.
     pub(super) delivered: u64,
     pub(super) machine: KvStore,
-    /// Number of elections that it has begun or joined.
+    /// The current election round.
     pub(super) round: u64,
     pub(super) role: Role,
-    /// Requests of its clients that wait for a transaction, by process and serial number.
+    /// Client requests that await the delivery of their transaction, by process and serial number.
     asked: SortedMap<(u32, u32), RequestId>,
-    /// Reads that wait.
+    /// Reads that wait for this server to catch up.
     readers: Vec<Reader>,
-    /// Number of its last `sync`.
+    /// Sequence number of the latest `Sync` request.
     syncs: u64,
 }
 
-/// What a server is.
+/// A server's role, with the state for that role.
 #[derive(Debug)]
 pub(super) enum Role {
     Looking(Election),
@@ -62,14 +61,14 @@ pub(super) enum Role {
     Leading(Leading),
 }
 
-/// A read that waits.
+/// A read that waits for the server to catch up.
 #[derive(Debug)]
 struct Reader {
     id: RequestId,
     operation: Operation,
-    /// It must see everything up to here.
+    /// The position that must be delivered before the read is served.
     after: Position,
-    /// Number of the `sync` whose answer it awaits.
+    /// Sequence number of the unanswered `Sync` request, if any.
     sync: Option<u64>,
 }
 
@@ -124,7 +123,7 @@ impl Node for Server {
             Message::Propose { epoch, after, entries } => self.on_propose(from, epoch, after, entries, ctx),
             Message::Ack { epoch, index } => self.on_ack(from, epoch, index, ctx),
             Message::Commit { epoch, index } => self.on_commit(from, epoch, index, ctx),
-            // A leader that others have left must not take them for its followers.
+            // Reply only to the current leader, so that a deposed leader does not count this server as a follower.
             Message::Ping { epoch, index } if self.leader() == Some(from) => {
                 ctx.send(from, Message::Pong);
                 self.on_commit(from, epoch, index, ctx);
@@ -206,7 +205,7 @@ impl Server {
         self.shared.count as usize / 2 + 1
     }
 
-    /// Whether clients can ask this server: the leader's history has been committed there.
+    /// Returns whether this server may serve clients: it knows that the leader's initial history is committed.
     pub(super) fn serves(&self) -> bool {
         match &self.role {
             Role::Looking(_) => false,
@@ -215,13 +214,13 @@ impl Server {
         }
     }
 
-    /// Writes its epochs to disk.
+    /// Appends the server's epochs to the write-ahead log.
     pub(super) fn keep_epochs(&mut self, ctx: &mut Ctx<'_>) {
         let (epochs, end) = (self.epochs, self.log.end());
         self.journal.append(ctx, |out| epochs.write(end, out));
     }
 
-    /// Appends transactions to its history, and to disk.
+    /// Appends transactions to the history and to the write-ahead log.
     pub(super) fn append(&mut self, entries: impl IntoIterator<Item = Arc<Entry>>, ctx: &mut Ctx<'_>) {
         for entry in entries {
             let index = self.log.end() + 1;
@@ -230,7 +229,7 @@ impl Server {
         }
     }
 
-    /// Sends a message once everything so far is durable; to itself as well.
+    /// Sends a message once all earlier writes are durable. The receiver may be this server.
     pub(super) fn send_durably(&mut self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         self.journal.wait((to, message), ctx);
         self.release(ctx);
@@ -246,12 +245,12 @@ impl Server {
         }
     }
 
-    /// The last transaction that its machine has.
+    /// Returns the position of the last transaction applied to the key-value store.
     fn seen(&self) -> Position {
         self.log.position(self.delivered).unwrap_or_default()
     }
 
-    /// Delivers committed transactions in their order, and answers clients.
+    /// Applies committed transactions in order, and replies to waiting clients.
     pub(super) fn deliver(&mut self, committed: u64, ctx: &mut Ctx<'_>) {
         while self.delivered < committed
             && let Some(entry) = self.log.get(self.delivered + 1).cloned()
@@ -278,7 +277,8 @@ impl Server {
         });
     }
 
-    /// Takes in a read. With `Reads::Sync`, it must see everything up to now.
+    /// Queues a read and serves it as soon as possible. With `Reads::Sync`, the server first catches up with the
+    /// leader.
     fn read(&mut self, mut reader: Reader, ctx: &mut Ctx<'_>) {
         assert!(self.serves());
         if self.shared.settings.reads == Reads::Sync {
@@ -305,7 +305,7 @@ impl Server {
         self.answer_readers(ctx);
     }
 
-    /// Sends clients whose reads wait to other servers.
+    /// Redirects all waiting reads to other servers.
     pub(super) fn dismiss_readers(&mut self, ctx: &mut Ctx<'_>) {
         self.readers.drain(..).for_each(|reader| ctx.reply(reader.id, Reply::Redirect(None)));
     }

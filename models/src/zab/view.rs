@@ -1,4 +1,4 @@
-//! Servers as people and programs see them.
+//! Renders the state of Zab servers as text, JSON and state snapshots.
 
 use std::fmt::Write as _;
 use std::ops::RangeInclusive;
@@ -17,7 +17,7 @@ use crate::kit::replicated_log::Log;
 use crate::model::{Held, Stored};
 use crate::wal::peek;
 
-/// Number of the last transactions that a view shows.
+/// Number of recent transactions to display.
 const SHOWN: u64 = 6;
 
 /// The indexes of the last transactions, oldest first.
@@ -26,7 +26,7 @@ fn latest_indexes(server: &Server) -> RangeInclusive<u64> {
     end.saturating_sub(SHOWN) + 1..=end
 }
 
-/// The last transactions, oldest first: position, content, and whether they are delivered.
+/// Returns the most recent transactions as (zxid, description), oldest first. Delivered ones have a check mark.
 fn latest(server: &Server) -> impl Iterator<Item = (String, String)> {
     latest_indexes(server).filter_map(|index| {
         let state = if index <= server.delivered { " ✓" } else { "" };
@@ -35,7 +35,7 @@ fn latest(server: &Server) -> impl Iterator<Item = (String, String)> {
     })
 }
 
-/// A server in a few lines.
+/// Returns a multi-line summary of a server's state.
 pub(super) fn text(server: &Server) -> String {
     let Server { epochs, delivered, log, .. } = server;
     let mut text = format!("  {}", server.role_name());
@@ -56,7 +56,7 @@ pub(super) fn text(server: &Server) -> String {
     text
 }
 
-/// The same for programs.
+/// Returns a summary of a server's state as JSON.
 pub(super) fn object(server: &Server) -> Json {
     let transactions =
         latest(server).map(|(at, transaction)| json!({ "zxid": at, "transaction": transaction }));
@@ -71,7 +71,7 @@ pub(super) fn object(server: &Server) -> Json {
     })
 }
 
-/// What a server shows after each of its steps.
+/// Adds a server's state to the snapshot taken after each step.
 pub(super) fn glance(server: &Server, glance: &mut Glance) {
     glance.put("role", server.role_name());
     glance.headline("epoch", server.epochs.current);
@@ -92,7 +92,7 @@ pub(super) fn glance(server: &Server, glance: &mut Glance) {
     }
 }
 
-/// What a server that is down would boot from.
+/// Describes the state that a crashed server would recover from its disk.
 pub(super) fn on_disk(disk: &Disk) -> Stored {
     let (mut epochs, mut log) = (Epochs::default(), Log::default());
     let is_sound = peek(disk, |record| match Epochs::read(record) {
@@ -111,7 +111,7 @@ pub(super) fn on_disk(disk: &Disk) -> Stored {
     Stored { text, json: json!({ "epoch": current, "promised": promised, "last": last.to_string() }) }
 }
 
-/// The objects of the leader with the latest epoch, if it has delivered its whole history.
+/// Returns the key-value contents of the latest epoch's leader, or `None` if it has not delivered its whole history.
 pub(super) fn held<'n>(servers: impl Iterator<Item = (Peer, &'n Server)>) -> Option<Held> {
     let latest = servers
         .map(|(_, server)| server)

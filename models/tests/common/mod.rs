@@ -1,4 +1,4 @@
-//! Worlds of Raft servers for the tests: a cluster, clients, and faults of every kind.
+//! Shared setup for Raft tests: a cluster, clients and faults of every kind.
 
 pub mod script;
 pub mod stage;
@@ -36,7 +36,7 @@ fn uniform(min: u64, max: u64) -> Distribution {
     Distribution::Uniform { min: Span::us(min), max: Span::us(max) }
 }
 
-/// Clients that read, write and compare-and-set a few keys, a hundred times a second in all.
+/// Returns `count` clients that read, write and compare-and-set five keys.
 pub fn clients(count: u32, rate: f64) -> ClientConfig {
     let mix = Mix {
         operations: vec![(Ask::Read, 2.0), (Ask::Write, 1.0), (Ask::Cas, 1.0)],
@@ -64,9 +64,9 @@ pub fn clients(count: u32, rate: f64) -> ClientConfig {
     }
 }
 
-/// A cluster on a local network with disks, ten clients, eight seconds of faults, four to settle and two to be judged in. What of an
-/// administrator's plan the faults held up is carried out after them, line by line, and each removal or transfer of the
-/// leader costs an election: that takes up to some 3 s.
+/// Returns a LAN cluster with disks and ten clients. A run has 8 s of faults, 4 s of recovery and 2 s that are checked.
+/// Admin actions delayed by faults run during recovery. Each leader removal or transfer costs an election, which adds
+/// up to about 3 s.
 pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultLine>) -> Config {
     let cluster = Cluster {
         nodes,
@@ -100,7 +100,7 @@ fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> FaultLine {
     line
 }
 
-/// Partitions, losses, repetitions, reordering.
+/// Returns network faults: partitions, loss, duplication and reordering.
 pub fn network_chaos() -> Vec<FaultLine> {
     let leader = || Target::Role("leader".into());
     vec![
@@ -118,7 +118,7 @@ pub fn network_chaos() -> Vec<FaultLine> {
     ]
 }
 
-/// All of that, and crashes, pauses, slow disks and wrong clocks.
+/// Returns the network faults plus crashes, pauses, slow disks and clock errors.
 pub fn chaos() -> Vec<FaultLine> {
     let mut faults = network_chaos();
     let crash = |how| Fault::Crash(how);
@@ -139,7 +139,7 @@ pub fn chaos() -> Vec<FaultLine> {
     faults
 }
 
-/// Runs to the end under the model's invariants.
+/// Runs `config` to the end while checking Raft's invariants.
 pub fn run(config: Config) -> Record {
     let end = Time::ZERO + config.schedule.end_at;
     let raft = config.groups[0].config.raft.clone();
@@ -156,7 +156,7 @@ pub fn run(config: Config) -> Record {
     world.finish()
 }
 
-/// What shows that the history is not that of one map, if something does.
+/// Returns a description of the linearizability violation in `record`, if there is one.
 pub fn not_linearizable(record: &Record) -> Option<String> {
     let options = Options { configurations_max: 200_000, ..Options::default() };
     match checks::linearizability::check(&record.history, Model::KeyValue, &options) {
@@ -165,7 +165,7 @@ pub fn not_linearizable(record: &Record) -> Option<String> {
     }
 }
 
-/// What many runs did.
+/// Totals over many runs.
 #[derive(Debug, Default)]
 pub struct Sum {
     pub marks: BTreeMap<String, u64>,
@@ -178,7 +178,7 @@ pub struct Sum {
 }
 
 impl Sum {
-    /// Adds a run; panics if it broke a property or did not get going again in the end.
+    /// Adds a run to the totals. Panics if it violated a property or did not recover.
     pub fn add(&mut self, seed: u64, record: Record) {
         if let Some(violation) = &record.violation {
             panic!("seed {seed}: {violation:?}");
@@ -196,9 +196,9 @@ impl Sum {
         self.settled(seed, &record, settled);
     }
 
-    /// Once all is healed and settled, nobody stands for election unless the plan moves the leadership; and no operation
-    /// fails but around such a move. (A leader that hands over turns requests away, and five attempts 20 ms apart are
-    /// used up before the next leader is there.)
+    /// Asserts that, after recovery, elections happen only when an admin action moves the leadership, and operations
+    /// fail only around those elections. A leader rejects requests during a transfer, and five attempts 20 ms apart can
+    /// run out before the next leader is elected.
     fn settled(&mut self, seed: u64, record: &Record, settled: Time) {
         let planned =
             record.marks.contains_key("membership changed") || record.marks.contains_key("transfer started");
@@ -206,7 +206,7 @@ impl Sum {
             record.statuses.iter().filter(|s| s.role == "leader").map(|s| s.at).collect();
         let late = elected.iter().filter(|at| **at > settled).count();
         self.late_elections += late;
-        // Of the plan's eleven lines, seven move the leadership or may.
+        // Seven of the eleven admin actions can move the leadership.
         assert!(late <= if planned { 7 } else { 0 }, "seed {seed}: {late} elections after all had settled");
         let (before, behind) = (Span::ms(1_000), Span::ms(200));
         for entry in record.history.entries.iter().filter(|entry| entry.invoked > settled && !entry.is_ok()) {
@@ -216,7 +216,7 @@ impl Sum {
         }
     }
 
-    /// These marks were made somewhere.
+    /// Asserts that each of `marks` occurred in at least one run.
     pub fn says(&self, marks: &[&str]) {
         for mark in marks {
             assert!(self.marks.get(*mark).is_some_and(|count| *count > 0), "{mark} never happened: {self:?}");

@@ -1,20 +1,20 @@
-//! Scripts: servers outside a world, told line by line what happens, and what they did as text.
+//! A script interpreter that drives Raft servers step by step without the simulator and returns a transcript.
 //!
-//! | line | does |
+//! | line | effect |
 //! |---|---|
-//! | `nodes 5`, `settings (…)` | the cluster; the settings in RON |
-//! | `stand n1` | n1's election timer runs out |
-//! | `beat n1` | n1's heartbeat timer runs out |
-//! | `write n1 x5 7`, `add n1 x5 1`, `read n1 x5` | a client asks n1 |
-//! | `retry n1` | the latest request again, at n1 |
-//! | `deliver`, `deliver n1 n2 [kind]` | everything under way until nothing is; what is under way from n1 to n2 |
-//! | `drop`, `drop n1 n2` | what is under way is lost |
-//! | `again n1 n2 [kind]` | the last message from n1 to n2 that was delivered arrives once more |
-//! | `crash n1`, `boot n1` | the power fails; it comes back |
-//! | `tear n1 5`, `rot n1 5` | while it is down: 5 bytes of a record that was never finished stand at its log's end; a bit 5 from its end flips |
-//! | `hold n1`, `sync n1` | its syncs wait from now on; those that wait complete |
-//! | `wait 300ms` | all clocks go on |
-//! | `show`, `view n1` | every server in a line; one in full |
+//! | `nodes 5`, `settings (…)` | sets the cluster size; sets the Raft settings, in RON |
+//! | `stand n1` | fires n1's election timer |
+//! | `beat n1` | fires n1's heartbeat timer |
+//! | `write n1 x5 7`, `add n1 x5 1`, `read n1 x5` | sends a client request to n1 |
+//! | `retry n1` | resends the latest request to n1 |
+//! | `deliver`, `deliver n1 n2 [kind]` | delivers messages until none remain; delivers those in flight from n1 to n2 |
+//! | `drop`, `drop n1 n2` | drops messages in flight |
+//! | `again n1 n2 [kind]` | redelivers the last message delivered from n1 to n2 |
+//! | `crash n1`, `boot n1` | cuts n1's power; restarts it |
+//! | `tear n1 5`, `rot n1 5` | while n1 is down: appends 5 bytes of a partial record to its log; flips a bit 5 from the end |
+//! | `hold n1`, `sync n1` | holds back n1's syncs; completes the held syncs |
+//! | `wait 300ms` | advances all clocks |
+//! | `show`, `view n1` | prints one line per server; prints n1 in full |
 
 use std::fmt::Write as _;
 use std::ops::ControlFlow;
@@ -46,7 +46,7 @@ struct Stage {
     out: String,
 }
 
-/// Plays a script and tells what happened.
+/// Runs a script and returns its transcript.
 pub fn play(script: &str) -> String {
     let mut raft = Raft::default();
     let mut stage: Option<Stage> = None;
@@ -150,7 +150,7 @@ impl Stage {
         }
     }
 
-    /// The lines that are about machines and time rather than about the protocol.
+    /// Handles the script commands for crashes, disks and time.
     fn trouble(&mut self, word: &str, words: &[&str]) {
         match (word, words) {
             ("crash", [node]) => {
@@ -200,7 +200,7 @@ impl Stage {
         self.act(node, |lone| lone.boot(&config));
     }
 
-    /// Changes the log's file on the disk of a server that is down.
+    /// Applies `change` to the log file of a server that is down.
     fn damage(&mut self, node: Peer, change: impl FnOnce(&mut Vec<u8>)) {
         let lone = &mut self.nodes[node.index()];
         let length = |file: u32| lone.disk().map_or(0, |disk| disk.read_durable(file).len());

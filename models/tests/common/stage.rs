@@ -1,4 +1,5 @@
-//! A cluster outside a world: a test decides which messages arrive and which timers fire. Disks sync at once.
+//! A manually driven cluster: the test decides which messages arrive and which timers fire. Disk syncs complete
+//! immediately.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +17,21 @@ type Config<M> = <<M as Model>::Node as Node>::Config;
 type Message<M> = <<M as Model>::Node as Node>::Message;
 type Timer<M> = <<M as Model>::Node as Node>::Timer;
 
-/// The nodes of a model, and the messages between them.
+/// A manually driven cluster: a model's nodes and the messages in flight.
 pub struct Stage<M: Model> {
     groups: Vec<NodeGroup<Config<M>>>,
     nodes: Vec<Lone<M::Node>>,
     mail: Vec<(u32, u32, Message<M>)>,
     /// Number of messages sent between different nodes, by kind.
     pub sent: BTreeMap<&'static str, u32>,
-    /// Replies: number of the request, node, reply.
+    /// Client replies as (request number, node, reply).
     pub replies: Vec<(u32, u32, Reply)>,
     pub marks: Vec<&'static str>,
     requests: u32,
 }
 
 impl<M: Model> Stage<M> {
-    /// All nodes, booted.
+    /// Creates and boots all nodes.
     pub fn new(model: &M, nodes: u32) -> Stage<M> {
         let cluster = Cluster {
             nodes,
@@ -64,7 +65,7 @@ impl<M: Model> Stage<M> {
         self.carry_out(node, effects);
     }
 
-    /// The power of a node fails, and messages to it are lost.
+    /// Cuts a node's power and drops the messages in flight to it.
     pub fn crash(&mut self, node: u32) {
         self.nodes[node as usize].crash();
         self.mail.retain(|(_, to, _)| *to != node);
@@ -79,32 +80,32 @@ impl<M: Model> Stage<M> {
         self.carry_out(node, effects);
     }
 
-    /// All clocks go on.
+    /// Advances every node's clock.
     pub fn advance(&mut self, by: Span) {
         self.nodes.iter_mut().for_each(|node| node.advance(by));
     }
 
-    /// A client writes to the only object. Returns the number of the request; each has a session of its own.
+    /// Sends a client write for the single test key and returns the request number. Each request uses a new session.
     pub fn write(&mut self, node: u32, value: i64) -> u32 {
         self.ask(node, Call::Write(value.into()), None)
     }
 
-    /// A client appends to it.
+    /// Sends a client append and returns the request number.
     pub fn append(&mut self, node: u32, value: i64) -> u32 {
         self.ask(node, Call::Append(value.into()), None)
     }
 
-    /// A client enqueues a task.
+    /// Sends a client enqueue and returns the request number.
     pub fn enqueue(&mut self, node: u32, value: i64) -> u32 {
         self.ask(node, Call::Enqueue(value.into()), None)
     }
 
-    /// A client reads it.
+    /// Sends a client read and returns the request number.
     pub fn read(&mut self, node: u32) -> u32 {
         self.ask(node, Call::Read, None)
     }
 
-    /// The same by a session that brings back what it was told.
+    /// Sends a client read with a session token from an earlier reply.
     pub fn read_after(&mut self, node: u32, token: Token) -> u32 {
         self.ask(node, Call::Read, Some(token))
     }
@@ -119,18 +120,18 @@ impl<M: Model> Stage<M> {
         self.requests
     }
 
-    /// The replies to a request: node and reply.
+    /// Returns the replies to `request` as (node, reply).
     pub fn replies_to(&self, request: u32) -> Vec<(u32, Reply)> {
         let own = self.replies.iter().filter(|(number, ..)| *number == request);
         own.map(|(_, node, reply)| (*node, reply.clone())).collect()
     }
 
-    /// Delivers everything until nothing is under way.
+    /// Delivers messages until none are in flight.
     pub fn deliver(&mut self) {
         self.deliver_if(|_, _, _| true);
     }
 
-    /// Delivers what fits, by sender, receiver and kind, until no such message is under way.
+    /// Delivers messages that match `fits(from, to, kind)` until none remain.
     pub fn deliver_if(&mut self, fits: impl Fn(u32, u32, &'static str) -> bool) {
         let due = |(from, to, own): &(u32, u32, Message<M>)| fits(*from, *to, M::Node::message_kind(own));
         while let Some(place) = self.mail.iter().position(due) {
@@ -140,12 +141,12 @@ impl<M: Model> Stage<M> {
         }
     }
 
-    /// Everything under way is lost.
+    /// Drops all messages in flight.
     pub fn lose(&mut self) {
         self.mail.clear();
     }
 
-    /// What fits is lost.
+    /// Drops the in-flight messages that match `fits(from, to, kind)`.
     pub fn lose_if(&mut self, fits: impl Fn(u32, u32, &'static str) -> bool) {
         self.mail.retain(|(from, to, own)| !fits(*from, *to, M::Node::message_kind(own)));
     }
@@ -170,7 +171,7 @@ impl<M: Model> Stage<M> {
     }
 }
 
-/// A reply with a value.
+/// Builds a successful reply with `value`.
 pub fn done(value: impl Into<Value>) -> Reply {
     Reply::value(value.into())
 }

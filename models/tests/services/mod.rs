@@ -1,4 +1,4 @@
-//! A graph of services from its text, under a load, to its record.
+//! Test helpers that parse a service graph, run it under load and summarise the record.
 
 use models::model::{Cluster, Model};
 use models::policy::Layer;
@@ -20,19 +20,19 @@ use sim_core::time::{Span, Time};
 use sim_core::units::Rate;
 use sim_core::world::{ClockConfig, Schedule, World, WorldConfig};
 
-/// What is asked of a graph.
+/// Load, faults and duration for a run of a service graph.
 pub struct Run {
     pub seed: u64,
     pub clients: u32,
     pub load: Load,
     pub keys: u64,
     pub seconds: u64,
-    /// Clients stop asking this much before the end.
+    /// Seconds before the end at which clients stop sending.
     pub drain: u64,
     pub latency: Distribution,
     pub faults: Vec<FaultLine>,
     pub routing: Routing,
-    /// The clients' layers; none, and clients wait for ever.
+    /// Client policies. With none, clients wait forever.
     pub policies: Vec<Layer>,
 }
 
@@ -44,7 +44,7 @@ pub fn even(rate: f64) -> Load {
     Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Arrivals::Even }
 }
 
-/// A graph from its text.
+/// Parses a service graph from RON.
 pub fn graph(text: &str) -> Service {
     ron::Options::default()
         .with_default_extension(ron::extensions::Extensions::IMPLICIT_SOME)
@@ -52,7 +52,7 @@ pub fn graph(text: &str) -> Service {
         .unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-/// The machines that a graph needs.
+/// Returns a cluster with enough nodes for `service`.
 pub fn cluster(service: &Service) -> Cluster {
     Cluster {
         nodes: service.nodes(),
@@ -140,7 +140,7 @@ impl Run {
     }
 }
 
-/// Latencies in milliseconds of the operations that ended ok, asked after `from` seconds, sorted.
+/// Returns the sorted latencies in ms of successful operations invoked at or after second `from`.
 pub fn latencies(record: &Record, from: u64) -> Vec<f64> {
     let from = Time(from * 1_000_000_000);
     let asked = record.history.entries.iter().filter(|entry| entry.is_ok() && entry.invoked >= from);
@@ -157,7 +157,7 @@ pub fn quantile(list: &[f64], share: f64) -> f64 {
     list[((share * list.len() as f64) as usize).min(list.len() - 1)]
 }
 
-/// The sum of a measure over all nodes and windows that ended in a range of seconds.
+/// Sums a measure over all nodes and all windows that ended between seconds `from` and `to`.
 pub fn total(record: &Record, name: &str, from: u64, to: u64) -> i64 {
     let range = Time(from * 1_000_000_000)..Time(to * 1_000_000_000 + 1);
     let list = record.measures.get(name).map_or(&[][..], Vec::as_slice);
@@ -171,7 +171,7 @@ pub fn mark(record: &Record, name: &str) -> u64 {
     record.marks.get(name).copied().unwrap_or(0)
 }
 
-/// The share of operations asked in a range of seconds that ended ok.
+/// Returns the success rate of operations invoked between seconds `from` and `to`.
 pub fn success(record: &Record, from: u64, to: u64) -> f64 {
     let range = Time(from * 1_000_000_000)..Time(to * 1_000_000_000);
     let asked: Vec<bool> = record

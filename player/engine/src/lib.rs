@@ -1,8 +1,9 @@
-//! Squall in a page: the engine, all models, checkers and library files as one WebAssembly module.
+//! Squall for the browser: the engine, all models, checkers and library scenarios in one WebAssembly module.
 //!
-//! A request and its reply are JSON documents ([`request`]) in the module's memory. The host writes a request to the place
-//! that [`request_buffer`] returns, calls [`handle`], and reads [`reply_length`] bytes from [`reply_buffer`]. After a panic
-//! the reply is the panic's message, and the host must discard the instance. `player/src/engine.js` is such a host.
+//! Requests and replies are JSON documents ([`request`]) in the module's memory. The host writes a request to the
+//! address that [`request_buffer`] returns, calls [`handle`], and reads [`reply_length`] bytes from [`reply_buffer`].
+//! After a panic the reply is the panic's message, and the host must discard the instance. See `player/src/engine.js`
+//! for the host side.
 
 mod request;
 
@@ -14,7 +15,7 @@ thread_local! {
     static REPLY: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Makes room for a request of this many bytes, and returns its place.
+/// Allocates a request buffer of `length` bytes and returns its address.
 #[unsafe(no_mangle)]
 pub extern "C" fn request_buffer(length: usize) -> *mut u8 {
     panic::set_hook(Box::new(|panic| REPLY.set(panic.to_string().into_bytes())));
@@ -24,22 +25,22 @@ pub extern "C" fn request_buffer(length: usize) -> *mut u8 {
     })
 }
 
-/// Answers the request.
+/// Processes the request in the request buffer and stores the reply.
 #[unsafe(no_mangle)]
 pub extern "C" fn handle() {
     let request = REQUEST.take();
-    // The last reply makes room for the next.
+    // Free the previous reply first, to reduce peak memory.
     REPLY.take();
     REPLY.set(request::reply(&request));
 }
 
-/// Place of the last reply.
+/// Returns the address of the last reply.
 #[unsafe(no_mangle)]
 pub extern "C" fn reply_buffer() -> *const u8 {
     REPLY.with_borrow(|reply| reply.as_ptr())
 }
 
-/// Length of the last reply in bytes.
+/// Returns the length of the last reply in bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn reply_length() -> usize {
     REPLY.with_borrow(Vec::len)

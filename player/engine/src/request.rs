@@ -1,4 +1,4 @@
-//! Requests of a page, and their replies.
+//! Parses and handles the JSON requests that the player sends to the WebAssembly engine.
 
 use reports::{Finding, Played, Player};
 use scenarios::capsule::Capsule;
@@ -10,53 +10,53 @@ use scenarios::{Loaded, library, recording, replay};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// Name of a scenario whose text is a capsule's; its own name is in the capsule.
+/// Placeholder file name for a pasted capsule. The capsule contains the scenario's real name.
 const PASTED: &str = "scenario.ron";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 enum Request {
-    /// Version and sources of the engine, as `scenarios::build` has them.
+    /// Returns the engine's build ID (`scenarios::build`).
     Build,
-    /// Names of the library's scenarios.
+    /// Lists the names of the library scenarios.
     Library,
-    /// Text of a scenario of the library.
+    /// Returns the text of a library scenario.
     Show(String),
-    /// A run, recorded for the player.
+    /// Runs a scenario and records it for the player.
     Play {
         world: World,
-        /// Start of the recorded part in nanoseconds. Default: the part that matters.
+        /// Start of the recorded interval, in nanoseconds. Default: chosen automatically.
         #[serde(default)]
         from: Option<u64>,
     },
-    /// A run's verdicts only.
+    /// Runs a scenario and returns only the verdicts.
     Judge(World),
 }
 
-/// A scenario with changes, and a seed.
+/// A run to perform: a scenario, modifications to it, and a seed.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct World {
     name: String,
     text: String,
-    /// Overrides, `path=value` each.
+    /// Setting overrides, each as `path=value`.
     #[serde(default)]
     set: Vec<String>,
-    /// Fault lines to add, in the notation of scenario files.
+    /// Faults to add, in scenario file syntax.
     #[serde(default)]
     faults: Vec<String>,
-    /// Changes to add.
+    /// Interventions to append to the scenario's `changes`.
     #[serde(default)]
     changes: Vec<String>,
-    /// Requests to add, each as its time and node: `5.1s n3`.
+    /// Client requests to add, each as a time and a node: `5.1s n3`.
     #[serde(default)]
     requests: Vec<String>,
-    /// In decimal digits, because a page's numbers have 53 bits. Default: the scenario's own seed.
+    /// The seed as a decimal string, because JavaScript numbers have only 53 bits. Default: the scenario's seed.
     #[serde(default)]
     seed: Option<String>,
 }
 
-/// Answers a request in JSON; what is wrong with it is in `error`.
+/// Handles a JSON request and returns the JSON reply. A failure is reported in the reply's `error` field.
 pub fn reply(request: &[u8]) -> Vec<u8> {
     let reply = serde_json::from_slice(request).map_err(|why| why.to_string()).and_then(answer);
     let reply = reply.unwrap_or_else(|why| json!({ "error": why }).to_string());
@@ -91,7 +91,7 @@ fn answer(request: Request) -> Result<String, String> {
 }
 
 impl World {
-    /// The scenario, checked, and the seed to run it with.
+    /// Parses and validates the scenario with its modifications. Returns it with the seed to use.
     fn load(&self) -> Result<(Loaded, u64), String> {
         let wrong = |why: scenarios::ScenarioError| why.to_string();
         let held = if Capsule::is_capsule(&self.text) {
@@ -128,7 +128,7 @@ impl World {
     }
 }
 
-/// Runs a scenario and records it: what the page shows, and how to run the same on the command line.
+/// Runs and records a scenario. Returns JSON with the player's data and the equivalent command line.
 fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String> {
     let outcome = run(loaded, seed, &RunOptions::default());
     let (recording, annotations) = recording::record_annotated(loaded, &outcome, from)
@@ -165,6 +165,6 @@ fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String
         duration: loaded.scenario.run.duration,
     };
     let document = Player::new(played, &annotations).document(&run);
-    // The document is written once: it may have many megabytes.
+    // Splice the document in as text. It can be many megabytes, so avoid serializing it twice.
     Ok(format!("{{\"about\":{},\"document\":{document}}}", Value::to_string(&about)))
 }

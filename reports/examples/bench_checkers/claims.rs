@@ -1,5 +1,5 @@
-//! What is claimed of the checkers' speed: a line each, with the milliseconds asked or taken by others, and whether the
-//! goal was met. What is read from files has a line of checking and one of parsing and checking together.
+//! Benchmarks the checkers against their speed goals. Each line shows the limit in milliseconds, the time taken and
+//! whether the goal was met. Histories read from files get a second line that includes parsing.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ use crate::millis;
 use crate::objects::{lose, misread, object};
 use crate::transactions::{lists, registers};
 
-/// Prints all lines, or those that hold one of these words.
+/// Runs and prints the benchmarks whose names contain a word in `only`, or all if it is empty.
 pub(crate) fn print(only: &[&str]) {
     println!("{:<66} {:>9} {:>9}  goal  verdict", "milliseconds of checking, one thread", "at most", "took");
     let wanted = |line: &str| only.is_empty() || only.iter().any(|word| line.contains(word));
@@ -30,7 +30,7 @@ fn row(name: &str, at_most: Option<f64>, took: f64, verdict: &str) {
     println!("{name:<66} {asked:>9} {took:>9.2}  {met:<4}  {verdict}");
 }
 
-/// A line of checking alone, and one with the parsing.
+/// Prints one line for checking alone and one that includes parsing.
 fn rows(name: &str, at_most: f64, (parsing, checking): (f64, f64), verdict: &str) {
     row(name, Some(at_most), checking, verdict);
     let told = format!("parsing {parsing:.2}");
@@ -41,7 +41,7 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/corpora")
 }
 
-/// A kind of history in the table: how many there are, and milliseconds of parsing, of checking, and of Porcupine.
+/// Totals for one kind of history: the number of files, and milliseconds for parsing, checking and Porcupine.
 #[derive(Default)]
 struct Sum {
     files: usize,
@@ -51,7 +51,7 @@ struct Sum {
     wrong: Vec<String>,
 }
 
-/// The histories with known verdicts, beside Porcupine's milliseconds on them.
+/// Benchmarks the corpus histories with known verdicts against Porcupine's times.
 fn corpora(wanted: &impl Fn(&str) -> bool) {
     let Ok(table) = std::fs::read_to_string(folder().join("linearizability.tsv")) else {
         println!("no ../shared/corpora beside the project");
@@ -89,7 +89,7 @@ fn corpora(wanted: &impl Fn(&str) -> bool) {
     }
 }
 
-/// A million operations of objects, all values unique.
+/// Benchmarks each object type on a million operations with unique values.
 fn objects(wanted: &impl Fn(&str) -> bool) {
     let models = [
         (Model::Register, 1000.0),
@@ -114,7 +114,8 @@ fn objects(wanted: &impl Fn(&str) -> bool) {
     }
 }
 
-/// Registers with compare-and-set over few values, some ends lost: what only the search can judge.
+/// Benchmarks histories that need the general search: compare-and-set registers with few values and some unknown
+/// outcomes.
 fn searched(wanted: &impl Fn(&str) -> bool) {
     for lost in [0, 1, 5] {
         for lie in [false, true] {
@@ -135,7 +136,7 @@ fn searched(wanted: &impl Fn(&str) -> bool) {
     }
 }
 
-/// Transactions.
+/// Benchmarks the transaction isolation checkers.
 fn isolation(wanted: &impl Fn(&str) -> bool) {
     let options = transactions::Options::new(Workload::ListAppend);
     let name = "list-append under snapshot isolation, 100,000 transactions";
@@ -176,7 +177,7 @@ fn isolation(wanted: &impl Fn(&str) -> bool) {
     }
 }
 
-/// Milliseconds of reading this history back from Jepsen's EDN, once, without giving its memory back.
+/// Returns the milliseconds needed to parse `history` once from Jepsen EDN, excluding deallocation.
 fn written(history: &History) -> f64 {
     let mut bytes = Vec::new();
     write_jepsen_edn(history, &KeyNames::default(), &mut bytes).expect("memory takes all");

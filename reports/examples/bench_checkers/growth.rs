@@ -1,4 +1,4 @@
-//! Milliseconds against length for every checker, as a table and as a file of comma-separated values.
+//! Measures each checker's time against history length, and writes a table and a CSV file.
 
 use std::path::Path;
 
@@ -13,13 +13,13 @@ use crate::millis;
 use crate::objects::{lose, object};
 use crate::transactions::{bank, lists, long_fork, registers, set_full, settled};
 
-/// How a cost grows, by what its algorithm promises.
+/// Labels for the expected complexity of a checker.
 const LINEAR: &str = "n";
 const SORTING: &str = "n log n";
 const TO_1_5: &str = "n^1.5";
 const SQUARE: &str = "n^2";
 
-/// One checker: the panel's title, the model, the consistency, what is promised, the history of a length, and the greatest
+/// A checker to benchmark: chart title, model, consistency level, expected complexity, history generator and maximum
 /// length.
 struct Subject {
     title: &'static str,
@@ -44,7 +44,7 @@ const fn of(
 const MILLION: usize = 1_000_000;
 const FEW: usize = 300_000;
 
-/// All of them, in the order of the picture.
+/// All checkers, in chart order.
 const SUBJECTS: [Subject; 34] = [
     of("register", "register", "", SORTING, |n| object(Model::Register, n, 10, false), MILLION),
     of("set", "set", "", SORTING, |n| object(Model::Set, n, 10, false), MILLION),
@@ -89,14 +89,14 @@ const SUBJECTS: [Subject; 34] = [
     of("lost, resurrected writes", "durability", "", SORTING, settled, MILLION),
 ];
 
-/// One in a thousand ends lost.
+/// Generates a history in which one operation in a thousand has an unknown outcome.
 fn lost(model: Model, length: usize) -> History {
     let mut history = object(model, length, 10, false);
     lose(&mut history, 1);
     history
 }
 
-/// A lock, taken and given back by turns, ten waiting.
+/// Generates a lock history of alternating acquires and releases by ten processes.
 fn mutex(length: usize) -> History {
     let mut history = object(Model::Register, length, 10, false);
     let mut turns: Vec<usize> = (0..history.entries.len()).collect();
@@ -110,7 +110,7 @@ fn mutex(length: usize) -> History {
     history
 }
 
-/// A log whose few reads see all of it: what is read grows with the square, so it is bounded here to a hundred reads.
+/// Generates a log history with about a hundred full reads. Without that cap, the data read would grow quadratically.
 fn log(length: usize) -> History {
     let mut history = object(Model::Log, length, 10, false);
     let mut reads = 0;
@@ -123,12 +123,12 @@ fn log(length: usize) -> History {
     history
 }
 
-/// Transactions on this many registers.
+/// Generates transactions on `keys` registers.
 fn few_keys(length: usize, keys: usize) -> History {
     crate::transactions::registers_over(length, keys as u64)
 }
 
-/// Measures, prints, and writes the file.
+/// Measures the selected checkers, prints the times and writes them to `csv`.
 pub(crate) fn measure(csv: &Path, only: &[&str]) -> Result<(), String> {
     let mut lines = vec!["checker,promise,length,milliseconds,verdict".to_owned()];
     for subject in SUBJECTS.iter().filter(|subject| only.is_empty() || only.contains(&subject.title)) {

@@ -1,6 +1,6 @@
-//! Times the checkers on one thread. `claims` prints what is claimed of their speed, each beside what is asked or what
-//! others take; `growth` measures every checker on histories of growing length, whose times show whether the cost grows
-//! as its algorithm promises; `draw` makes the picture of that.
+//! Single-threaded benchmarks of the checkers. `claims` compares their times with the speed goals and with other tools.
+//! `growth` times every checker on longer and longer histories, to confirm its expected complexity. `draw` charts the
+//! output of `growth`.
 //!
 //! ```sh
 //! cargo run --release -p squall-reports --example bench_checkers -- claims [WORD…]
@@ -8,8 +8,8 @@
 //! cargo run --release -p squall-reports --example bench_checkers -- draw book/src/measured/checkers.csv checkers.svg
 //! ```
 //!
-//! With words, `claims` takes only the lines that hold one of them. Verdicts do not depend on the machine, the
-//! milliseconds do.
+//! Given words, `claims` runs only the benchmarks whose names contain one. Times depend on the machine; verdicts do
+//! not.
 
 mod claims;
 mod growth;
@@ -21,12 +21,11 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Instant;
 
-/// Below so many milliseconds the clock on the wall is used: a processor's is not fine enough.
+/// Duration below which wall time is used, because the CPU clock is too coarse.
 const SHORT_MS: f64 = 20.0;
 
-/// Milliseconds that the work takes, the best of some runs, and what came of it, which is given up outside of them: of
-/// this thread on a processor where the system tells, so that other work beside it counts as little as it can, else by
-/// the clock on the wall.
+/// Runs `work` `runs` times and returns the best time in milliseconds and the last result. Dropping results is not
+/// timed. Uses the thread's CPU time where available, to reduce noise from other processes, and wall time otherwise.
 #[expect(clippy::disallowed_methods, reason = "a benchmark reads the clock; nothing else depends on it")]
 fn millis<T>(runs: usize, mut work: impl FnMut() -> T) -> (f64, T) {
     let mut best = f64::INFINITY;
@@ -44,7 +43,7 @@ fn millis<T>(runs: usize, mut work: impl FnMut() -> T) -> (f64, T) {
     (best, result.expect("at least one run"))
 }
 
-/// How long this thread has been on a processor, as Linux tells it.
+/// Returns this thread's CPU time in milliseconds, on Linux.
 fn processor_ms() -> Option<f64> {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split_whitespace().next()?.parse().ok().map(|ns: f64| ns / 1e6)

@@ -1,4 +1,4 @@
-//! Histories of objects: true ones of given length, and what is made untrue or unknown in them.
+//! Generates linearizable object histories of a given length, and injects false results or unknown outcomes.
 
 use std::collections::VecDeque;
 
@@ -7,7 +7,7 @@ use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;
 use sim_core::value::{Call, Operation, Value};
 
-/// Small steps of a fixed generator.
+/// A small deterministic random number generator (linear congruential).
 pub(crate) struct Draws(pub(crate) u64);
 
 impl Draws {
@@ -17,7 +17,7 @@ impl Draws {
     }
 }
 
-/// A true object.
+/// The state of a correct reference object.
 #[derive(Default)]
 struct Object {
     register: Value,
@@ -28,7 +28,7 @@ struct Object {
 }
 
 impl Object {
-    /// A call that suits the model, with a value never used before where it brings one.
+    /// Returns a random call for `model`. Calls that add a value use a fresh one.
     fn call(&mut self, model: Model, draws: &mut Draws) -> Call {
         self.fresh += 1;
         let value = Value::Int(if model == Model::PriorityQueue {
@@ -38,7 +38,7 @@ impl Object {
         });
         let brings = draws.below(2) == 0;
         match model {
-            // A register with compare-and-set over five values, which only the search can judge.
+            // A compare-and-set register over five values, which needs the general search.
             Model::KeyValue => match draws.below(3) {
                 0 => Call::Read,
                 1 => Call::Write(Value::Int(draws.below(5) as i64)),
@@ -113,7 +113,7 @@ impl Object {
     }
 }
 
-/// A linearizable history of a true object, by this many processes; with `lie`, two answers near its end are exchanged.
+/// Generates a linearizable history of `processes` processes. With `lie`, two results are swapped.
 pub(crate) fn object(model: Model, length: usize, processes: usize, lie: bool) -> History {
     let mut draws = Draws(length as u64);
     let mut object = Object {
@@ -122,7 +122,7 @@ pub(crate) fn object(model: Model, length: usize, processes: usize, lie: bool) -
     };
     let mut there = vec![false; length + processes + 2];
     let mut entries: Vec<Entry> = Vec::with_capacity(length);
-    // Each process is idle, has invoked, or has been answered and not yet been told.
+    // Each process is idle, waiting for its operation to take effect, or waiting for the reply.
     let mut open: Vec<Option<(usize, bool)>> = vec![None; processes];
     let mut position = 0;
     let mut busy = 0;
@@ -167,7 +167,7 @@ pub(crate) fn object(model: Model, length: usize, processes: usize, lie: bool) -
     History { entries }
 }
 
-/// Exchanges the answers of two far apart operations of the same call that were told different things.
+/// Swaps the differing results of two distant operations of the same kind.
 fn exchange(entries: &mut [Entry]) {
     let middle = entries.len() / 2;
     let late = (middle..entries.len()).find(|&index| told(&entries[index]));
@@ -187,7 +187,7 @@ fn told(entry: &Entry) -> bool {
     matches!(entry.value(), Some(Value::Int(_) | Value::Bool(_)))
 }
 
-/// Falsifies some reads in the middle, each by another value of the five.
+/// Falsifies up to 20 reads, starting in the middle of the history.
 pub(crate) fn misread(history: &mut History) {
     let middle = history.entries.len() / 2;
     let reads = history.entries[middle..]
@@ -200,7 +200,7 @@ pub(crate) fn misread(history: &mut History) {
     }
 }
 
-/// Makes the ends of so many operations in a thousand unknown.
+/// Gives `lost` in every thousand operations an unknown outcome.
 pub(crate) fn lose(history: &mut History, lost: u64) {
     let mut draws = Draws(7);
     for entry in &mut history.entries {

@@ -1,5 +1,5 @@
-//! The picture of cost against length: a small chart for each checker, both axes logarithmic, with the slope that its
-//! algorithm promises through the last point.
+//! Draws a log-log chart of time against history length for each checker, with the expected slope through the last
+//! point.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,14 +16,14 @@ const GAP: f64 = 76.0;
 const HEIGHT: f64 = 130.0;
 const ROW: f64 = HEIGHT + 94.0;
 
-/// What was measured of one checker.
+/// The measurements of one checker.
 struct Series {
     title: String,
     promise: String,
     points: Vec<(f64, f64)>,
 }
 
-/// Draws the picture of a file.
+/// Reads measurements from `csv` and writes the charts to `svg`.
 pub(crate) fn draw(csv: &Path, svg: &Path) -> Result<(), String> {
     let text = std::fs::read_to_string(csv).map_err(|error| format!("{}: {error}", csv.display()))?;
     let all = read(&text)?;
@@ -69,7 +69,7 @@ fn picture(all: &[Series]) -> String {
     canvas.finish(top + ROW * rows, "Time against length of every checker", told)
 }
 
-/// Powers of ten from the one below the least to the one above the greatest.
+/// Returns a logarithmic axis between the powers of ten that enclose `least` and `greatest`.
 fn decades(least: f64, greatest: f64) -> Axis {
     let (low, high) = (libm::floor(libm::log10(least)) as i32, libm::ceil(libm::log10(greatest)) as i32);
     let power = |exponent: i32| libm::pow(10.0, f64::from(exponent));

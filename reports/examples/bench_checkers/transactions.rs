@@ -1,10 +1,10 @@
-//! Histories of transactions: over lists, over registers, and of the workloads with one invariant.
+//! Generates transaction histories for lists, registers and the single-invariant workloads.
 
 use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
-/// Small, fixed random numbers (splitmix64).
+/// A small deterministic random number generator (SplitMix64).
 pub(crate) struct Draws(pub(crate) u64);
 
 impl Draws {
@@ -31,7 +31,8 @@ pub(crate) fn entry(process: u32, at: u64, call: Call) -> Entry {
     }
 }
 
-/// Strictly serializable transactions of ten processes over lists: each runs whole at its end.
+/// Generates strictly serializable list transactions from ten processes. Each takes effect atomically when it
+/// completes.
 pub(crate) fn lists(count: usize) -> History {
     let mut draws = Draws(7);
     let mut state: Vec<Vec<Value>> = vec![Vec::new(); 10];
@@ -73,12 +74,12 @@ pub(crate) fn lists(count: usize) -> History {
     history
 }
 
-/// Serializable transactions of five operations over registers, in twenty sessions: each runs whole at once.
+/// Generates serializable register transactions with five steps each, from twenty sessions.
 pub(crate) fn registers(count: usize) -> History {
     registers_over(count, 10_000)
 }
 
-/// The same over this many registers.
+/// Generates serializable transactions on `keys` registers.
 pub(crate) fn registers_over(count: usize, keys: u64) -> History {
     let mut draws = Draws(9);
     let mut state: Vec<Value> = vec![Value::Nil; keys as usize];
@@ -102,7 +103,7 @@ pub(crate) fn registers_over(count: usize, keys: u64) -> History {
     history
 }
 
-/// Answers an operation at once.
+/// Builds a successful operation that completes right after its invocation.
 fn done(process: u32, at: u64, call: Call, answer: Answer) -> Entry {
     let mut made = entry(process, 2 * at, call);
     (made.completed, made.completed_index) = (Time(2 * at + 1), 2 * at + 1);
@@ -110,7 +111,7 @@ fn done(process: u32, at: u64, call: Call, answer: Answer) -> Entry {
     made
 }
 
-/// Transfers between eight accounts, and reads of all of them.
+/// Generates transfers between eight accounts, and reads of all accounts.
 pub(crate) fn bank(count: usize) -> History {
     let mut draws = Draws(3);
     let mut balances = [100i64; 8];
@@ -133,7 +134,7 @@ pub(crate) fn bank(count: usize) -> History {
     History { entries: (0..count as u64).map(one).collect() }
 }
 
-/// Additions to a set, which is read whole a hundred times.
+/// Generates set inserts with a hundred full reads in between.
 pub(crate) fn set_full(count: usize) -> History {
     let every = (count / 100).max(1) as u64;
     let one = |at: u64| {
@@ -147,7 +148,7 @@ pub(crate) fn set_full(count: usize) -> History {
     History { entries: (0..count as u64).map(one).collect() }
 }
 
-/// Pairs of keys, each written once, read together before, between and after.
+/// Generates pairs of keys that are each written once. Both are read before, between and after the writes.
 pub(crate) fn long_fork(count: usize) -> History {
     let one = |at: u64| {
         let (group, turn) = (at / 5, at % 5);
@@ -163,7 +164,7 @@ pub(crate) fn long_fork(count: usize) -> History {
     History { entries: (0..count as u64).map(one).collect() }
 }
 
-/// Writes of unique values to a hundred keys, read at once, and once more after everything.
+/// Generates unique writes to a hundred keys. Each key is read after every write and again at the end.
 pub(crate) fn settled(count: usize) -> History {
     let mut last = [const { Value::Nil }; 100];
     let one = |at: u64| {

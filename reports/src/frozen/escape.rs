@@ -1,7 +1,7 @@
 //! Escaping by hand, for programs that build their own markup.
 
-/// Text made safe for element content and for quoted attributes, in XML and in HTML. Characters that XML 1.0 does not
-/// allow become U+FFFD.
+/// Escapes text for element content and quoted attributes in XML and HTML. Characters that XML 1.0 forbids become
+/// U+FFFD.
 #[must_use]
 pub fn escape(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
@@ -14,7 +14,7 @@ pub fn escape(text: &str) -> String {
             '\'' => safe.push_str("&#39;"),
             '\t' | '\n' | '\r' => safe.push(' '),
             '\u{0}'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}' => safe.push('\u{fffd}'),
-            // Marks that turn the direction of what follows would garble a label, and hide in it.
+            // Bidirectional control characters are invisible and would garble a label.
             '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => safe.push('\u{fffd}'),
             c => safe.push(c),
         }

@@ -21,19 +21,19 @@ fn with_player<T>(
     show(&source.map_or(player, |source| player.live(source)))
 }
 
-/// The document that the player shows, as JSON.
+/// Returns the player's data as JSON.
 #[must_use]
 pub fn document(run: &Run<'_>, played: &Played<'_>) -> String {
     with_player(run, played, None, |player| player.document(run))
 }
 
-/// The player of a run, as a section of a page.
+/// Renders the player for a run as an HTML section.
 #[must_use]
 pub fn section(run: &Run<'_>, played: &Played<'_>) -> String {
     with_player(run, played, None, |player| player.section(run))
 }
 
-/// The same with the run's scenario, for a player that can change the run.
+/// Like `section`, but also embeds the scenario so that the player can modify and rerun it.
 #[must_use]
 pub fn live_section(run: &Run<'_>, played: &Played<'_>, source: &Source<'_>) -> String {
     with_player(run, played, Some(source), |player| player.section(run))

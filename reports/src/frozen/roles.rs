@@ -6,7 +6,7 @@ use crate::lanes::{Lanes, Segment};
 use crate::style::RoleStyle;
 
 impl RoleStyle {
-    /// The look of a role; `place` is its place among all roles in order of appearance.
+    /// Returns the style for a role. `index` is the role's position among all roles, in order of first appearance.
     #[must_use]
     pub fn of(role: &str, place: usize) -> RoleStyle {
         RoleStyle::of_role(&Roles::default(), role, place)
@@ -14,26 +14,26 @@ impl RoleStyle {
 }
 
 impl Lanes {
-    /// The times at which a node took a leading role, with the lane and the segment, in order of time.
+    /// Returns the lane index and segment for each time a node became leader, in time order.
     #[must_use]
     pub fn elections(&self) -> Vec<(usize, Segment)> {
         self.elections_won(&Roles::default())
     }
 }
 
-/// Whether a role, by its word, leads.
+/// Returns true if `role` is the name of a leader role, ignoring case.
 #[must_use]
 pub fn leads(role: &str) -> bool {
     Roles::default().class_of(role).leads()
 }
 
-/// Whether a role, by its word, is that of someone who wants to lead.
+/// Returns true if `role` is a name for a node in an election, such as "candidate".
 #[must_use]
 pub fn rises(role: &str) -> bool {
     Roles::default().class_of(role).is_in_election()
 }
 
-/// What a protocol with these roles calls its epochs.
+/// Guesses from a protocol's role names what it calls an epoch: "term", "ballot", "view", "token" or "epoch".
 #[must_use]
 pub fn epoch_word<'a>(roles: impl Iterator<Item = &'a str>) -> &'static str {
     Roles::conventional(roles).epoch().word()
@@ -49,36 +49,37 @@ pub(crate) mod pictures {
     use crate::lanes::{Lane, Lanes, Segment};
     use crate::style::RoleStyle;
 
-    /// What painting a lane needs to know of the picture.
+    /// Draws node lanes on a timeline chart.
     pub struct LanePaint<'a> {
-        /// All lanes, for the names of roles.
+        /// All lanes, used to look up role names.
         pub lanes: &'a Lanes,
-        /// The time axis.
+        /// The chart that provides the time axis.
         pub chart: &'a Chart,
-        /// `term`, `view` or `epoch`.
+        /// The protocol's word for an epoch: `term`, `view` or `epoch`.
         pub word: &'static str,
-        /// Where lines cross all lanes; labels step aside.
+        /// X coordinates of vertical lines that labels must not overlap.
         pub avoid: Vec<f64>,
     }
 
     impl LanePaint<'_> {
-        /// A lane's segments, as many as can be shown.
+        /// Returns the lane's segments, downsampled if there are more than `SEGMENTS_MAX`.
         #[must_use]
         pub fn segments(&self, lane: &Lane) -> Vec<Segment> {
             self.painter(&Roles::default()).segments(lane)
         }
 
-        /// Paints a lane's bars into the rows of `rect`; the horizontal extent is the chart's.
+        /// Draws a lane's bars. `rect` gives their vertical position, and the chart's time axis their horizontal
+        /// position.
         pub fn bars(&self, canvas: &mut Canvas, lane: &Lane, segments: &[Segment], rect: Rect) {
             self.painter(&Roles::default()).bars(canvas, lane, segments, rect);
         }
 
-        /// Crosses for crashes and flags for elections, where there is room for them.
+        /// Draws crosses for crashes, flags for won elections and pause symbols, where they fit.
         pub fn marks(&self, canvas: &mut Canvas, segments: &[Segment], rect: Rect) {
             self.painter(&Roles::default()).marks(canvas, segments, rect);
         }
 
-        /// Roles and terms, where there is room for them.
+        /// Labels segments with their role and term, where the text fits.
         pub fn labels(&self, canvas: &mut Canvas, segments: &[Segment], rect: Rect) {
             self.painter(&Roles::default()).labels(canvas, segments, rect);
         }
@@ -94,13 +95,13 @@ pub(crate) mod pictures {
         }
     }
 
-    /// The look of a segment, and its rank where there is room for one only.
+    /// Returns a segment's style, including the rank that decides which segment is drawn when several share a pixel.
     #[must_use]
     pub fn look(lanes: &Lanes, segment: &Segment) -> RoleStyle {
         segment_style(lanes, &Roles::default(), segment)
     }
 
-    /// The key of a role's bar.
+    /// Returns the legend swatch for a role.
     #[must_use]
     pub fn key(role: &str, place: usize) -> Paint {
         role_key(&Roles::default(), role, place)

@@ -1,6 +1,6 @@
-//! The document that the player shows: the run's record and recording, without what the page does not need.
+//! The JSON document that the player loads: the parts of the run's record and recording that it needs.
 //!
-//! Peers are numbers as in [`sim_core::recording::Events`]. Lists that may be long are columns.
+//! Peers are numbered as in [`sim_core::recording::Events`]. Long lists are stored column by column.
 
 use std::collections::BTreeSet;
 
@@ -20,9 +20,9 @@ use crate::input::Run;
 use crate::lanes::end_ns;
 use crate::story::{Step, Story, outcome_words, peer_code as code, steps, story, violated_at};
 
-/// The most changes of roles.
+/// Maximum number of role changes included.
 const STATUSES_MAX: usize = 50_000;
-/// The number of parts in which the timeline counts operations.
+/// Number of time bins for the timeline's operation counts.
 const PARTS: usize = 120;
 
 #[derive(Serialize)]
@@ -39,16 +39,16 @@ pub(super) struct Document<'a> {
     node_count: u32,
     nodes: &'a [NodeInfo],
     clients: &'a [String],
-    /// What the protocol calls its epochs.
+    /// The protocol's word for an epoch, such as "term" or "view".
     epoch: &'static str,
     story: Story,
     steps: Vec<Step>,
     notes: &'a [String],
     faults: Vec<FaultRow<'a>>,
     fault_lines: &'a [u32],
-    /// When all faults heal.
+    /// Time at which all faults heal.
     heals: Time,
-    /// Operations by the part of the run in which they began: those that succeeded, and the others.
+    /// Counts of `[succeeded, other]` operations per time bin, by invocation time.
     outcomes: Vec<[u32; 2]>,
     statuses: Statuses<'a>,
     lives: Lives,
@@ -64,17 +64,17 @@ struct FaultRow<'a> {
     detail: &'a str,
     at: Time,
     until: Option<Time>,
-    /// Its fault line's identity; `None` for a change by hand.
+    /// ID of the scenario's fault entry that caused this injection; `None` for a manual intervention.
     line: Option<u32>,
     targets: Vec<i64>,
     /// The sides of a partition.
     groups: Vec<Vec<i64>>,
-    /// Who is on none of its largest sides.
+    /// Nodes outside the partition's largest side.
     cut_off: Vec<usize>,
     is_idle: bool,
 }
 
-/// Changes of roles. `rank` is 2 for who leads, 1 for who wants to, 0 for others.
+/// Role changes, stored as columns. `rank` is 2 for a leader, 1 for a candidate and 0 otherwise.
 #[derive(Default, Serialize)]
 struct Statuses<'a> {
     at: Vec<u64>,
@@ -84,7 +84,7 @@ struct Statuses<'a> {
     epoch: Vec<u64>,
 }
 
-/// Starts and stops of nodes: `up`, `down`, `paused`.
+/// Process state changes (`up`, `down`, `paused`), stored as columns.
 #[derive(Default, Serialize)]
 struct Lives {
     at: Vec<u64>,
@@ -100,26 +100,26 @@ struct Check<'a> {
     anomaly: &'a str,
     headline: &'a str,
     story: &'a [String],
-    /// The operations that it is about, by their places in the history, from 1.
+    /// 1-based history indexes of the operations involved in the violation.
     operations: Vec<usize>,
     /// The objects of these operations, named as nodes show them.
     objects: BTreeSet<String>,
-    /// When it was violated.
+    /// Time of the violation.
     at: Option<Time>,
 }
 
-/// Operations of the recorded part and of violations.
+/// The operations that overlap the recorded interval or are part of a violation, stored as columns.
 #[derive(Default, Serialize)]
 struct Operations {
-    /// Their places in the history, from 1.
+    /// 1-based index in the history.
     place: Vec<usize>,
     process: Vec<u32>,
     asked: Vec<String>,
     answer: Vec<String>,
-    /// `ok`, `failed`, `unknown`.
+    /// Outcome: `ok`, `failed` or `unknown`.
     end: Vec<&'static str>,
     from: Vec<u64>,
-    /// How long it took; `None` where it never ended.
+    /// Latency in nanoseconds; `None` if the operation never completed.
     took: Vec<Option<u64>>,
     by: Vec<i64>,
 }

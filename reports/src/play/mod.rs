@@ -1,5 +1,5 @@
-//! The player: a page on which a person steps through a run. Its scripts and styles are in the folder `player/`; here the run
-//! becomes the document that they show, and all of it one file.
+//! The player: an interactive page for stepping through a run. This module converts a run to the player's JSON and
+//! bundles it with the scripts and styles from `player/` into one file.
 
 mod document;
 mod pack;
@@ -17,16 +17,16 @@ pub use crate::frozen::player::{document, live_section, section};
 pub use page::head;
 pub use source::Source;
 
-/// What the player shows besides the run's record.
+/// Data that the player needs in addition to the run's record.
 #[derive(Clone, Copy, Debug)]
 pub struct Played<'a> {
-    /// What happened, event by event.
+    /// The event-by-event recording of the run.
     pub recording: &'a Recording,
-    /// What the scenario's author says of it, a line each: what to look for, what to change next.
+    /// The scenario author's notes, one per line: what to look for and what to try next.
     pub notes: &'a [String],
-    /// The identities of the scenario's fault lines, by which a change names them.
+    /// IDs of the scenario's fault entries. Interventions refer to faults by these IDs.
     pub fault_lines: &'a [u32],
-    /// Length of the phase in which faults may strike.
+    /// Length of the phase in which faults are injected.
     pub duration: Span,
 }
 

@@ -1,4 +1,4 @@
-//! A document packed for a page: gzip, then base64. A browser unpacks both without help.
+//! Encodes JSON for embedding in HTML: gzip, then base64. Browsers decode both natively.
 
 use std::io::Write;
 
@@ -8,9 +8,9 @@ use serde::Serialize;
 
 const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/// Packs a document. Equal documents give equal texts.
+/// Serializes `document` to JSON, gzips it and encodes it as base64. The output is deterministic.
 pub(super) fn pack(document: &impl Serialize) -> String {
-    // Every call of the encoder clears a buffer, so it gets the text whole.
+    // Serialize first and compress in one write, because the encoder clears a buffer on every call.
     let text = serde_json::to_vec(document).unwrap_or_default();
     assert!(!text.is_empty(), "a document can always be written: all keys are strings");
     let mut zipped = GzEncoder::new(Vec::new(), Compression::new(7));

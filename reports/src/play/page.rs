@@ -1,4 +1,4 @@
-//! The player's part of a page: its HTML, styles and scripts, and the run packed beside them.
+//! Renders the player's section of a report: HTML, styles, scripts and the compressed run data.
 
 use maud::{PreEscaped, html};
 use squall_player::{FRAME, STYLE};
@@ -8,11 +8,12 @@ use super::pack::pack;
 use super::{Player, scripts, source};
 use crate::input::Run;
 
-/// Nothing may be fetched, not even by mistake. The engine is WebAssembly in workers that the page itself makes.
+/// Content Security Policy that blocks all network access. It allows WebAssembly and blob workers, which the engine
+/// needs.
 const POLICY: &str = "default-src 'none'; script-src 'unsafe-inline' 'wasm-unsafe-eval'; worker-src blob:; \
      style-src 'unsafe-inline'; img-src data:";
 
-/// What a page with a player has in its head.
+/// Returns the player's `<head>` content: the security policy and the styles.
 #[must_use]
 pub fn head() -> String {
     html! { meta http-equiv="Content-Security-Policy" content=(POLICY); style { (PreEscaped(STYLE)) } }

@@ -1,11 +1,12 @@
-//! The player's modules joined into one script, for a page from a file may not load modules beside it.
+//! Bundles the player's JavaScript modules into one script, because a page opened from a local file cannot import
+//! modules.
 //!
-//! Each module becomes a function that answers what it exports. Imports and exports are whole lines in the sources, which
-//! also run as they are.
+//! Each module becomes a function that returns its exports. Imports and exports are rewritten line by line. The sources
+//! also run unbundled.
 
 use squall_player::MODULES;
 
-/// All modules as one script.
+/// Returns all modules as one script.
 pub(super) fn joined() -> String {
     MODULES.iter().map(|(name, source)| module(name, source)).collect()
 }

@@ -1,4 +1,4 @@
-//! The scenario behind a recorded run, and the engine that runs it again in the page.
+//! Embeds a run's scenario and the WebAssembly engine, so that the player can rerun it in the browser.
 
 use maud::{Markup, html};
 use serde::Serialize;
@@ -7,14 +7,14 @@ use squall_player::ENGINE;
 use super::pack::pack;
 use crate::input::Run;
 
-/// A scenario that the page can run again, with changes.
+/// A scenario that the player can modify and rerun.
 #[derive(Clone, Copy, Debug)]
 pub struct Source<'a> {
-    /// Its text.
+    /// Contents of the scenario file.
     pub text: &'a str,
-    /// The overrides of the run, `path=value` each.
+    /// The run's setting overrides, each as `path=value`.
     pub overrides: &'a [String],
-    /// The build of this program, `scenarios::build()`. The page gets an engine of the same build only.
+    /// This program's build ID (`scenarios::build()`). The engine is embedded only if its build ID matches.
     pub build: &'a str,
 }
 
@@ -23,12 +23,12 @@ struct Document<'a> {
     name: &'a str,
     text: &'a str,
     set: &'a [String],
-    /// In digits, because a page's numbers have 53 bits.
+    /// A string, because JavaScript numbers have only 53 bits of precision.
     seed: String,
     fingerprint: String,
 }
 
-/// The scenario and, if there is one, the engine, as a page holds them.
+/// Returns `<script>` elements that hold the scenario and, if available, the engine.
 pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>) -> Markup {
     let record = run.record;
     let document = Document {
@@ -45,7 +45,7 @@ pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>) -> Markup {
     }
 }
 
-/// The engine, unless it was compiled from other sources: it would run scenarios differently.
+/// Returns the packed engine if its build ID equals `build`. Another build might run scenarios differently.
 fn of_build<'e>(engine: &'e str, build: &str) -> Option<&'e str> {
     let (own, packed) = engine.split_once('\n')?;
     (own == build).then_some(packed)

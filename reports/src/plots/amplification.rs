@@ -1,5 +1,5 @@
-//! Amplification over time: attempts for each call over an edge between services. Without retries and hedges it is 1;
-//! what an overload adds to itself is what is above.
+//! Charts retry amplification over time: attempts per call on each edge between services. The value is 1 without
+//! retries or hedging; anything above 1 is extra load.
 
 use checks::services::{edges, told};
 use sim_core::lists::CollectVec as _;
@@ -9,7 +9,7 @@ use crate::input::Run;
 use crate::number::fixed;
 use crate::plots::over_time::{Line, Words, highest, over_time};
 
-/// Draws the amplification of every edge; `None` without services, or if every call was one attempt.
+/// Draws the amplification of each edge. Returns `None` if there are no services, or if no call was retried or hedged.
 #[must_use]
 pub fn amplification(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -27,8 +27,8 @@ pub fn amplification(run: &Run<'_>) -> Option<String> {
         if tried <= all {
             continue;
         }
-        // Retries of calls that began in the window before make small windows jump; a window and its two neighbours
-        // are taken together.
+        // Smooth over each window and its two neighbors. Retries of calls from the previous window make small windows
+        // noisy.
         let at: Vec<u64> = calls.keys().copied().collect_vec();
         let mut points = Vec::new();
         for (place, now) in at.iter().enumerate() {
@@ -43,7 +43,7 @@ pub fn amplification(run: &Run<'_>) -> Option<String> {
     }
     let highest = highest(&lines)?;
     let most = fixed(highest.greatest(), 1);
-    let story = format!("up to {most} attempts for each call over {} · three windows together", highest.name);
+    let story = format!("up to {most} attempts for each call over {} · smoothed over three windows", highest.name);
     let words = Words {
         picture: "amplification",
         width: run.width(),

@@ -1,5 +1,5 @@
-//! Circuit breakers over time: for each edge the share of its callers whose breaker was open at the end of a window; one
-//! that tries again (half-open) counts half.
+//! Charts circuit breakers over time: for each edge, the fraction of callers whose breaker was open at the end of each
+//! window. Half-open counts as 0.5.
 
 use checks::services::{edges, told};
 use sim_core::lists::CollectVec as _;
@@ -9,7 +9,7 @@ use crate::input::Run;
 use crate::number::percent;
 use crate::plots::over_time::{Line, Words, over_time};
 
-/// Draws the breakers of a run; `None` without any.
+/// Draws the circuit breaker chart. Returns `None` if the run has no breakers.
 #[must_use]
 pub fn breakers(run: &Run<'_>) -> Option<String> {
     let record = run.record;

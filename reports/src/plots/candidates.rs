@@ -1,5 +1,5 @@
-//! Distributions per candidate: each metric on one axis, a row of columns for each candidate, its median and the middle
-//! 95% of its worlds.
+//! Charts each metric's distribution for every candidate of a comparison: a histogram, the median, and the middle 95%
+//! of runs.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
@@ -12,12 +12,11 @@ use crate::number::{short, unit_after, unit_of};
 use crate::style::{BLUE, Color, INK, LABEL, MARGIN, MUTED, SMALL, WIDTH};
 use crate::text::{count, fit};
 
-/// The height of a candidate's row.
 const ROW: f64 = 46.0;
 const LABELS: f64 = 210.0;
 const NUMBERS: f64 = 330.0;
 const BINS: usize = 80;
-/// At most this many metrics.
+/// Maximum number of metrics drawn.
 const METRICS_MAX: usize = 12;
 
 /// Draws the distributions of a comparison's candidates.
@@ -78,7 +77,7 @@ fn sorted(values: &[f64], size: f64) -> Vec<f64> {
     values
 }
 
-/// One candidate's columns, median and bracket.
+/// Draws one candidate's histogram, median and 95% bracket.
 fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
     let bins = chart.x.bin(values, BINS);
     let most = bins.iter().copied().max().unwrap_or(0).max(1);

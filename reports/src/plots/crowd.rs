@@ -1,4 +1,4 @@
-//! How many nodes were what: a stacked chart for clusters too large for a lane each.
+//! Stacked chart of the number of nodes in each role over time, for clusters too large to show a lane per node.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::terminology::Roles;
@@ -15,7 +15,8 @@ use crate::text::fit;
 /// The width of a column in pixels.
 const COLUMN: f64 = 2.0;
 
-/// Draws it into `rect`, its heading above; `above` says which nodes have lanes there.
+/// Draws the stacked chart in `rect`, with a title above it. `above` is a title suffix that says which nodes also have
+/// their own lanes.
 pub fn crowd(
     canvas: &mut Canvas,
     (lanes, roles): (&Lanes, &Roles),
@@ -30,7 +31,7 @@ pub fn crowd(
     y.to = nodes as f64;
     y.ticks.retain(|(tick, _)| *tick <= nodes as f64);
     let chart = Chart { rect, x: Axis::time(lanes.end_ns, 10), y };
-    let title = format!("all {} nodes by what they are{above}", crate::number::whole(nodes as u64));
+    let title = format!("all {} nodes by state{above}", crate::number::whole(nodes as u64));
     canvas.text(rect.x, rect.y - 8.0, &title, &LABEL);
     canvas.rect(rect, &Paint::solid(PAPER));
     chart.shade_faults(canvas, faults);
@@ -59,8 +60,8 @@ pub fn crowd(
     chart.y_axis(canvas);
 }
 
-/// Hatches the share of nodes that a partition cuts off, and names them below the labels that are in the way. Returns where its own
-/// label begins and ends.
+/// Hatches a band for the nodes that a partition isolates, and labels it below any overlapping `labels`. Returns the
+/// new label's x range, if it fits.
 fn draw_cut(
     canvas: &mut Canvas,
     lanes: &Lanes,
@@ -86,7 +87,7 @@ fn draw_cut(
     Some((x, end))
 }
 
-/// Adds a step, and joins it to the one before where the height is the same.
+/// Appends a horizontal step, merging it with the previous step if they have the same height.
 fn step(points: &mut Vec<(f64, f64)>, x: f64, right: f64, y: f64) {
     match points.last_mut() {
         Some(last) if last.1 == y => last.0 = right,
@@ -94,7 +95,7 @@ fn step(points: &mut Vec<(f64, f64)>, x: f64, right: f64, y: f64) {
     }
 }
 
-/// For each category (the roles, then paused, then down) the number of nodes in it at each column's beginning.
+/// Returns the node count at the start of each column, for each category: the roles, then paused, then down.
 fn stacks(lanes: &Lanes, columns: usize) -> Vec<Vec<i64>> {
     let categories = lanes.roles.len() + 2;
     let mut changes = vec![vec![0i64; columns + 1]; categories];
@@ -127,7 +128,7 @@ fn look(lanes: &Lanes, roles: &Roles, category: usize) -> Paint {
     }
 }
 
-/// The key of nodes that are down, where they are counted.
+/// Returns the legend swatch for down nodes in the stacked chart.
 #[must_use]
 pub fn down_key() -> Paint {
     Paint::solid(Color(0x3f4650))

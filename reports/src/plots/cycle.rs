@@ -1,6 +1,6 @@
-//! The cycle of a violation: its operations in a ring, and why each had to come before the next.
+//! Draws a violation's dependency cycle: transactions in a ring, with the reason why each must precede the next.
 //!
-//! Drawn for transactions, whose argument is a cycle of dependencies rather than an order in time.
+//! Used for transaction anomalies, which are proved by a dependency cycle instead of an order in time.
 
 use checks::verdict::Witness;
 use sim_core::lists::CollectVec as _;
@@ -14,12 +14,12 @@ use crate::heading::{heading, violation};
 use crate::style::{Color, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, WIDTH};
 use crate::text::{fit, wrap};
 
-/// The size of a box.
+/// Width and height of a transaction's box, in pixels.
 const BOX: (f64, f64) = (300.0, 108.0);
-/// Longer cycles are left to the witness's words.
+/// Longer cycles are described only in text.
 const CYCLE_MAX: usize = 8;
 
-/// Draws the cycle of a witness; `None` if its edges have none, or it is not about transactions.
+/// Draws the witness's dependency cycle. Returns `None` if there is no cycle of transactions, or if it is too long.
 #[must_use]
 pub fn cycle_graph(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String> {
     let edges = cycle(witness)?;
@@ -72,7 +72,7 @@ pub fn cycle_graph(check: &str, witness: &Witness, case: &Case<'_>) -> Option<St
     Some(canvas.finish(y, &title, &format!("{headline} {}", witness.story.join(" "))))
 }
 
-/// The boxes in a ring, the first at the top left or left, clockwise.
+/// Returns the positions of `count` boxes, arranged clockwise in a ring.
 fn places(count: usize, top: f64) -> Vec<Rect> {
     let (w, h) = BOX;
     let at = |x: f64, y: f64| Rect::new(x - w / 2.0, y, w, h);
@@ -93,7 +93,7 @@ fn places(count: usize, top: f64) -> Vec<Rect> {
 
 fn arrow(canvas: &mut Canvas, from: &Rect, to: &Rect, why: &str, pair: bool) {
     let middle = |rect: &Rect| (rect.x + rect.w / 2.0, rect.y + rect.h / 2.0);
-    // The two arrows of a pair run side by side.
+    // In a cycle of two, offset the arrows so that they do not overlap.
     let aside = if !pair {
         0.0
     } else if from.x < to.x {

@@ -1,7 +1,8 @@
-//! Metrics over many seeds: for each a histogram with its median and the middle 95% of the runs, failures marked.
+//! Charts each metric's distribution over many seeds: a histogram with the median, the middle 95% of runs, and failed
+//! runs marked.
 //!
-//! The first panel says how many runs failed, with the 95% interval (Wilson's) of the share that would. Not covered: means, which hide what a distribution is looked at for; metrics that are
-//! equal in every run, and those of single clients.
+//! The heading gives the failure rate with its 95% Wilson interval. Means are omitted because they hide the tails.
+//! Constant metrics and per-client metrics are skipped.
 
 use checks::metrics::of_one_client;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -15,13 +16,13 @@ use crate::number::{percent, short, unit_after, unit_of, whole};
 use crate::style::{ALARM, BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
 use crate::text::{count, fit};
 
-/// Panels in a row.
+/// Number of panels per row.
 const COLUMNS: usize = 3;
 /// The height of a panel with its heading and axis.
 const PANEL: f64 = 252.0;
 /// The gap between panels.
 const GAP: f64 = 34.0;
-/// At most this many metrics.
+/// Maximum number of metrics drawn.
 const METRICS_MAX: usize = 30;
 
 /// Draws the distributions of an exploration.
@@ -55,25 +56,25 @@ pub fn distributions(input: &Distributions) -> String {
     canvas.finish(y + 8.0, &format!("Distributions over seeds of {scenario}"), &told)
 }
 
-/// Whether there is a distribution to see: two runs that differ, or a single run.
+/// Returns true if the values are worth plotting: they differ, or there is exactly one.
 fn varies(sorted: &[f64]) -> bool {
     sorted.first().is_some_and(|first| sorted.len() == 1 || sorted.last() != Some(first))
 }
 
-/// The values there are, sorted.
+/// Returns the metric's finite values, sorted.
 fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
     let mut values: Vec<f64> = metric.values.iter().copied().filter(|value| value.is_finite()).collect_vec();
     values.order_by(f64::total_cmp);
     values
 }
 
-/// A sorted list's quantile by the nearest rank.
+/// Returns the nearest-rank quantile of a sorted list.
 fn quantile(sorted: &[f64], share: f64) -> f64 {
     let rank = (share * sorted.len() as f64 - 1e-9).ceil().max(1.0) as usize;
     sorted[rank.min(sorted.len()) - 1]
 }
 
-/// Wilson's 95% interval of a share.
+/// Returns the 95% Wilson score interval of the proportion `hits / runs`.
 fn wilson(hits: usize, runs: usize) -> (f64, f64) {
     let (n, p, z) = (runs as f64, hits as f64 / runs as f64, 1.959_964);
     let middle = (p + z * z / (2.0 * n)) / (1.0 + z * z / n);
@@ -81,7 +82,7 @@ fn wilson(hits: usize, runs: usize) -> (f64, f64) {
     ((middle - half).max(0.0), (middle + half).min(1.0))
 }
 
-/// The runs that failed, by position, in order and each once.
+/// Returns the indexes of the failed runs, sorted and deduplicated.
 fn failed(input: &Distributions) -> Vec<usize> {
     let mut runs: Vec<usize> =
         input.failures.iter().map(|failure| failure.run).filter(|run| *run < input.seeds.len()).collect_vec();
@@ -90,7 +91,7 @@ fn failed(input: &Distributions) -> Vec<usize> {
     runs
 }
 
-/// The bar of passed and failed runs; answers where it ends.
+/// Draws the bar of passed and failed runs. Returns the y coordinate below it.
 fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
     let runs = input.seeds.len();
     if runs == 0 {
@@ -99,7 +100,7 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
     let bad = failed(input);
     let bar = Rect::new(MARGIN, top + 2.0, WIDTH - 2.0 * MARGIN, 20.0);
     canvas.rect(bar, &Paint::solid(Color(0xbfe3d7)).outlined(GREEN, 1.0));
-    // A failure is a stripe at its seed's place, so that clusters are seen.
+    // Draw each failure at its seed's position, so that clusters of failures are visible.
     let wide = (bar.w / runs as f64).max(2.0);
     for run in &bad {
         let x = bar.x + bar.w * *run as f64 / runs as f64;
@@ -120,7 +121,7 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
     y + 22.0
 }
 
-/// One metric's panel.
+/// Draws one metric's histogram panel.
 fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, sorted: &[f64], rect: Rect) {
     let greatest = sorted.last().copied().unwrap_or(0.0).abs().max(sorted[0].abs());
     let (name, unit, size) = unit_of(&metric.name, greatest);
@@ -158,7 +159,7 @@ fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, s
     chart.y_axis(canvas);
 }
 
-/// The median, the interval above the columns, and a tick below them for each failed run.
+/// Draws the median, the 95% bracket above the histogram, and a triangle below it for each failed run.
 fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64), bad: &[f64]) {
     chart.vertical_rule(canvas, median, Paint::line(INK, 2.0).dashed("5 3"));
     let above = chart.strip(chart.rect.y - 8.0, 0.0, 1.0);
@@ -172,7 +173,7 @@ fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64
     }
 }
 
-/// The axis and the number of columns for sorted values: a column per whole number where they are few, else many.
+/// Returns the x axis and bin count for sorted values: one bin per integer for a small integer range, otherwise 32.
 fn columns(values: &[f64]) -> (Axis, usize) {
     let (least, greatest) = (values[0], values[values.len() - 1]);
     let few = greatest - least <= 24.0 && least.abs() < 1e9;

@@ -1,5 +1,5 @@
-//! The effect plot of a paired comparison: for each metric and candidate the mean difference to the baseline with its
-//! 95% interval, a line at zero, and in how many worlds each side won.
+//! The effect plot of a paired comparison. For each metric and candidate, it shows the mean difference from the
+//! baseline, its 95% confidence interval, and how many runs each side won.
 
 use checks::metrics::direction::Better;
 use sim_core::lists::CollectVec as _;
@@ -13,15 +13,14 @@ use crate::number::{percent, short, unit_after, unit_of, whole};
 use crate::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
 use crate::text::{count, fit};
 
-/// The height of a candidate's row.
 const ROW: f64 = 34.0;
-/// The columns: labels, chart, numbers, wins.
+/// Column widths in pixels. From left to right: labels, chart, numbers, then win counts.
 const LABELS: f64 = 210.0;
 const CHART: f64 = 370.0;
 const NUMBERS: f64 = 310.0;
-/// At most this many metrics; the page's tables have all.
+/// Maximum number of metrics drawn. The report's tables list all of them.
 const METRICS_MAX: usize = 12;
-/// The colour of a difference that the data cannot tell from zero.
+/// Color of a difference that is not statistically significant.
 const UNCLEAR: Color = MUTED;
 
 /// Draws the effect plot of a comparison.
@@ -51,7 +50,7 @@ pub fn effect(input: &Comparison) -> String {
     canvas.finish(y + 8.0, &format!("Paired differences of {}", input.title), &told)
 }
 
-/// One metric: a row for each candidate but the baseline. Answers where it ends.
+/// Draws one metric's panel, with a row for each candidate except the baseline. Returns the y coordinate below it.
 fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: f64) -> f64 {
     let others: Vec<(usize, &ComparedPolicy)> =
         metric.policies.iter().enumerate().filter(|(place, _)| *place != input.baseline).collect_vec();
@@ -99,7 +98,8 @@ fn signed_percent(share: f64) -> String {
     format!("{}{}", if share > 0.0 { "+" } else { "" }, percent(share))
 }
 
-/// Whether a difference is told apart from zero, and is to the better.
+/// Returns `Some(true)` for a significant improvement and `Some(false)` for a significant regression. Returns `None` if
+/// the difference is not significant or has no better direction.
 fn is_gain(better: Better, policy: &ComparedPolicy) -> Option<bool> {
     if policy.p_adjusted >= 0.05 || policy.difference == 0.0 {
         return None;
@@ -120,7 +120,7 @@ fn color(better: Better, policy: &ComparedPolicy) -> Color {
     }
 }
 
-/// The interval with its ends, and the mean: a filled dot if it is told apart from zero, an open one if not.
+/// Draws a confidence interval with a dot at the mean: filled if the difference is significant, hollow otherwise.
 fn interval(
     canvas: &mut Canvas,
     chart: &Chart,
@@ -134,7 +134,7 @@ fn interval(
     chart.strip(y, 0.0, 1.0).x_error_bar(canvas, values, 0.0, 10.0, paint);
 }
 
-/// Words at the chart's upper corner that say which way is better.
+/// Draws a "better" arrow above the chart that points in the direction of improvement.
 fn direction(canvas: &mut Canvas, chart: &Chart, better: Better) {
     let rect = chart.rect;
     match better {
@@ -144,7 +144,7 @@ fn direction(canvas: &mut Canvas, chart: &Chart, better: Better) {
     }
 }
 
-/// A bar of the worlds in which the candidate's value was smaller (from the left) and greater (from the right).
+/// Draws a bar of the runs in which the candidate was below the baseline (from the left) and above it (from the right).
 fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u64, y: f64) {
     let left = MARGIN + LABELS + CHART + NUMBERS + 10.0;
     let room = WIDTH - MARGIN - left;

@@ -1,9 +1,8 @@
-//! Goodput against offered load: a point for each stretch of the run, what was asked in it to the right, what of that
-//! ended ok, whenever it did, upwards. Points are joined in the order of time.
+//! Charts goodput against offered load. Each point is a time window: x is the request rate, and y is the rate of those
+//! requests that eventually succeeded. Points are joined in time order.
 //!
-//! On the diagonal all that is asked is answered; a system that is full leaves it and goes on level; one that collapses
-//! falls. The first stretches are pale and the last ones dark, so that a load that comes and goes shows whether the
-//! system comes back the way it went.
+//! On the diagonal, every request succeeds. A saturated system levels off, and a collapsing one falls. Later points are
+//! darker, which shows whether the system recovers along the same path when the load drops.
 
 use checks::services::figures;
 use checks::services::tables::{Load, loads};
@@ -18,7 +17,7 @@ use crate::labels::Taken;
 use crate::number::{instant, short};
 use crate::style::{Color, MARGIN, MUTED, PAPER, SMALL};
 
-/// Draws the picture; `None` without services or without operations.
+/// Draws the goodput chart. Returns `None` if the run has no services or no operations.
 #[must_use]
 pub fn goodput(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -32,7 +31,7 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
     let best =
         loads.iter().fold(loads[0], |best, load| if load.goodput > best.goodput { *load } else { best });
     let told = format!(
-        "at most {}/s asked and {}/s of what was asked answered ok · {} stretches, the later the stronger",
+        "peak offered load {}/s, peak goodput {}/s · {} time windows, later ones darker",
         short(offered),
         short(best.goodput),
         loads.len()
@@ -40,8 +39,8 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
     let mut canvas = Canvas::new("goodput", run.width());
     let top = heading(&mut canvas, "goodput against offered load", &run_name(record), &told) + 12.0;
     let rect = Rect::new(104.0, top, canvas.width() - 104.0 - MARGIN - 14.0, 420.0);
-    let x = Axis::from_zero(offered, 8, "operations asked a second");
-    let y = Axis::from_zero(goodput.max(1e-3), 6, "of them, those that ended ok, a second");
+    let x = Axis::from_zero(offered, 8, "offered load (operations/s)");
+    let y = Axis::from_zero(goodput.max(1e-3), 6, "goodput (successful operations/s)");
     let chart = Chart { rect, x, y };
     chart.grid(&mut canvas);
     let edge = chart.x.to.min(chart.y.to);
@@ -70,17 +69,17 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
     ))
 }
 
-/// Names the diagonal where it does not cross its own line.
+/// Labels the diagonal without overlapping it, and draws the x axis line.
 fn label(canvas: &mut Canvas, chart: &Chart, edge: f64) {
     let look = SMALL.color(MUTED).halo();
     let (x, y) = (chart.at_x(edge * 0.62), chart.at_y(edge * 0.62));
     let places = [(x - 12.0, y - 8.0, look.end()), (x + 14.0, y + 18.0, look)];
-    if let Some((x, y, look)) = Taken::default().place("all that is asked", &places, &chart.rect) {
-        canvas.text(x, y, "all that is asked", &look);
+    if let Some((x, y, look)) = Taken::default().place("100% success", &places, &chart.rect) {
+        canvas.text(x, y, "100% success", &look);
     }
 }
 
-/// From pale blue to dark blue.
+/// Returns a point's color: pale blue for the first, through dark blue for the last.
 fn shade(place: usize, of: usize) -> Color {
     let share = place as f64 / of.saturating_sub(1).max(1) as f64;
     let mix = |pale: f64, dark: f64| (pale + (dark - pale) * share + 0.5) as u32;

@@ -1,4 +1,5 @@
-//! Rows of shares over time, from light to dark: the frame of the pictures of who knows what.
+//! Heat map with a row per node and time on the x axis, shared by the rumor and suspicion charts. Darker cells mean a
+//! larger fraction.
 
 use sim_core::record::Record;
 
@@ -9,64 +10,62 @@ use crate::plots::heatmap::shade;
 use crate::style::{GROUND, LABEL, MARGIN, MUTED, PAPER, SMALL};
 use crate::text::fit;
 
-/// Where the time axis begins.
+/// X coordinate at which the time axis starts.
 pub const LEFT: f64 = 156.0;
-/// Columns of cells.
+/// Number of cells per row.
 pub const COLUMNS: usize = 188;
-/// At most this many rows: more nodes share them.
+/// Maximum number of rows. In larger clusters, several nodes share a row.
 pub const ROWS_MAX: usize = 50;
-/// How many shades there are between none and all.
+/// Number of shades between 0% and 100%.
 const SHADES: f64 = 7.0;
 
-/// A cell.
+/// The value of one heat map cell.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Cell {
-    /// A share, from 0 to 1.
+    /// A fraction from 0 to 1.
     Share(f64),
-    /// There is nothing to have a share of.
+    /// No data; drawn blank.
     Nothing,
     /// The node is down.
     Down,
 }
 
-/// A row.
 #[derive(Clone, Debug)]
 pub struct Row {
-    /// What it is of.
     pub label: String,
-    /// [`COLUMNS`] cells.
+    /// Exactly [`COLUMNS`] cells.
     pub cells: Vec<Cell>,
 }
 
-/// Nodes in rows: the row of each, and the first node of each row.
+/// Assignment of consecutive nodes to heat map rows.
 #[derive(Clone, Copy, Debug)]
 pub struct Groups {
-    /// How many nodes.
+    /// Total number of nodes.
     pub nodes: usize,
-    /// How many of them share a row.
+    /// Nodes per row.
     pub size: usize,
 }
 
 impl Groups {
-    /// All nodes of a run.
+    /// Divides `nodes` nodes into at most `ROWS_MAX` rows.
     #[must_use]
     pub fn of(nodes: usize) -> Groups {
         Groups { nodes, size: nodes.div_ceil(ROWS_MAX).max(1) }
     }
 
-    /// How many rows there are.
+    /// Returns the number of rows.
     #[must_use]
     pub fn rows(self) -> usize {
         self.nodes.div_ceil(self.size)
     }
 
-    /// How many nodes are in a row; the last may have fewer.
+    /// Returns the number of nodes in `row`. The last row may have fewer than the others.
     #[must_use]
     pub fn in_row(self, row: usize) -> usize {
         self.size.min(self.nodes - row * self.size)
     }
 
-    /// A row's name: its node, or its first.
+    /// Returns a row's label: the name of its first node, plus "…" if rows are shared.
     #[must_use]
     pub fn label(self, record: &Record, row: usize) -> String {
         let name = name(record, row * self.size);
@@ -74,24 +73,24 @@ impl Groups {
     }
 }
 
-/// A node's name.
+/// Returns a node's name, or `n<index>` if the record has none.
 #[must_use]
 pub fn name(record: &Record, node: usize) -> String {
     record.nodes.get(node).map_or_else(|| format!("n{node}"), |info| info.name.clone())
 }
 
-/// What the height of a row is.
+/// Returns the height of each row in a heat map of `rows` rows.
 fn row_height(rows: usize) -> f64 {
     (480.0 / rows.max(1) as f64).clamp(8.0, 24.0)
 }
 
-/// The height that so many rows take.
+/// Returns the total height of `rows` rows.
 #[must_use]
 pub fn height(rows: usize) -> f64 {
     row_height(rows) * rows as f64
 }
 
-/// Draws the rows over the chart's time axis, their upper edge at `top`.
+/// Draws the rows along the chart's time axis, starting at y = `top`.
 pub fn draw(canvas: &mut Canvas, chart: &Chart, rows: &[Row], top: f64) {
     let h = row_height(rows.len());
     let wide = chart.rect.w / COLUMNS as f64;
@@ -130,7 +129,7 @@ fn down() -> Paint {
     Paint::filled(Fill::Hatched(Hatch::Falling, MUTED, GROUND))
 }
 
-/// Draws the key to the shades; answers where it ends.
+/// Draws the legend for the shades. Returns the y coordinate below it.
 pub fn key(canvas: &mut Canvas, top: f64, [none, half, all]: [&str; 3], downs: bool) -> f64 {
     let entry = |cell, word: &str| Key { paint: look(cell).outlined(MUTED, 0.6), word: word.into() };
     let mut list =
@@ -141,24 +140,24 @@ pub fn key(canvas: &mut Canvas, top: f64, [none, half, all]: [&str; 3], downs: b
     keys(canvas, MARGIN, top, &list)
 }
 
-/// A heading over rows.
+/// Draws a title above a block of rows.
 pub fn title(canvas: &mut Canvas, x: f64, y: f64, text: &str) {
     canvas.text(x, y, text, &LABEL.bold());
 }
 
-/// Whether there are cells of nodes that are down.
+/// Returns true if any cell shows a down node.
 #[must_use]
 pub fn has_down(rows: &[Row]) -> bool {
     rows.iter().any(|row| row.cells.contains(&Cell::Down))
 }
 
-/// The middle of a column, in nanoseconds.
+/// Returns the time at the center of a column, in nanoseconds.
 #[must_use]
 pub fn middle_ns(column: usize, end: u64) -> u64 {
     ((2 * column as u128 + 1) * u128::from(end) / (2 * COLUMNS as u128)) as u64
 }
 
-/// The first column whose middle does not lie before an instant.
+/// Returns the first column whose center is at or after time `at`.
 #[must_use]
 pub fn column_from(at: u64, end: u64) -> usize {
     let columns = COLUMNS as u128;

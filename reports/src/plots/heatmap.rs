@@ -1,7 +1,7 @@
-//! A metric over two parameters: cells of a grid, or dots of a Latin hypercube, from light (least) to dark (greatest).
+//! Heat map of a metric over two sweep parameters: cells for a grid, dots for a Latin hypercube. Darker means larger.
 //!
-//! The numbers stand in the cells, so that nothing depends on telling shades apart. Where there are more parameters, a
-//! cell is the mean over the others. Not covered: interpolation between points that were not run.
+//! Each cell also shows its value, so readers need not distinguish shades. With more than two parameters, a cell is the
+//! mean over the others. Points are not interpolated.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
@@ -19,7 +19,7 @@ const ROW: f64 = 36.0;
 const METRICS_MAX: usize = 6;
 const LEVELS_MAX: usize = 24;
 
-/// Draws the maps over the first two parameters; `None` if there are not two.
+/// Draws a heat map of each metric over the first two parameters. Returns `None` if there are fewer than two.
 #[must_use]
 pub fn heatmap(input: &Sweep) -> Option<String> {
     let [x, y, ..] = input.parameters.as_slice() else { return None };
@@ -37,7 +37,7 @@ pub fn heatmap(input: &Sweep) -> Option<String> {
     Some(canvas.finish(top + 8.0, &format!("Heatmap of {}", input.title), &told))
 }
 
-/// From light to dark by a share from 0 to 1.
+/// Maps a fraction from 0 to 1 to a color from light to dark.
 #[must_use]
 pub fn shade(share: f64) -> Color {
     let share = share.clamp(0.0, 1.0);
@@ -50,7 +50,7 @@ fn ink(share: f64) -> Color {
     if share > 0.42 { PAPER } else { INK }
 }
 
-/// The values of a parameter, by its numbers.
+/// Returns a parameter's distinct values as (coordinate, label), in ascending order.
 fn levels(points: &[Point], parameter: usize) -> Vec<(f64, String)> {
     let mut all: Vec<(f64, String)> =
         points.iter().map(|p| (p.coordinates[parameter], p.values[parameter].clone())).collect_vec();
@@ -66,7 +66,7 @@ fn bounds(values: impl Iterator<Item = f64>) -> (f64, f64) {
         .fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)))
 }
 
-/// The name of a metric over its map; answers unit and divisor.
+/// Draws the metric's name above its heat map. Returns the unit suffix and the divisor for values.
 fn title(canvas: &mut Canvas, name: &str, greatest: f64, top: f64) -> (String, f64) {
     let (words, unit, size) = unit_of(name, greatest);
     let text = if unit.is_empty() { words } else { format!("{words} ({unit})") };
@@ -122,7 +122,7 @@ fn cells(canvas: &mut Canvas, input: &Sweep, place: usize, name: &str, top: f64)
     bottom + 60.0
 }
 
-/// The two parameters along the map's sides.
+/// Labels the axes with the two parameter names.
 fn names(canvas: &mut Canvas, input: &Sweep, (left, wide): (f64, f64), (up, bottom): (f64, f64)) {
     let muted = LABEL.color(MUTED);
     let x = fit(&input.parameters[0].path, LABEL.size, false, WIDTH - left - MARGIN);
@@ -148,7 +148,7 @@ fn axis(points: &[Point], parameter: usize, log: bool) -> Axis {
         }
         best
     };
-    // Labels are values of the design itself, in their own units.
+    // Tick labels are actual sampled values, in the parameter's own unit.
     let (first, last) = (text(least), text(most));
     all.clear();
     let room = if log { 1.0 } else { (most - least) * 0.03 };

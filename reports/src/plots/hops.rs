@@ -1,4 +1,4 @@
-//! How far broadcasts go along a tree: for each, the hops to the node that is farthest and the mean over all nodes.
+//! Charts the maximum and mean hop count of each broadcast along a broadcast tree.
 
 use checks::metrics::gossip::reaches;
 use sim_core::lists::CollectVec as _;
@@ -6,7 +6,7 @@ use sim_core::lists::CollectVec as _;
 use crate::input::Run;
 use crate::plots::over_time::{Line, Words, over_time};
 
-/// Draws the hops of a run's broadcasts; `None` if nodes told of none.
+/// Draws the hop counts of a run's broadcasts. Returns `None` if no node reported any.
 #[must_use]
 pub fn hops(run: &Run<'_>) -> Option<String> {
     let reaches = reaches(run.record);

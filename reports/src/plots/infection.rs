@@ -1,5 +1,5 @@
-//! Infection curves over seeds: how far news had spread by when, with the bands in which half of the runs and 95% of
-//! them lie.
+//! Charts infection curves over many seeds: the fraction of nodes reached over time, with bands for the middle 50% and
+//! 95% of runs.
 
 use checks::metrics::spread::{Curve, News};
 use sim_core::lists::CollectVec as _;
@@ -15,13 +15,13 @@ use crate::text::count;
 
 const LEFT: f64 = 110.0;
 const HEIGHT: f64 = 420.0;
-/// Points along the time axis.
+/// Number of sample points along the time axis.
 const POINTS: usize = 240;
-/// The band of 95% of the runs, and that of half of them.
+/// Colors of the 95% band (`WIDE`) and the 50% band (`NARROW`).
 const WIDE: Color = Color(0xd3e6f5);
 const NARROW: Color = Color(0x8fc1e6);
 
-/// Draws the curves; `None` if nothing spread in any run.
+/// Draws the infection curves. Returns `None` if no run has one.
 #[must_use]
 pub fn infection(input: &Distributions) -> Option<String> {
     let news = input.curves.first()?.news;
@@ -63,7 +63,7 @@ pub fn infection(input: &Distributions) -> Option<String> {
     Some(canvas.finish(bottom + 14.0, &format!("Infection curves of {scenario}"), &told))
 }
 
-/// The quantiles (2.5, 25, 50, 75 and 97.5%) of the runs' shares along time.
+/// Returns, for each sample time, the 2.5, 25, 50, 75 and 97.5% quantiles across runs of the fraction of nodes reached.
 fn bands(curves: &[&Curve], end: u64) -> Vec<(f64, [f64; 5])> {
     let at = |i: usize| (u128::from(end) * i as u128 / POINTS as u128) as u64;
     let quantiles = |i: usize| {
@@ -114,7 +114,7 @@ mod tests {
         let curves: Vec<Curve> = (1..=5).map(|step| run(10 * step)).collect();
         let curves: Vec<&Curve> = curves.iter().collect();
         let bands = bands(&curves, 1000);
-        // At the end the five have reached 100, 50, 33, 25 and 20 hundredths.
+        // At the end, the five runs have reached 100%, 50%, 33%, 25% and 20% of the nodes.
         assert_eq!(bands[POINTS], (1000.0, [0.2, 0.25, 0.33, 0.5, 1.0]));
         assert_eq!(bands[0].1, [0.0; 5]);
     }

@@ -1,8 +1,7 @@
-//! Latency: how long operations took that ended ok, as percentiles in a table and as the distribution, by kind.
+//! Charts the latency distribution of successful operations by kind, with a table of percentiles.
 //!
-//! The share axis gives each nine the same room, because that is where systems differ; the time axis is logarithmic.
-//! Not covered: operations that failed or ended unknown. Their time is the client's patience, not the
-//! system's speed; the picture says how many there were.
+//! The y axis spaces 90%, 99% and 99.9% evenly, because systems differ in the tail. The time axis is logarithmic.
+//! Failed and unknown operations are only counted: their latency reflects the client's timeout, not the system's speed.
 
 use checks::in_flight::outcomes;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -19,20 +18,20 @@ use crate::number::{duration, whole};
 use crate::style::{GRID, INK, LABEL, MARGIN, MUTED, PAPER, SERIES, SLIDE, SMALL};
 use crate::text::{count, fit};
 
-/// The shares in the table.
+/// Percentiles shown in the table.
 const SHARES: [(f64, &str); 4] = [(0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9")];
-/// At most this many kinds of operations have a curve; the rarest others are one.
+/// Maximum number of operation kinds with a curve. Beyond this, the rarest kinds are merged.
 const KINDS_MAX: usize = 4;
-/// At most this many points a curve.
+/// Maximum number of steps per curve.
 const POINTS_MAX: usize = 400;
 
-/// One curve: a name and its latencies in nanoseconds, in order.
+/// One curve: a name and sorted latencies in nanoseconds.
 struct Series {
     name: String,
     sorted: Vec<u64>,
 }
 
-/// Draws the latencies of a run; `None` if no operation ended ok.
+/// Draws a run's latency chart. Returns `None` if no operation succeeded.
 #[must_use]
 pub fn latency(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -68,7 +67,7 @@ fn stroke(i: usize) -> f64 {
     if i == 0 { 3.0 } else { 2.2 }
 }
 
-/// All operations first, then each kind if there are several, the most frequent first.
+/// Returns a series for all operations, then one per kind (most frequent first) if there are several kinds.
 fn series(record: &Record) -> Vec<Series> {
     let mut kinds: SortedMap<&'static str, Vec<u64>> = SortedMap::new();
     let mut all = Vec::new();
@@ -101,19 +100,18 @@ fn series(record: &Record) -> Vec<Series> {
     series
 }
 
-/// The least latency that at least this share did not exceed (the nearest rank); `None` where so few operations
-/// cannot tell.
+/// Returns the nearest-rank percentile, or `None` if there are too few samples to resolve it.
 fn percentile(sorted: &[u64], share: f64) -> Option<u64> {
     let n = sorted.len() as f64;
     if n * (1.0 - share) < 0.999 && share > 0.5 {
         return None;
     }
-    // A hair less, so that 0.9 of ten is nine although 0.9 is not a binary fraction.
+    // Subtract an epsilon so that floating-point error cannot round 0.9 × 10 up to rank 10.
     let rank = (share * n - 1e-9).ceil().max(1.0) as usize;
     sorted.get(rank - 1).copied()
 }
 
-/// The curve, thinned to what can be seen: even steps on the share axis.
+/// Returns the curve's points, downsampled to even steps on the percentile axis.
 fn points(series: &Series, chart: &Chart) -> Vec<(f64, f64)> {
     let n = series.sorted.len();
     let mut points: Vec<(f64, f64)> = vec![(series.sorted[0] as f64, 0.0)];
@@ -124,7 +122,7 @@ fn points(series: &Series, chart: &Chart) -> Vec<(f64, f64)> {
         let last = i + 1 == n;
         if last || (seen - last_seen) * POINTS_MAX as f64 >= 1.0 {
             let before = points.last().map_or(0.0, |(_, share)| *share);
-            // A step: the share rises where the next latency is reached.
+            // Draw a step: horizontally to the next latency, then up.
             points.push((*took as f64, before));
             points.push((*took as f64, share.min(chart.y.to)));
             last_seen = seen;
@@ -133,7 +131,7 @@ fn points(series: &Series, chart: &Chart) -> Vec<(f64, f64)> {
     points
 }
 
-/// The percentiles of all operations, on their curve.
+/// Marks and labels the percentiles on the curve of all operations.
 fn values(canvas: &mut Canvas, chart: &Chart, all: &Series, taken: &mut Taken) {
     for (share, name) in SHARES {
         let Some(took) = percentile(&all.sorted, share) else { continue };
@@ -160,10 +158,10 @@ fn values(canvas: &mut Canvas, chart: &Chart, all: &Series, taken: &mut Taken) {
     }
 }
 
-/// The table below: a row per curve, with a piece of its line.
+/// Draws the percentile table, with a row and a line sample for each curve. Returns the y coordinate below it.
 fn table(canvas: &mut Canvas, series: &[Series], top: f64) -> f64 {
     let columns = ["operations", "p50", "p90", "p99", "p99.9", "greatest"];
-    // A slide has room for three.
+    // Only three columns fit on a slide.
     let (shown, wide): (&[usize], f64) =
         if canvas.width() <= SLIDE { (&[0, 1, 3], 108.0) } else { (&[0, 1, 2, 3, 4, 5], 128.0) };
     let last = canvas.width() - MARGIN - if shown.len() > 3 { 36.0 } else { 0.0 };

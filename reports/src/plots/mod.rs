@@ -1,4 +1,4 @@
-//! One plot a file, and the list of them. A new plot is a file, a line here and a snapshot.
+//! The charts, one per file, and their registry. To add a chart, add a file, a line here and a snapshot test.
 
 pub mod amplification;
 pub mod breakers;
@@ -38,10 +38,10 @@ use checks::verdict::Witness;
 use crate::case::Case;
 use crate::input::Run;
 
-/// A picture of a run: its file name, and what draws it; `None` where it has nothing to show.
+/// A run chart's file name and render function. The function returns `None` if the run has no data for the chart.
 pub type RunPlot = (&'static str, fn(&Run<'_>) -> Option<String>);
 
-/// The pictures of a run, in the order in which a page shows them.
+/// The charts of a run, in report order.
 pub const RUN_PLOTS: &[RunPlot] = &[
     ("timeline.svg", |run| Some(timeline::timeline(run))),
     ("who-heard.svg", who_heard::who_heard),
@@ -62,8 +62,8 @@ pub const RUN_PLOTS: &[RunPlot] = &[
     ("waterfall.svg", waterfall::waterfall),
 ];
 
-/// A picture of a violation's witness: the stem of its file name, and what draws it from the check's name.
+/// A violation diagram's file stem and render function. The function's first argument is the check's name.
 pub type WitnessPlot = (&'static str, fn(&str, &Witness, &Case<'_>) -> Option<String>);
 
-/// The pictures of a witness, in the order in which a page shows them.
+/// The diagrams of a violation, in report order.
 pub const WITNESS_PLOTS: &[WitnessPlot] = &[("witness", witness::witness), ("cycle", cycle::cycle_graph)];

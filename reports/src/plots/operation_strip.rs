@@ -1,5 +1,5 @@
-//! The operations under a timeline: a row each for ok, failed and unknown; marks where they are few, columns where
-//! they are many. Each stands where it began, whatever became of it; a line leads to its end where that is known.
+//! Draws client operations below the timeline, in rows for ok, failed and unknown. Sparse rows show a marker per
+//! operation, and dense rows a histogram. A marker sits at the invocation time, with a line to the completion if known.
 
 use checks::in_flight::{InFlight, outcomes};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -12,16 +12,15 @@ use crate::number::{short, whole};
 use crate::operations::Bins;
 use crate::style::{End, GROUND, LABEL, MUTED, PAPER, SMALL};
 
-/// Up to this many operations of a kind are drawn one by one.
+/// Maximum number of operations per row drawn as individual markers.
 const MARKS_MAX: usize = 120;
-/// The height of a row.
 const ROW: f64 = 40.0;
-/// An operation that lasts longer than this, in pixels, shows how long.
+/// Operations longer than this many pixels get a line that shows their duration.
 const LASTS_MIN: f64 = 6.0;
 /// The width of a column in pixels.
 const COLUMN: f64 = 4.0;
 
-/// Draws it with its upper edge at `top`, over the chart's time axis; answers its lower edge.
+/// Draws the three rows along the chart's time axis, starting at y = `top`. Returns the y coordinate below them.
 pub fn operation_strip(canvas: &mut Canvas, record: &Record, chart: &Chart, top: f64) -> f64 {
     let (ok, failed, unknown) = outcomes(record);
     let end = end_ns(record);
@@ -47,7 +46,7 @@ pub fn operation_strip(canvas: &mut Canvas, record: &Record, chart: &Chart, top:
     top + 3.0 * ROW
 }
 
-/// Where the operations of a kind began, if they are few; in order.
+/// Returns the sorted x coordinates of the invocations of the first `MARKS_MAX` operations with outcome `kind`.
 fn times(record: &Record, chart: &Chart, kind: End) -> Vec<f64> {
     let entries = InFlight::of(record).others(record).filter(|entry| end_of(entry) == kind);
     let mut at: Vec<f64> =
@@ -85,7 +84,7 @@ fn columns(canvas: &mut Canvas, chart: &Chart, bins: &Bins, kind: End, rect: Rec
     let mut points = vec![(strip.x.from, 0.0)];
     for (i, counts) in bins.counts.iter().enumerate() {
         let count = counts[kind as usize] as f64;
-        // What is there at all is seen.
+        // Give non-empty bins a minimum height, so that they stay visible.
         let y = if count > 0.0 { count.max(1.5 * strip.pixel_size().1) } else { 0.0 };
         points.extend([i, i + 1].map(|edge| (edge as f64 * bins.width_ns as f64, y)));
     }

@@ -1,7 +1,7 @@
-//! Figures over time under the faults, one line each: the frame that several pictures share.
+//! A time-series line chart below the fault strip, shared by several plots.
 //!
-//! A figure is a list of (time, value), a point a window. Its line ends where its node told nothing for several windows.
-//! The lines that reach highest are drawn, the others are counted.
+//! Each series has one (time, value) point per window. A line has a gap where its node reported nothing for several
+//! windows. Only the series with the highest peaks are drawn; the legend counts the rest.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
@@ -15,61 +15,61 @@ use crate::lanes::end_ns;
 use crate::style::{LABEL, MARGIN, MUTED, SERIES, SLIDE, SMALL};
 use crate::text::fit;
 
-/// Where the time axis begins.
+/// X coordinate at which the time axis starts.
 const LEFT: f64 = 156.0;
-/// At most this many points a line: more are joined, the greatest of them kept.
+/// Maximum points per line. Denser data is downsampled, keeping each bin's maximum.
 const POINTS_MAX: usize = 450;
 
-/// One line.
+/// One time series.
 #[derive(Clone, Debug)]
 pub struct Line {
-    /// What it is of.
+    /// Name shown in the legend.
     pub name: String,
-    /// What stands beside its name: its greatest value in words.
+    /// Summary shown next to the name in the legend, such as the peak value.
     pub said: String,
-    /// (nanoseconds, value), in order of time.
+    /// (time in nanoseconds, value) pairs, in time order.
     pub points: Vec<(u64, f64)>,
 }
 
 impl Line {
-    /// Its greatest value.
+    /// Returns the peak value.
     #[must_use]
     pub fn greatest(&self) -> f64 {
         self.points.iter().map(|(_, value)| *value).fold(0.0, f64::max)
     }
 }
 
-/// The line that reaches highest.
+/// Returns the line with the highest peak.
 #[must_use]
 pub fn highest(lines: &[Line]) -> Option<&Line> {
-    // Of equals the first.
+    // Reverse, so that the first line wins a tie.
     lines.iter().rev().max_by(|a, b| a.greatest().total_cmp(&b.greatest()))
 }
 
-/// What the picture says of itself.
+/// Titles and layout options of a time-series chart.
 #[derive(Clone, Copy, Debug)]
 pub struct Words<'a> {
-    /// The short name, which also begins the ids inside.
+    /// Short chart name, also used as the prefix of SVG element IDs.
     pub picture: &'a str,
-    /// The width of the picture.
+    /// Chart width in pixels.
     pub width: f64,
-    /// The line below the heading.
+    /// Subtitle below the heading.
     pub story: &'a str,
-    /// The vertical axis, with its unit.
+    /// Title of the y axis, including its unit.
     pub axis: &'a str,
-    /// The least that the axis reaches up to.
+    /// The y axis extends to at least this value.
     pub at_least: f64,
-    /// A level that is drawn across, if any.
+    /// Y value of an optional horizontal reference line.
     pub level: Option<f64>,
 }
 
-/// Draws lines over time, upwards from zero; `None` if there are none.
+/// Draws the lines with a linear y axis from zero. Returns `None` if there is no data.
 #[must_use]
 pub fn over_time(record: &Record, lines: Vec<Line>, words: Words<'_>) -> Option<String> {
     over_time_along(record, lines, words, |greatest| Axis::from_zero(greatest, 5, words.axis))
 }
 
-/// The same along a vertical axis that is made for the greatest value shown.
+/// Like `over_time`, but calls `axis` with the largest value shown to build the y axis.
 #[must_use]
 pub fn over_time_along(
     record: &Record,
@@ -116,7 +116,8 @@ pub fn over_time_along(
     Some(canvas.finish(bottom + 14.0, &title, words.story))
 }
 
-/// A row a line: a piece of it, its name, what is said of it; two beside each other, if there is room.
+/// Draws the legend: a line sample, name and summary for each series, in two columns if they fit. Returns the y
+/// coordinate below it.
 fn names(canvas: &mut Canvas, shown: &[&Line], left_out: usize, top: f64) -> f64 {
     let (left, columns) = if canvas.width() <= SLIDE { (MARGIN, 1) } else { (LEFT, 2) };
     let column = (canvas.width() - left - MARGIN) / columns as f64;
@@ -138,7 +139,7 @@ fn names(canvas: &mut Canvas, shown: &[&Line], left_out: usize, top: f64) -> f64
     y + 6.0
 }
 
-/// The line in pieces without long holes, thinned to what can be seen.
+/// Splits a series at long gaps and downsamples each part.
 fn pieces(points: &[(u64, f64)], end: u64) -> Vec<Vec<(f64, f64)>> {
     let step = points.windows(2).map(|pair| pair[1].0 - pair[0].0).min().unwrap_or(end).max(1);
     let hole = step.saturating_mul(4).max(end / 100);

@@ -1,5 +1,4 @@
-//! Two metrics against each other: every point of a sweep with its intervals, and the front of those that no other beats
-//! in both.
+//! Scatter plot of a sweep over two metrics, with confidence intervals and the Pareto front.
 
 use crate::axis::Axis;
 use crate::canvas::{Canvas, Paint, Rect};
@@ -11,7 +10,7 @@ use crate::style::{BLUE, Color, GRID, INK, MARGIN, MUTED, ORANGE, PAPER, SMALL, 
 use crate::sweep::Sweep;
 use crate::text::{count, fit};
 
-/// Draws the front; `None` if none was asked for.
+/// Draws the Pareto chart. Returns `None` if the sweep did not request one.
 #[must_use]
 pub fn pareto(input: &Sweep) -> Option<String> {
     let [(a, a_less), (b, b_less)] = input.pareto?;
@@ -25,7 +24,7 @@ pub fn pareto(input: &Sweep) -> Option<String> {
         better(b_less),
         input.metrics[b]
     );
-    let top = heading(&mut canvas, "front of compromises", &input.title, &told) + 20.0;
+    let top = heading(&mut canvas, "Pareto front", &input.title, &told) + 20.0;
     let rect = Rect::new(MARGIN + 90.0, top, WIDTH - 2.0 * MARGIN - 110.0, 420.0);
     let (x, x_size) = axis(input, a);
     let (y, y_size) = axis(input, b);
@@ -84,7 +83,7 @@ pub fn pareto(input: &Sweep) -> Option<String> {
     Some(canvas.finish(bottom + 14.0, &format!("Front of {}", input.title), &told))
 }
 
-/// Names the points on the front where there is room.
+/// Labels the points on the Pareto front, where the text fits.
 fn labels(canvas: &mut Canvas, input: &Sweep, taken: &mut Taken, at: impl Fn(usize) -> (f64, f64)) {
     for place in &input.front {
         let (x, y) = at(*place);
@@ -103,7 +102,7 @@ fn labels(canvas: &mut Canvas, input: &Sweep, taken: &mut Taken, at: impl Fn(usi
     }
 }
 
-/// A metric's axis, and what its values are divided by.
+/// Returns a metric's axis and the divisor that converts values to the axis's unit.
 fn axis(input: &Sweep, metric: usize) -> (Axis, f64) {
     let all = || input.points.iter().map(|p| p.means[metric]).filter(|(mean, _)| mean.is_finite());
     let least = all().map(|(mean, ci)| mean - ci).fold(f64::INFINITY, f64::min);

@@ -1,8 +1,7 @@
-//! Latency percentiles over time under the faults: median, 99th percentile and greatest of the operations that were
-//! asked in each stretch and ended ok.
+//! Charts p50, p90 and p99 latency over time, for successful operations binned by invocation time.
 //!
-//! Where they span more than a factor of twenty, the axis is logarithmic: on an even one all that is not the worst lies on the
-//! ground. Not covered: operations that did not end ok; `throughput.svg` counts them.
+//! The y axis is logarithmic if the values span more than a factor of 20, because a linear axis would flatten all but
+//! the peaks. `throughput.svg` shows the operations that did not succeed.
 
 use checks::services::figures;
 
@@ -12,12 +11,11 @@ use crate::lanes::end_ns;
 use crate::number::duration;
 use crate::plots::over_time::{Line, Words, over_time, over_time_along};
 
-/// How many stretches.
 const STRETCHES: u64 = 120;
-/// From what ratio of the greatest to the least value on the axis is logarithmic.
+/// The y axis is logarithmic if max / min exceeds this ratio.
 const LOG_FROM: f64 = 20.0;
 
-/// Draws the percentiles of a run of services; `None` without services, or if nothing ended ok.
+/// Draws latency percentiles over time. Returns `None` if the run has no services or no successful operations.
 #[must_use]
 pub fn percentiles(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -48,7 +46,7 @@ pub fn percentiles(run: &Run<'_>) -> Option<String> {
     let words = |axis| Words {
         picture: "percentiles",
         width: run.width(),
-        story: "latency of the operations asked in each stretch that ended ok; a stretch without any is a hole",
+        story: "latency of successful operations, by start time; gaps are windows without a success",
         axis,
         at_least: 0.001,
         level: None,

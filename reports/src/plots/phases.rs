@@ -1,8 +1,7 @@
-//! Systems side by side in each phase of their runs: a panel for each measure, bars grouped by phase. It is the page for
-//! CAP and PACELC.
+//! Compares systems in each phase of a run, with a panel per measure and bars grouped by phase. This shows CAP and
+//! PACELC trade-offs.
 //!
-//! Bars start at zero, whiskers are 95% confidence intervals of the mean, and every bar is labelled with its number, so
-//! nothing has to be read off an axis.
+//! Bars start at zero, whiskers are 95% confidence intervals of the mean, and every bar is labeled with its value.
 
 use sim_core::lists::CollectVec as _;
 
@@ -16,32 +15,30 @@ use crate::style::{
 };
 use crate::text::fit;
 
-/// A mean over worlds, and half the width of its 95% confidence interval.
+/// A mean over runs, with its 95% confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Mean {
-    /// The mean.
     pub mean: f64,
-    /// Half the width of its interval.
+    /// Half-width of the 95% confidence interval.
     pub ci95: f64,
 }
 
 /// The unit of a measure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// A share, shown in percent.
+    /// A fraction, shown as a percentage.
     Share,
-    /// Milliseconds.
     Milliseconds,
-    /// A count a run.
+    /// A count per run.
     Count,
 }
 
 impl Unit {
-    /// A value of it in words: `99.98%`, `1.2 ms`, `17.3`.
+    /// Formats a value in this unit: `99.98%`, `1.2 ms`, `17.3`.
     #[must_use]
     pub fn show(self, value: f64) -> String {
         match self {
-            // A share that is not whole must not look whole.
+            // Use more decimals, so that a value just below 100% does not round to 100%.
             Unit::Share if value < 1.0 && value > 0.9995 => format!("{}%", fixed(value * 100.0, 3)),
             Unit::Share => format!("{}%", fixed(value * 100.0, if value * 100.0 < 10.0 { 2 } else { 1 })),
             Unit::Milliseconds => format!("{} ms", short(value)),
@@ -53,24 +50,21 @@ impl Unit {
 /// One measure of all systems in all phases.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measure {
-    /// What it is.
     pub name: String,
-    /// Its unit.
     pub unit: Unit,
-    /// By system, then by phase; `None` where there is nothing to measure.
+    /// Indexed by system, then by phase; `None` if there is no data.
     pub values: Vec<Vec<Option<Mean>>>,
 }
 
-/// What is compared.
+/// Results of a comparison by system, phase and measure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PhaseTable {
-    /// The systems.
+    /// Names of the compared systems.
     pub systems: Vec<String>,
-    /// The phases.
+    /// Names of the phases.
     pub phases: Vec<String>,
-    /// The measures.
     pub measures: Vec<Measure>,
-    /// Over how many seeds.
+    /// Number of seeds that each mean covers.
     pub seeds: usize,
 }
 
@@ -79,13 +73,13 @@ const GAP: f64 = 40.0;
 const PANEL: f64 = 190.0;
 const COLORS: [crate::style::Color; 6] = [BLUE, ORANGE, GREEN, PLUM, SKY, VERMILLION];
 
-/// Draws the page.
+/// Draws the chart of all measures for a report.
 #[must_use]
 pub fn phases(table: &PhaseTable) -> String {
     drawn(table, WIDTH, COLUMNS)
 }
 
-/// Draws the same for a slide, with the measure as its title.
+/// Draws the chart at slide width. A single measure's name becomes the title.
 #[must_use]
 pub fn slide(table: &PhaseTable) -> String {
     drawn(table, SLIDE, 1)
@@ -125,7 +119,7 @@ fn paint(system: usize) -> Paint {
     Paint::solid(COLORS[system % COLORS.len()])
 }
 
-/// One measure: its name above, a group of bars for each phase, the phases' names below.
+/// Draws one measure's panel, with a group of bars for each phase.
 fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect) {
     canvas.text(rect.x, rect.y + 14.0, &measure.name, &LABEL.bold());
     let (top, bottom) = (rect.y + 46.0, rect.bottom() - 24.0);
@@ -168,7 +162,7 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
     chart.x_axis(canvas);
 }
 
-/// The table in words, for those who cannot see the picture.
+/// Describes the table in text, for screen readers.
 fn description(table: &PhaseTable) -> String {
     let mut words = Vec::new();
     for measure in &table.measures {

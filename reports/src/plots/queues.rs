@@ -1,4 +1,4 @@
-//! Queues over time: for each service the longest queue of any of its instances in a window.
+//! Charts queue length over time: for each service, the longest queue among its instances in each window.
 
 use checks::services::{service_of, told};
 use sim_core::lists::CollectVec as _;
@@ -9,7 +9,7 @@ use crate::number::whole;
 use crate::plots::over_time::{Line, Words, highest, over_time};
 use crate::text::count;
 
-/// Draws the queues of a run; `None` if no service told of one, or none ever held anything.
+/// Draws the queue chart. Returns `None` if no service reported a non-empty queue.
 #[must_use]
 pub fn queues(run: &Run<'_>) -> Option<String> {
     let record = run.record;

@@ -1,6 +1,7 @@
-//! Replicas over time: of how many objects each lacks something, and how many versions (siblings) of one it holds at most.
+//! Charts replica divergence over time: how many objects are stale on each replica, and the most siblings it stores for
+//! one object.
 //!
-//! Not covered: runs whose replicas nobody looked at; the check `Agrees` has them looked at.
+//! Requires replica sampling, which the `Agrees` check enables.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::{Measure, Record};
@@ -11,7 +12,7 @@ use crate::number::whole;
 use crate::plots::over_time::{Line, Words, highest, over_time};
 use crate::text::count;
 
-/// Draws how far each replica is behind; `None` if nobody looked.
+/// Draws the number of stale objects on each replica. Returns `None` if replicas were not sampled.
 #[must_use]
 pub fn behind(run: &Run<'_>) -> Option<String> {
     let lines = lines(run.record, "replica_behind");
@@ -22,7 +23,7 @@ pub fn behind(run: &Run<'_>) -> Option<String> {
         most => format!("in the end still {}", whole(most as u64)),
     };
     let most = count(highest.greatest() as u64, "object");
-    let story = format!("{} lacks something of up to {most} that another replica has; {end}", highest.name);
+    let story = format!("{} is behind another replica on up to {most}; {end}", highest.name);
     let words = Words {
         picture: "replicas",
         width: run.width(),
@@ -34,7 +35,7 @@ pub fn behind(run: &Run<'_>) -> Option<String> {
     over_time(run.record, lines, words)
 }
 
-/// Draws the siblings that each replica holds; `None` if none ever held any.
+/// Draws each replica's maximum sibling count. Returns `None` if no object ever had more than one version.
 #[must_use]
 pub fn siblings(run: &Run<'_>) -> Option<String> {
     let lines = lines(run.record, "replica_versions");

@@ -1,7 +1,7 @@
-//! How much each metric depends on each parameter: a bar for the first-order effect, a mark for the standardized
-//! regression coefficient.
+//! Charts how strongly each metric depends on each sweep parameter: a bar for the first-order effect, a diamond for the
+//! standardized regression coefficient.
 //!
-//! Not covered: interactions; a metric whose bars are all short while it varies has them.
+//! Interactions are not shown. If a metric varies but all its bars are short, the parameters interact.
 
 use sim_core::lists::CollectVec as _;
 
@@ -18,7 +18,7 @@ const ROW: f64 = 30.0;
 const LABELS: f64 = 330.0;
 const NUMBERS: f64 = 210.0;
 
-/// Draws the sensitivities; `None` if there are none.
+/// Draws the sensitivity chart. Returns `None` if there are no estimates.
 #[must_use]
 pub fn sensitivity(input: &Sweep) -> Option<String> {
     let shown: Vec<&Sensitivity> = input
@@ -76,7 +76,7 @@ fn panel(canvas: &mut Canvas, input: &Sweep, own: &Sensitivity, top: f64) -> f64
     chart.x_axis(canvas) + 14.0
 }
 
-/// As much of the end of a path as there is room for: what tells paths apart stands there.
+/// Shortens a setting's path from the left to fit the given width, because paths differ mostly at the end.
 fn tail(path: &str, room: f64) -> String {
     let fits = |text: &str| fit(text, SMALL.size, false, room) == text;
     if fits(path) {

@@ -1,8 +1,8 @@
-//! The graph of services coloured by errors: a box a service, an arrow an edge, from those who call at the left to those
-//! who are called at the right. Colours say which share failed; arrows also say how many attempts a call took.
+//! Draws the service call graph, with callers on the left and callees on the right. Colors show error rates, and arrow
+//! labels show attempts per call.
 //!
-//! A box's colour is what the service answered, an arrow's what its caller got, so a box that is red beside a pale arrow
-//! was retried or stood in for.
+//! A box's color is the error rate of the service's replies. An arrow's color is the error rate that the caller saw. A
+//! red box behind a pale arrow means that retries or fallbacks hid the errors.
 
 use checks::services::{EdgeFigures, Figures, figures, service_of};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -17,31 +17,31 @@ use crate::number::{percent, short};
 use crate::style::{ALARM, Color, INK, MARGIN, MUTED, SMALL, VERMILLION};
 use crate::text::fit;
 
-/// The height of a box, and of a row of boxes.
+/// Heights in pixels of a service box (`BOX`) and of a row of boxes (`ROW`).
 const BOX: f64 = 66.0;
 const ROW: f64 = 118.0;
 
-/// A service in its place.
+/// A service's position in the graph layout.
 struct Place<'a> {
     name: &'a str,
     layer: usize,
     rect: Rect,
 }
 
-/// Draws the graph; `None` without services.
+/// Draws the service graph. Returns `None` for slides, and if there are no calls between services.
 #[must_use]
 pub fn service_graph(run: &Run<'_>) -> Option<String> {
     let record = run.record;
     if run.is_slide {
-        // Its texts are too many for a slide.
+        // The graph has too much text for a slide.
         return None;
     }
     let figures = figures(record)?;
     if figures.edges.is_empty() {
         return None;
     }
-    let told = "colour: the share that failed, in a box of what the service answered, on an arrow of what its caller got; \
-                × attempts a call where there were several";
+    let told = "colour: error rate of the service's replies (box) and as seen by its caller (arrow); \
+                ×: attempts per call, if above 1";
     let mut canvas = Canvas::new("service-graph", run.width());
     let top = heading(&mut canvas, "the services, coloured by errors", &run_name(record), told) + 10.0;
     let words = ["none failed", "under 1%", "under 10%", "under 50%", "more"];
@@ -79,7 +79,7 @@ pub fn service_graph(run: &Run<'_>) -> Option<String> {
     Some(canvas.finish(bottom + 14.0, &format!("The services of {}", run_name(record)), told))
 }
 
-/// Fill and outline by the share that failed.
+/// Fill and outline colors by error rate: none, under 1%, under 10%, under 50%, and higher.
 const CLASSES: [(Color, Color); 5] = [
     (Color(0xe8eff5), Color(0x5b7a94)),
     (Color(0xfdf3d8), Color(0xb98a1e)),
@@ -98,7 +98,8 @@ fn class(share: f64) -> usize {
     }
 }
 
-/// Boxes in layers: each service right of those who call it, as far as there is no cycle.
+/// Arranges services in columns, each to the right of its callers (except in cycles). Returns the boxes and the y
+/// coordinate below them.
 fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
     let mut names: Vec<&str> = figures.services.iter().map(|service| service.name.as_str()).collect_vec();
     for name in figures.edges.iter().flat_map(|edge| [edge.from.as_str(), edge.to.as_str()]) {
@@ -120,7 +121,7 @@ fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
     let mut places = Vec::new();
     for layer in 0..count {
         let mut here: Vec<usize> = (0..names.len()).filter(|i| layers[*i] == layer).collect_vec();
-        // Beside the middle of those who call it.
+        // Order services by the mean y position of their callers.
         let wanted = |i: usize| {
             let callers: Vec<f64> =
                 edges.iter().filter(|e| e.1 == i && layers[e.0] < layer).map(|e| middle[e.0]).collect_vec();
@@ -138,7 +139,7 @@ fn layout(figures: &Figures, top: f64, width: f64) -> (Vec<Place<'_>>, f64) {
     (places, top + height)
 }
 
-/// The longest way from a start to each node, calls that close a cycle left out.
+/// Returns each node's layer: the length of the longest path from a root, ignoring edges that close a cycle.
 fn layers(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
     fn visit(node: usize, edges: &[(usize, usize)], state: &mut [u8], forward: &mut Vec<(usize, usize)>) {
         state[node] = 1;
@@ -176,14 +177,14 @@ fn arrow(places: &[Place<'_>], edge: &EdgeFigures) -> Option<Arrow> {
         let pull = (d.0 - a.0) * 0.45;
         return Some(Arrow::Curve([a, (a.0 + pull, a.1), (d.0 - pull, d.1), d]));
     }
-    // Back, or to itself: below the boxes.
+    // Route backward edges and self-calls below the boxes.
     let a = (from.rect.x + from.rect.w * 0.6, from.rect.bottom());
     let d = (to.rect.x + to.rect.w * 0.4, to.rect.bottom() + 2.0);
     let low = a.1.max(d.1) + 46.0;
     Some(Arrow::Curve([a, (a.0, low), (d.0, low), d]))
 }
 
-/// What a place without figures is: only topics tell how many messages wait.
+/// Classifies a graph node without service metrics: a topic if it reports consumer lag, otherwise a database.
 fn kind(record: &Record, name: &str) -> &'static str {
     let lags = record.measures.get("lag").map_or(&[][..], Vec::as_slice);
     if lags.iter().any(|lag| service_of(record, lag.node) == name) { "topic" } else { "database" }
@@ -223,21 +224,21 @@ fn service(canvas: &mut Canvas, place: &Place<'_>, figures: &Figures, record: &R
     }
 }
 
-/// What is worth saying of an edge: nothing, if nothing failed and nothing was repeated.
+/// Labels an edge with its error rate, degraded-reply rate and amplification, omitting those that are normal.
 fn label(canvas: &mut Canvas, arrow: &Arrow, edge: &EdgeFigures, taken: &mut Taken, whole: &Rect) {
     let mut words = Vec::new();
     if edge.failures > 0 {
         words.push(format!("{} failed", percent(edge.failed())));
     }
     if edge.lesser > 0 {
-        words.push(format!("{} lesser", percent(edge.lesser as f64 / edge.calls.max(1) as f64)));
+        words.push(format!("{} degraded", percent(edge.lesser as f64 / edge.calls.max(1) as f64)));
     }
     if edge.amplification() > 1.005 {
         words.push(format!("×{:.2}", edge.amplification()));
     }
     let look = SMALL.color(if edge.failures > 0 { INK } else { MUTED }).halo().middle();
     for (line, word) in words.iter().enumerate() {
-        // The first above the arrow, the others below.
+        // Prefer the first label above the arrow and the others below it.
         let down = line.saturating_sub(1) as f64 * 17.0;
         let spots: Vec<(f64, f64, Type)> = [0.5, 0.4, 0.6, 0.3, 0.7]
             .iter()
@@ -260,7 +261,7 @@ mod tests {
     #[test]
     fn a_service_stands_right_of_its_callers() {
         assert_eq!(layers(4, &[(0, 1), (1, 2), (0, 2), (2, 3)]), [0, 1, 2, 3]);
-        // A cycle is drawn as one, and hangs nothing.
+        // Layering terminates on a graph with cycles.
         assert_eq!(layers(3, &[(0, 1), (1, 2), (2, 1), (2, 2)]), [0, 1, 2]);
     }
 

@@ -1,7 +1,7 @@
-//! The stability map: for each load the shortest trigger after which the system does not come back, and so the stable,
-//! vulnerable and overloaded loads and the triggers that lead to a metastable failure.
+//! Draws the stability map: for each load, the shortest trigger from which the system does not recover (a metastable
+//! failure). It classifies loads as stable, vulnerable or overloaded.
 //!
-//! Not covered: a smooth boundary; what lies between two loads that were tried is not known.
+//! The map does not interpolate between the loads that were tested.
 
 use sim_core::lists::CollectVec as _;
 
@@ -19,7 +19,6 @@ const METASTABLE: Fill = Fill::Hatched(Hatch::Rising, VERMILLION, Color(0xfbe3d3
 const OVERLOADED: Fill = Fill::Solid(Color(0xb9c2cb));
 const BAND: f64 = 26.0;
 
-/// Draws the map.
 #[must_use]
 pub fn stability(input: &Stability) -> String {
     let mut canvas = Canvas::new("stability", WIDTH);
@@ -29,8 +28,8 @@ pub fn stability(input: &Stability) -> String {
     );
     let top = heading(&mut canvas, "stability map", &input.title, &told) + 4.0;
     let legend = [
-        (Paint::solid(STABLE), "it comes back"),
-        (Paint::filled(METASTABLE), "metastable failure: it does not"),
+        (Paint::solid(STABLE), "recovers"),
+        (Paint::filled(METASTABLE), "metastable failure: does not recover"),
         (Paint::filled(OVERLOADED), "not well without any trigger"),
     ];
     let legend: Vec<Key> =
@@ -52,7 +51,7 @@ pub fn stability(input: &Stability) -> String {
     canvas.finish(rect.bottom() + 62.0, &format!("Stability of {}", input.title), &told)
 }
 
-/// The region of a load, over its column.
+/// Draws a load's classification (stable, vulnerable or overloaded) above its column.
 fn region(canvas: &mut Canvas, word: &str, rect: Rect) {
     let color = match word {
         "stable" => GREEN,
@@ -64,7 +63,7 @@ fn region(canvas: &mut Canvas, word: &str, rect: Rect) {
     canvas.text(rect.x + rect.w / 2.0, rect.y + 16.0, &text, &SMALL.bold().middle().color(PAPER));
 }
 
-/// One load: its ground by the largest trigger's threshold, and a bracket for each size.
+/// Draws one load's column: the recovery region, the metastable region and a threshold bracket for each trigger size.
 fn column_of(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usize) {
     let sizes = &input.loads[load].sizes;
     let pixel = chart.pixel_size().0;
@@ -75,7 +74,7 @@ fn column_of(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usize)
     }
     let step = width / sizes.len().max(1) as f64;
     for (i, tipping) in sizes.iter().enumerate() {
-        // Each size has its own ground; above the longest trigger tried nothing is known.
+        // Each trigger size has its own background. Leave it blank above the longest trigger tested.
         let (from, to) = (left + step * i as f64, left + step * (i + 1) as f64);
         let split = tipping.stuck().unwrap_or(input.longest_ns);
         chart.bar(canvas, [(from, chart.y.from), (to, split)], Paint::solid(STABLE));

@@ -1,7 +1,7 @@
-//! Staleness over time: the share of reads in a window that missed a write which had ended before they began, and how long
-//! the oldest such write had been over.
+//! Charts the percentage of stale reads over time. A read is stale if it misses a write that completed before the read
+//! began. The subtitle gives the age of the stalest read.
 //!
-//! Not covered: histories that are not of registers of unique values, which say nothing of an answer's age.
+//! Requires a register history with unique written values; otherwise a read's age is unknown.
 
 use checks::weak::staleness::measure;
 use sim_core::lists::CollectVec as _;
@@ -13,10 +13,10 @@ use crate::lanes::end_ns;
 use crate::number::duration;
 use crate::plots::over_time::{Line, Words, over_time};
 
-/// How many windows a run has.
+/// Number of time windows per run.
 const WINDOWS: u64 = 60;
 
-/// Draws the staleness of a run's reads; `None` if none was stale.
+/// Draws the stale-read chart. Returns `None` if no read was stale.
 #[must_use]
 pub fn staleness(run: &Run<'_>) -> Option<String> {
     let entries = &run.record.history.entries;

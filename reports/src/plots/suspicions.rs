@@ -1,6 +1,5 @@
-//! Who is suspected, and who knows: a row for each member that is ever suspected, darker as more of those who watch it
-//! suspect it or have given it up; and for the first crash a row for each of the others, who trust, suspect, or have
-//! declared it dead.
+//! Heat maps of failure detection. The first has a row per suspected member, darker as more of its watchers suspect it.
+//! The second covers the first crash, with a row per other node: trusts, suspects, or declared dead.
 
 use checks::metrics::detection::{Suspicion, suspicions};
 use sim_core::lists::CollectVec as _;
@@ -20,7 +19,7 @@ use crate::plots::heat_rows::{
 };
 use crate::style::MARGIN;
 
-/// Draws the suspicions of a run; `None` if nobody watched anyone, or nobody suspected.
+/// Draws the suspicion heat maps. Returns `None` if the run has no failure detector or no suspicions.
 #[must_use]
 pub fn suspicions_over_time(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -66,7 +65,7 @@ pub fn suspicions_over_time(run: &Run<'_>) -> Option<String> {
     Some(canvas.finish(bottom + 14.0, &format!("Suspicions in {}", run_name(record)), &story))
 }
 
-/// How many watch each node; `None` if nobody said that it watches.
+/// Returns the number of nodes that monitor each node, or `None` if the run has no `watches` measure.
 fn watchers(record: &Record) -> Option<SortedMap<i64, usize>> {
     let mut by: SortedMap<i64, SortedSet<u32>> = SortedMap::new();
     for watch in record.measures.get("watches")? {
@@ -75,7 +74,7 @@ fn watchers(record: &Record) -> Option<SortedMap<i64, usize>> {
     Some(by.into_iter().map(|(of, by)| (of, by.len())).collect())
 }
 
-/// A row for each member that was suspected, or for each group of nodes where these are too many.
+/// Returns a heat map row for each suspected member, or for each group of nodes if there are more than `ROWS_MAX`.
 fn about(record: &Record, all: &[Suspicion], watchers: &SortedMap<i64, usize>, end: u64) -> Vec<Row> {
     let subjects: SortedSet<i64> = all.iter().map(|suspicion| suspicion.of).collect();
     let single = subjects.len() <= ROWS_MAX;
@@ -105,13 +104,13 @@ fn about(record: &Record, all: &[Suspicion], watchers: &SortedMap<i64, usize>, e
     }
     let finish = |(key, (watchers, cells)): (i64, (f64, Vec<f64>))| Row {
         label: if single { name(record, key as usize) } else { groups.label(record, key as usize) },
-        // Sums of parts of a column come out a hair below the whole.
+        // Compensate for floating-point error, which leaves a fully covered column just below 1.
         cells: cells.iter().map(|sum| Cell::Share((sum / watchers * (1.0 + 1e-9)).min(1.0))).collect_vec(),
     };
     rows.into_iter().map(finish).collect_vec()
 }
 
-/// What the others know of the first crash.
+/// How the other nodes detected the run's first crash.
 struct Knowing {
     whom: String,
     crashed: u64,
@@ -129,7 +128,8 @@ fn knowing(record: &Record, all: &[Suspicion], end: u64) -> Option<Knowing> {
     };
     let until = record.lives.iter().find(back).map_or(end, |change| change.at.0);
     let nodes = record.node_count as usize;
-    // Half from the suspicion on, whole from the declaration on; the crashed one has no row of its own.
+    // A cell is 0.5 once the node suspects the crashed node, and 1 once it declares it dead. The crashed node has no
+    // row.
     let others: Vec<usize> = (0..nodes).filter(|other| *other as i64 != node).collect_vec();
     let groups = Groups::of(others.len());
     let mut known = vec![vec![0.0; COLUMNS]; nodes];

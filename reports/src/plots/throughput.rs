@@ -1,7 +1,7 @@
-//! Throughput: operations a second over time, ok above, failed and unknown below on their own scale, under the faults.
+//! Charts operations per second over time, below the fault strip.
 //!
-//! Two panels, because a hundred failures a second are invisible beside ten thousand successes. Not covered:
-//! smoothing. A bar is a count over the stretch that the axis's title names.
+//! Failed and unknown operations get their own panel and scale, because 100 failures/s are invisible next to 10,000
+//! successes/s. Counts are per time bin, without smoothing.
 
 use checks::in_flight::outcomes;
 use sim_core::record::Record;
@@ -18,14 +18,14 @@ use crate::operations::Bins;
 use crate::style::{Color, End, LABEL, MARGIN, MUTED};
 use crate::text::count;
 
-/// Where the time axis begins.
+/// X coordinate at which the time axis starts.
 const LEFT: f64 = 156.0;
-/// At most this many stretches.
+/// Maximum number of time bins.
 const BINS_MAX: usize = 150;
-/// The area below the line of operations that ended ok.
+/// Fill color under the curve of successful operations.
 const OK_AREA: Color = Color(0xbfe3d7);
 
-/// Draws the throughput of a run; `None` without operations.
+/// Draws a run's throughput chart. Returns `None` if it has no operations.
 #[must_use]
 pub fn throughput(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -57,7 +57,7 @@ pub fn throughput(run: &Run<'_>) -> Option<String> {
     Some(canvas.finish(last + 14.0, &format!("Throughput of {}", run_name(record)), &told))
 }
 
-/// One panel: the counts of some ends, stacked.
+/// Draws one panel with the rates of the outcomes in `ends`, stacked.
 fn panel(
     canvas: &mut Canvas,
     bins: &Bins,
@@ -99,7 +99,7 @@ fn panel(
     chart
 }
 
-/// Draws one end's columns on top of those below, and adds them to those.
+/// Draws one outcome's counts on top of `below`, then adds them to `below`.
 fn stack(canvas: &mut Canvas, chart: &Chart, bins: &Bins, end: End, below: &mut [u64]) {
     let mut upper: Vec<(f64, f64)> = Vec::new();
     let mut lower: Vec<(f64, f64)> = Vec::new();

@@ -1,6 +1,7 @@
-//! The timeline: a lane per node with role and term, faults above, operations below, violations across.
+//! Draws the timeline: a lane per node showing its role and term, with faults above, operations below, and violations
+//! as vertical lines.
 //!
-//! Above a number of nodes, only the busiest get lanes, and a chart counts what all were.
+//! In large clusters only the busiest nodes get lanes, and a stacked chart counts all nodes by role.
 
 use checks::in_flight::outcomes;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -20,11 +21,11 @@ use crate::plots::violations::{Notice, draw_labels, draw_lines, notices};
 use crate::style::{CUT_OFF, GROUND, LABEL, MARGIN, MUTED, SMALL, UNDER_FAULT};
 use crate::text::{count, fit, fit_node};
 
-/// Up to this many nodes, each has a lane.
+/// Maximum cluster size at which every node gets a lane.
 const LANES_MAX: usize = 25;
-/// Of more nodes, this many have one.
+/// Number of lanes shown for clusters larger than `LANES_MAX`.
 const LANES_OF_CROWD: usize = 9;
-/// Where the time axis begins.
+/// X coordinate at which the time axis starts.
 const LEFT: f64 = 156.0;
 
 /// Draws the timeline of a run.
@@ -73,7 +74,7 @@ pub fn timeline(run: &Run<'_>) -> String {
     if crowded {
         crowd(&mut canvas, (&lanes, &roles), (&strip.spans(), &cuts), crowd_rect, above);
     }
-    // Where there are no clients nobody asks, and there are no answers to show.
+    // Omit the operation strip if the run has no clients and no operations.
     let asked = !record.clients.is_empty() || !record.history.entries.is_empty();
     let bottom =
         if asked { operation_strip(&mut canvas, record, &chart, operations_top) } else { operations_top };
@@ -95,8 +96,8 @@ fn lane_height(lanes: usize) -> f64 {
     }
 }
 
-/// The nodes that get a lane, and in words which of a crowd: all, or those that led or changed most. Where all were as
-/// busy, the first; where nothing happened to any, none.
+/// Selects the nodes that get a lane, and returns a caption that describes the selection. In a large cluster, prefers
+/// leaders, then nodes with the most changes, then low indexes. Selects none if no node in a large cluster changed.
 fn chosen(lanes: &Lanes, roles: &Roles) -> (Vec<usize>, &'static str) {
     let mut order: Vec<usize> = (0..lanes.lanes.len()).collect_vec();
     if order.len() > LANES_MAX {
@@ -118,7 +119,7 @@ fn chosen(lanes: &Lanes, roles: &Roles) -> (Vec<usize>, &'static str) {
     (order, "")
 }
 
-/// Bars first, then lines across all of them, then marks and labels, so that no line strikes a label out.
+/// Draws bars, then the vertical lines (`across`), then markers and labels, so that no line covers a label.
 fn paint_lanes(
     canvas: &mut Canvas,
     paint: &LanePainter<'_>,
@@ -136,7 +137,7 @@ fn paint_lanes(
     }
 }
 
-/// One node's lane without its bar: its name, its ground, what the network did to it.
+/// Draws a lane's name and background, shading the intervals in which faults affected the node.
 fn ground(
     canvas: &mut Canvas,
     run: &Run<'_>,
@@ -178,7 +179,7 @@ fn ground(
     }
 }
 
-/// Where faults begin and end, as lines through all lanes.
+/// Draws vertical lines at the start and end of each fault, if there are at most 12 faults.
 fn edges(canvas: &mut Canvas, run: &Run<'_>, chart: &Chart, top: f64, bottom: f64) {
     let record = run.record;
     let end = end_ns(record);
@@ -226,7 +227,7 @@ fn legend(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> Vec<Key> {
     legend
 }
 
-/// What is seen, in a sentence: the subtitle, and the description for who cannot see it.
+/// Returns a one-line summary of the run, used as subtitle and screen-reader description.
 fn story(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> String {
     let record = run.record;
     let (ok, failed, unknown) = outcomes(record);

@@ -1,5 +1,5 @@
-//! Moments worth a line across a timeline: violations, and the healing of all faults, labelled so that the labels do
-//! not run into each other.
+//! Marks violations, and the time at which all faults healed, as vertical lines on the timeline with non-overlapping
+//! labels.
 
 use crate::canvas::{Anchor, Canvas, Paint, Rect};
 use crate::chart::Chart;
@@ -13,10 +13,10 @@ use sim_core::time::Time;
 
 /// The height of a row of labels.
 const ROW: f64 = 22.0;
-/// At most this many labels; more violations are counted in the last.
+/// Maximum number of violation labels. The last label counts any further violations.
 const NOTICES_MAX: usize = 4;
 
-/// A violation, placed.
+/// A labeled vertical line on the timeline, for a violation or for the end of all faults.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Notice {
     x: f64,
@@ -27,19 +27,19 @@ pub struct Notice {
 }
 
 impl Notice {
-    /// Where its line is.
+    /// Returns the x coordinate of the line.
     #[must_use]
     pub fn x(&self) -> f64 {
         self.x
     }
-    /// The height that these take.
+    /// Returns the total height of the label rows.
     #[must_use]
     pub fn height(notices: &[Notice]) -> f64 {
         notices.iter().map(|notice| notice.row + 1).max().map_or(0.0, |rows| rows as f64 * ROW + 6.0)
     }
 }
 
-/// Places the violations of a run, and the healing of its faults, over a time axis.
+/// Lays out markers on the chart's time axis for the run's violations and for the time at which all faults healed.
 #[must_use]
 pub fn notices(run: &Run<'_>, chart: &Chart) -> Vec<Notice> {
     let record = run.record;
@@ -51,7 +51,7 @@ pub fn notices(run: &Run<'_>, chart: &Chart) -> Vec<Notice> {
         let at = at.map_or_else(String::new, |name| format!(" at {name}"));
         found.push((violation.at.0, true, format!("violated{at}: {}", violation.property)));
     }
-    // The check of a model's properties says of a violation what its own line says already.
+    // Skip a witness that duplicates the property violation added above.
     let told = |anomaly: &str| record.violation.as_ref().is_some_and(|broken| broken.property == anomaly);
     for (check, witness) in run.witnesses().filter(|(_, witness)| !told(&witness.anomaly)) {
         let entries = witness.entries.iter().filter_map(|entry| record.history.entries.get(*entry));
@@ -85,7 +85,7 @@ pub fn notices(run: &Run<'_>, chart: &Chart) -> Vec<Notice> {
     found.into_iter().map(place).collect_vec()
 }
 
-/// Draws their lines, from the labels' rows below `top` to `bottom`.
+/// Draws each marker's vertical line, from its label down to `bottom`.
 pub fn draw_lines(canvas: &mut Canvas, notices: &[Notice], top: f64, bottom: f64) {
     for notice in notices {
         let y = top + notice.row as f64 * ROW;
@@ -94,7 +94,7 @@ pub fn draw_lines(canvas: &mut Canvas, notices: &[Notice], top: f64, bottom: f64
     }
 }
 
-/// Writes their labels from `top` down.
+/// Draws the markers' labels in rows, starting at y = `top`.
 pub fn draw_labels(canvas: &mut Canvas, notices: &[Notice], top: f64) {
     for notice in notices {
         let y = top + notice.row as f64 * ROW;

@@ -1,5 +1,5 @@
-//! PBS's curve: the share of measuring reads that would see a write, against the time between the write's end and the
-//! read's begin (Bailis et al., VLDB'12, figure 6).
+//! Charts Probabilistically Bounded Staleness (PBS): the fraction of probe reads that see a write, against the time
+//! from the write's completion to the read's start (Bailis et al., VLDB'12, figure 6).
 
 use sim_core::lists::CollectVec as _;
 
@@ -12,12 +12,12 @@ use crate::number::duration;
 use crate::style::{MARGIN, PAPER, SERIES, SMALL};
 use crate::text::count;
 
-/// The shares that are told.
+/// Percentiles labeled on the curve.
 const SHARES: [(f64, &str); 3] = [(0.9, "90%"), (0.99, "99%"), (0.999, "99.9%")];
-/// At most this many points.
+/// Maximum number of steps in the curve.
 const POINTS_MAX: usize = 400;
 
-/// Draws the visibility of a run's writes; `None` if nobody measured it.
+/// Draws the write visibility curve. Returns `None` if the run did not measure visibility.
 #[must_use]
 pub fn visibility(run: &Run<'_>) -> Option<String> {
     let list = run.record.measures.get("visibility_ns")?;
@@ -65,7 +65,7 @@ pub fn visibility(run: &Run<'_>) -> Option<String> {
         let text = format!("{name} after {}", duration(ns));
         let beyond = x + 14.0 + SMALL.bold().width(&text) > rect.right();
         let look = SMALL.bold().halo();
-        // Below the curve to its right, above it to its left.
+        // Put the label below and right of the curve, or above and left if it would overflow the chart.
         let (at, below, look) = if beyond { (x - 12.0, -10.0, look.end()) } else { (x + 12.0, 18.0, look) };
         canvas.text(at, y + below, &text, &look);
     }
@@ -75,7 +75,7 @@ pub fn visibility(run: &Run<'_>) -> Option<String> {
     Some(canvas.finish(bottom + 16.0, &title, &story))
 }
 
-/// A step for each time at which more reads would see the write, thinned to what can be seen.
+/// Returns the cumulative distribution of the sorted delays in `late` as a downsampled step curve.
 fn curve(late: &[i64], end: f64, chart: &Chart) -> Vec<(f64, f64)> {
     let n = late.len() as f64;
     let at_once = late.partition_point(|ns| *ns == 0);

@@ -1,5 +1,7 @@
-//! One request's trace as a waterfall, a row a span, each below the span that caused it: the failed one of the most spans,
-//! where requests failed (the retries are the story), else the slowest. What lies on the critical path is filled: its own share of it is told at the right.
+//! Draws one request's trace as a waterfall, with each span below its parent.
+//!
+//! Picks the failed request with the most spans, which shows the retries, or the slowest request if none failed. Spans
+//! on the critical path are filled, with their self time on the right.
 
 use std::collections::VecDeque;
 
@@ -17,19 +19,18 @@ use crate::number::{duration, instant};
 use crate::style::{BLUE, Color, MARGIN, MUTED, SMALL, VERMILLION};
 use crate::text::{count, fit};
 
-/// Where the time axis begins.
+/// X coordinate at which the time axis starts.
 const LEFT: f64 = 300.0;
-/// The height of a row.
 const ROW: f64 = 24.0;
-/// At most this many rows: a trace of hundreds is cut at its lower end.
+/// Maximum number of spans drawn. The deepest spans are dropped first.
 const ROWS_MAX: usize = 40;
 
-/// Draws the waterfall; `None` without traces.
+/// Draws the waterfall. Returns `None` for slides, and if the run has no traces.
 #[must_use]
 pub fn waterfall(run: &Run<'_>) -> Option<String> {
     let record = run.record;
     if run.is_slide {
-        // Its texts are too many for a slide.
+        // The waterfall has too much text for a slide.
         return None;
     }
     let all = traces(record);
@@ -54,13 +55,13 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
         instant(begin, record.ended.0),
         count(all.len() as u64, "trace"),
         failed,
-        if root.ok { "the slowest" } else { "the one that went to most places in vain" },
+        if root.ok { "the slowest" } else { "the failed one with the most spans" },
         duration(whole as f64)
     );
     let mut canvas = Canvas::new("waterfall", run.width());
     let top = heading(&mut canvas, "a request's trace", &run_name(record), &told) + 16.0;
     let rect = Rect::new(LEFT, top, canvas.width() - LEFT - MARGIN - 96.0, ROW * rows.len() as f64);
-    let x = Axis { title: "time since the request was asked".into(), ..Axis::time(whole, 8) };
+    let x = Axis { title: "time since the request started".into(), ..Axis::time(whole, 8) };
     let title = format!("{} {}", x.title, Axis::time(whole, 8).title.trim_start_matches("simulated time "));
     let chart = Chart { rect, x: Axis { title, ..x }, y: Axis::unlabelled(1.0) };
     chart.grid(&mut canvas);
@@ -72,9 +73,9 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
     Some(canvas.finish(bottom + 14.0, &format!("A request's trace of {}", run_name(record)), &told))
 }
 
-/// The spans in the order of a tree, each with its depth.
+/// Returns up to `ROWS_MAX` spans in depth-first order, each with its depth.
 fn rows<'a>(spans: &[&'a TraceSpan]) -> Vec<(usize, &'a TraceSpan)> {
-    // Level by level, so that who is shown hangs below somebody who is.
+    // Select spans breadth-first, so that the parent of every selected span is also selected.
     let mut below: SortedMap<u64, Vec<&TraceSpan>> = SortedMap::new();
     for span in spans {
         below.entry(span.parent).or_default().push(span);

@@ -1,8 +1,8 @@
-//! Who heard when: nodes down, time to the right, darker as a node (or the nodes that share a row) knows more; below it
-//! the same of all nodes together, the infection curve of the run.
+//! Heat map of how a rumor or updates spread: a row per node or group of nodes, darker as it receives more. The
+//! cluster-wide infection curve is drawn below.
 //!
-//! Of one rumor a node has heard or not. Of many updates it has a share of those made lately, within a fifth of the
-//! run, so that what was learnt long ago does not hide what is missing now.
+//! For a single rumor, a node has received it or not. For many updates, the shade is the fraction received of recent
+//! updates (made within a fifth of the run's length). Old updates therefore cannot hide current gaps.
 
 use checks::metrics::gossip::{HEARD, first_hearings};
 use sim_core::lists::CollectVec as _;
@@ -22,27 +22,27 @@ use crate::plots::heat_rows::{
 };
 use crate::style::{BLUE, MARGIN};
 
-/// The height of the curve.
+/// Height of the infection curve, in pixels.
 const CURVE: f64 = 150.0;
 
-/// What a node knows from when until when.
+/// The interval during which one item (a rumor or update) counts as received by `node`.
 struct Known {
     node: usize,
     from: u64,
     until: u64,
 }
 
-/// What all there is to know is, and who knows it.
+/// The items being spread (a rumor or updates), and when each node received them.
 struct News {
     known: Vec<Known>,
-    /// From when until when each thing could be known.
+    /// For each item, the interval during which it counts toward the total.
     there: Vec<(u64, u64)>,
     end: u64,
     story: String,
     words: [&'static str; 3],
 }
 
-/// Draws who heard when; `None` where nothing was to be heard.
+/// Draws the dissemination heat map. Returns `None` if the run spread no rumor or updates.
 #[must_use]
 pub fn who_heard(run: &Run<'_>) -> Option<String> {
     let record = run.record;
@@ -132,7 +132,7 @@ fn updates(record: &Record) -> Option<News> {
     Some(News { known, there, end, story, words: ["has none", "half", "has all"] })
 }
 
-/// The rows, and the share of all nodes at each column's middle.
+/// Returns the heat map rows and the cluster-wide curve, sampled at the center of each column.
 fn cells(record: &Record, groups: Groups, news: &News) -> (Vec<Row>, Vec<(f64, f64)>) {
     let mut there = vec![0_i64; COLUMNS + 1];
     for (from, until) in &news.there {
@@ -176,7 +176,7 @@ fn cells(record: &Record, groups: Groups, news: &News) -> (Vec<Row>, Vec<(f64, f
     (rows, all.collect_vec())
 }
 
-/// Cells of nodes that are down.
+/// Sets cells to `Cell::Down` for the intervals in which their node was down.
 fn mark_down(record: &Record, rows: &mut [Row], end: u64) {
     let mut since: SortedMap<usize, u64> = SortedMap::new();
     let mut fill = |node: usize, from: u64, to: u64| {

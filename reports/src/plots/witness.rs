@@ -1,8 +1,7 @@
-//! The witness of a violation in space and time: a row per process, a bar per operation, an arrow per step of the
-//! argument, and the story in words below.
+//! Draws the witness of a violation as a space-time diagram: a row per process, a bar per operation, an arrow per
+//! dependency, and the explanation below.
 //!
-//! Time runs to the right in order but not to scale, so that an operation of a millisecond and a silence of ten
-//! seconds both fit.
+//! Time is in order but not to scale, so that a 1 ms operation and a 10 s gap both fit.
 
 use checks::verdict::Witness;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -20,18 +19,18 @@ use crate::style::{
 };
 use crate::text::{fit, wrap};
 
-/// Where time begins.
+/// X coordinate at which the time axis starts.
 const LEFT: f64 = 128.0;
-/// The height of a bar, and the room above it for arrows.
+/// Heights in pixels of an operation's bar (`BAR`) and of the space above it for arrows (`ROOM`).
 const BAR: f64 = 32.0;
 const ROOM: f64 = 42.0;
-/// The least gap between two instants.
+/// Minimum horizontal gap between two events, in pixels.
 const GAP: f64 = 26.0;
 
-/// The horizontal place of each operation's beginning and end.
+/// Start and end x coordinates of each operation.
 type Spans = Vec<(f64, f64)>;
 
-/// Draws a witness; `None` if it names no operation of the record.
+/// Draws the witness diagram. Returns `None` if the witness refers to no operation in the history.
 #[must_use]
 pub fn witness(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String> {
     let (exhibits, more) = exhibits(witness, case);
@@ -78,7 +77,7 @@ pub fn witness(check: &str, witness: &Witness, case: &Case<'_>) -> Option<String
     Some(canvas.finish(bottom + 12.0, &format!("Witness of a violation in {}", case.title), &told))
 }
 
-/// The processes in the order of their first operation.
+/// Returns the processes in the order of their first operation.
 fn processes(exhibits: &[Exhibit<'_>]) -> Vec<u32> {
     let mut order: Vec<(Time, u64, u32)> =
         exhibits.iter().map(|e| (e.entry.invoked, e.entry.invoked_index, e.entry.process)).collect_vec();
@@ -92,14 +91,14 @@ fn processes(exhibits: &[Exhibit<'_>]) -> Vec<u32> {
     processes
 }
 
-/// Places all beginnings and ends in their order, far enough apart for the bars' words; tries shorter words until it
-/// fits the width. Answers the room for words, too.
+/// Assigns x coordinates to all invocations and completions in time order, leaving space for the bars' labels. Shortens
+/// the labels until the layout fits `width`. Also returns the resulting maximum label width.
 fn lay_out(exhibits: &[Exhibit<'_>], width: f64) -> (Spans, f64) {
     let mut events: Vec<(Time, u64, usize, bool)> = Vec::new();
     for (i, exhibit) in exhibits.iter().enumerate() {
         events.push((exhibit.entry.invoked, exhibit.entry.invoked_index, i, false));
         if exhibit.entry.completed != Time::NEVER {
-            // A foreign history may end an operation before it begins; a picture cannot.
+            // In an external history an operation may complete before its invocation, so clamp the completion.
             let (began, index) = (exhibit.entry.invoked, exhibit.entry.invoked_index);
             let ended = (exhibit.entry.completed, exhibit.entry.completed_index).max((began, index));
             events.push((ended.0, ended.1, i, true));
@@ -129,7 +128,7 @@ fn lay_out(exhibits: &[Exhibit<'_>], width: f64) -> (Spans, f64) {
         if total > to - from && room > 0.0 {
             continue;
         }
-        // What room is left is shared out, the same factor everywhere.
+        // Scale the layout uniformly to fill the available width.
         let stretch = if total > 0.0 { (to - from) / total } else { 1.0 };
         let place = |x: f64| if x == f64::MAX { to + 14.0 } else { from + x * stretch };
         return (spans.into_iter().map(|(a, b)| (place(a), place(b))).collect_vec(), room);
@@ -137,7 +136,7 @@ fn lay_out(exhibits: &[Exhibit<'_>], width: f64) -> (Spans, f64) {
     (Vec::new(), 0.0)
 }
 
-/// The width that a bar wants for its words.
+/// Returns the bar width needed for an operation's label, given a maximum label width.
 fn wanted(exhibit: &Exhibit<'_>, room: f64) -> f64 {
     46.0 + SMALL.width(&exhibit.words).min(room)
 }
@@ -156,7 +155,7 @@ fn draw_bar(canvas: &mut Canvas, exhibit: &Exhibit<'_>, bar: Rect, number: usize
     let digit = SMALL.bold().color(PAPER).middle();
     canvas.text(bar.x + 15.0, middle + 5.0, &number.to_string(), &digit);
     if room > 0.0 {
-        // The value says more than the beginning; the list below has all of it.
+        // If the label does not fit, show only its last word, the value. The list below has the full text.
         let is_whole = SMALL.width(&exhibit.words) <= bar.w - 38.0;
         let value = exhibit.words.rsplit(' ').next().filter(|_| !is_whole && bar.w < 120.0);
         let text = fit(value.unwrap_or(&exhibit.words), SMALL.size, false, bar.w - 38.0);
@@ -174,9 +173,9 @@ fn bar_paint(exhibit: &Exhibit<'_>) -> Paint {
     }
 }
 
-/// The ground of operations that only read.
+/// Fill color of read-only operations.
 const READ: Color = Color(0xfbe3b4);
-/// The ground of operations that change something.
+/// Fill color of operations that modify state.
 const WRITE: Color = Color(0xc7ddee);
 
 fn legend(exhibits: &[Exhibit<'_>]) -> Vec<Key> {
@@ -194,7 +193,7 @@ fn legend(exhibits: &[Exhibit<'_>]) -> Vec<Key> {
     legend
 }
 
-/// Thin lines at beginnings and ends, with their times where there is room.
+/// Draws the time axis, with a vertical line at each invocation and completion, labeled where the text fits.
 fn instants(
     canvas: &mut Canvas,
     exhibits: &[Exhibit<'_>],
@@ -230,7 +229,7 @@ fn instants(
     canvas.text(middle, bottom + 40.0, "time, in order but not to scale", &SMALL.color(MUTED).middle());
 }
 
-/// Draws the argument's arrows; answers them with their reasons.
+/// Draws the witness's dependency arrows. Returns each arrow with its dependency kind.
 fn arrows(
     canvas: &mut Canvas,
     witness: &Witness,
@@ -261,18 +260,18 @@ fn arrows(
     drawn
 }
 
-/// Finds ways between bars.
+/// Routes arrows between operation bars.
 struct Router<'a> {
     bars: &'a [Rect],
-    /// The columns that long ways have taken.
+    /// X coordinates already used by the vertical segments of long arrows.
     columns: Vec<f64>,
-    /// The width of the picture.
+    /// Canvas width in pixels.
     width: f64,
 }
 
 impl Router<'_> {
-    /// A way from one bar to another. `follows` if the second begins after the first has ended; the numbers spread
-    /// ways that share both ends, a beginning or an end.
+    /// Routes an arrow from bar `a` to bar `b`. `follows` is true if `b` starts after `a` ends. `fan`, `starts` and
+    /// `lands` offset arrows that share both bars, the source or the target.
     fn route(&mut self, a: Rect, b: Rect, follows: bool, (fan, starts, lands): (f64, f64, f64)) -> Arrow {
         let shared = (a.x.max(b.x), a.right().min(b.right()));
         let (x1, x2) = if follows || shared.0 > shared.1 {
@@ -305,7 +304,8 @@ impl Router<'_> {
         Arrow::Curve([(x1, y1), (x1, y1 + bend), (x2, y2 - bend), (x2, y2)])
     }
 
-    /// A column free of bars and of other ways between two heights, the nearest to both ends.
+    /// Finds the x coordinate closest to `x1` and `x2` at which a vertical line from `top` to `bottom` avoids all bars
+    /// and other arrows.
     fn column(&self, top: f64, bottom: f64, x1: f64, x2: f64) -> Option<f64> {
         let free = |x: &f64| {
             let way = Rect::new(x - 7.0, top + 1.0, 14.0, bottom - top - 2.0);
@@ -344,7 +344,7 @@ fn edge_labels(canvas: &mut Canvas, arrows: &[(Arrow, String)], bars: &[Rect], t
     }
 }
 
-/// The operations and the story in words.
+/// Writes the numbered list of operations and the explanation below the diagram. Returns the y coordinate below them.
 fn words(
     canvas: &mut Canvas,
     witness: &Witness,
@@ -382,7 +382,7 @@ fn words(
         y += 21.0;
     }
     y += 6.0;
-    // A slide leaves the argument to whoever shows it.
+    // Slides omit the explanation and leave it to the presenter.
     let most = if canvas.width() <= SLIDE { 0 } else { 24 };
     for step in witness.story.iter().take(most) {
         canvas.rect(Rect::new(MARGIN + 12.0, y - 9.0, 7.0, 7.0), &Paint::solid(ALARM));

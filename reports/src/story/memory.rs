@@ -1,4 +1,4 @@
-//! What a node forgot in a restart, where a violation followed: for whom it had voted, what it had promised.
+//! Detects a node that forgot its vote or promise in a restart before a violation.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -8,7 +8,8 @@ use sim_core::sorted::SortedSet;
 use sim_core::terminology::Roles;
 use sim_core::time::Time;
 
-/// Before a violation, a node that was for one leader of the last epoch is for another after its restart: when, and in words.
+/// Finds a node that supported one leader of the last epoch before a violation, restarted, and then supported another.
+/// Returns the time and a description.
 pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time, String)> {
     let violation = record.violation.as_ref()?;
     let roles = Roles::of(record);
@@ -36,7 +37,8 @@ pub(super) fn forgotten(record: &Record, recording: &Recording) -> Option<(Time,
     changed.max()
 }
 
-/// The last event at which a field names another leader than before a restart of its node, with both leaders.
+/// Finds the last event at which a state field names a different leader than it did before the node restarted. Returns
+/// the event index and the old and new leader.
 fn change_of_mind<'a>(
     recording: &'a Recording,
     track: &Track,

@@ -1,4 +1,4 @@
-//! Three to six moments of a run: candidates with a weight, of which the heaviest are kept.
+//! Selects three to six key moments of a run, by weighting candidate events and keeping the highest weights.
 
 use checks::downtime::Downtime;
 use checks::metrics::detection::{Suspicion, suspicions};
@@ -22,19 +22,19 @@ use crate::input::Run;
 use crate::number::{duration, whole};
 use crate::style::in_epoch;
 
-/// The most moments.
+/// Maximum number of key moments.
 const MOMENTS_MAX: usize = 6;
-/// What weighs no more than this only fills up to so many.
+/// Candidates with at most this weight are used only to reach `MOMENTS_MIN` moments.
 const WEIGHT_MIN: u32 = 25;
 const MOMENTS_MIN: usize = 3;
-/// The most characters of an operation with its answer.
+/// Maximum length of an operation's description, in characters.
 const TEXT_MAX: usize = 100;
-/// Changes of office that belong together are no further apart.
+/// A takeover up to this long before the old leader steps down counts as the same handover.
 const TOGETHER: Span = Span::ms(50);
-/// A shorter time in which replicas differ is that of messages on their way.
+/// Replica divergence shorter than this is just messages in flight, and is not reported.
 const APART_MIN: Span = Span::ms(200);
 
-/// The candidates, each with its weight.
+/// Candidate key moments with their weights.
 struct Candidates(Vec<(u32, Moment)>);
 
 impl Candidates {
@@ -60,7 +60,7 @@ pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Momen
             all.add(95, "mark", at, text);
         }
     }
-    // Stable, so that of equals the first stays.
+    // The sort is stable, so the candidate added first wins a tie.
     all.0.order_by_key(|(weight, moment)| (std::cmp::Reverse(*weight), moment.at));
     let mut kept: Vec<Moment> = Vec::new();
     for (weight, moment) in all.0 {
@@ -73,7 +73,7 @@ pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Momen
     kept
 }
 
-/// A text, or its beginning where it is too long for a moment: a value may hold hundreds of elements.
+/// Truncates `text` to `TEXT_MAX` characters, because a value may have hundreds of elements.
 fn clipped(text: String) -> String {
     match text.char_indices().nth(TEXT_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -81,7 +81,8 @@ fn clipped(text: String) -> String {
     }
 }
 
-/// An operation's end as its node sees it: `n4 answers c1's read x0: 896`. Of a long list, it says whether `sought` is in it.
+/// Describes an operation's completion: `n4 answers c1's read x0: 896`. If the result is a long list, says only whether
+/// it contains `sought`.
 fn answered(record: &Record, entry: &Entry, sought: Option<&Value>) -> String {
     let case = Case::of_run(record);
     let mut told = words(entry, &case);
@@ -120,7 +121,7 @@ fn violations(run: &Run<'_>, all: &mut Candidates) {
 fn faults(record: &Record, all: &mut Candidates) {
     let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
     let mut faults = faults.collect_vec();
-    // A run that ends in a violation is told from its end.
+    // If the run ends in a violation, the latest faults matter most.
     if record.violation.is_some() {
         faults.reverse();
     }
@@ -139,7 +140,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
     let fault = record.effective_faults().next().map(|fault| fault.at);
     let mut after_fault = false;
     let mut roles: SortedMap<Peer, &str> = SortedMap::new();
-    // Who was that before is only told of a new epoch.
+    // Collect only changes into an exclusive role. A node that already had the role merely started a new epoch.
     let mut new: Vec<&StatusChange> = Vec::new();
     let mut stepped_down: Option<(&StatusChange, &str)> = None;
     for change in &record.statuses {
@@ -147,7 +148,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
         if before != Some(&change.role) && is_office(&change.role) {
             new.push(change);
         }
-        // Whoever has a lock soon gives it back.
+        // Releasing a lock is routine, so it does not count as stepping down.
         let office = before.filter(|role| is_office(role) && classes.class_of(role) != RoleClass::LockHolder);
         if let Some(office) = office.filter(|_| !is_office(&change.role) && !change.role.is_empty()) {
             stepped_down = stepped_down.or(Some((change, office)));
@@ -157,7 +158,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
         format!("{} {verb}{}", record.name_of(change.node), in_epoch(word, change.epoch))
     };
     if let Some((change, office)) = stepped_down.filter(|_| record.violation.is_none()) {
-        // Where another takes over then or later, that says more.
+        // Prefer to report the successor's takeover, if there is one.
         let is_then = |next: &StatusChange| next.at + TOGETHER >= change.at && next.node != change.node;
         let next = new.iter().find(|next| next.role == office && is_then(next));
         let (at, text) = match next {
@@ -167,7 +168,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
         all.add(42, "leader", at, text);
     }
     if record.violation.is_some() {
-        // The last two are those that it may be about.
+        // Only the last two leaders are likely to be involved in the violation.
         new.drain(..new.len().saturating_sub(2));
     }
     for (nth, change) in new.into_iter().enumerate() {
@@ -183,7 +184,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
     }
 }
 
-/// The longest time in which replicas differ: when they hold the same again, or since when they do not.
+/// Adds a moment for the longest replica divergence: its end, or its start if the replicas never converged.
 fn agreement(run: &Run<'_>, all: &mut Candidates) {
     let record = run.record;
     let Some(looks) = record.measures.get("replicas_unsettled") else {
@@ -215,7 +216,7 @@ fn agreement(run: &Run<'_>, all: &mut Candidates) {
     }
 }
 
-/// Who hears a rumor: the first, half of the nodes, nearly all, the last.
+/// Adds moments for a rumor reaching the first node, half of the nodes, 99% of them, and the last node.
 fn rumor(record: &Record, all: &mut Candidates) {
     let heard = first_hearings(record);
     let nodes = record.node_count as usize;
@@ -237,7 +238,8 @@ fn rumor(record: &Record, all: &mut Candidates) {
     add(65, heard.len(), rest);
 }
 
-/// Who notices the first crash: the first node, and the last. Without a crash, the first suspicion is a mistake.
+/// Adds moments for the first and last node to detect the first crash. If no node crashed, adds the first false
+/// suspicion.
 fn detection(record: &Record, all: &mut Candidates) {
     let Some(crash) = record.effective_faults().find(|fault| fault.fault == "Crash") else {
         let is_down = |change: &LifeChange| matches!(change.life, Life::Crashed | Life::Halted);
@@ -270,7 +272,7 @@ fn detection(record: &Record, all: &mut Candidates) {
     }
 }
 
-/// From when on almost nothing succeeds. After the last fault has ended, it is what the run is about.
+/// Adds a moment for the start of the longest outage. An outage that outlasts the faults gets a high weight.
 fn collapse(record: &Record, all: &mut Candidates) {
     let Some(outage) = outage::longest(record) else { return };
     let is_hit = |at: Time| {
@@ -291,7 +293,8 @@ fn collapse(record: &Record, all: &mut Candidates) {
     all.add(if is_caused { 58 } else { 90 }, "answer", outage.from, text);
 }
 
-/// The first answer, the first after a long silence, the first failure, the slowest.
+/// Adds moments for client results: the first reply, the first reply after a long gap, the slowest reply and the first
+/// failure.
 fn answers(run: &Run<'_>, all: &mut Candidates) {
     let record = run.record;
     let mut ends: Vec<&Entry> = record.history.entries.iter().filter(|entry| entry.is_ok()).collect_vec();
@@ -302,7 +305,8 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
         let mean = last.completed.since(first.completed).0 / ends.len() as u64;
         if length.0 / 20 > mean {
             let text = format!("first answer after {} without one", duration(length.0 as f64));
-            // What began shortly before or in that time is its cause. A short time without a cause says little.
+            // Blame a fault that started during or shortly before the gap. A short gap without a cause gets a low
+            // weight.
             let from = at.0.saturating_sub(length.0.saturating_mul(2));
             let cause = record
                 .faults
@@ -325,7 +329,7 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
         let text = format!("slowest answer: {}", duration(took(&slowest).0 as f64));
         all.add(12, "answer", slowest.completed, text);
     }
-    // What was open when the run ended has not failed.
+    // Operations cut off by the end of the run are not failures.
     let failed = |entry: &&Entry| {
         matches!(entry.outcome, Outcome::Failed(reason) if reason != Reason::EndOfRun)
             && entry.completed != Time::NEVER
@@ -338,7 +342,7 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
         let text = format!("first failure: {}", answered(record, entry, None));
         all.add(25, "answer", entry.completed, text);
     }
-    // What the first fault costs its clients.
+    // Show the first fault's effect on clients.
     let fault = record.effective_faults().next().map(|fault| fault.at);
     if let Some(entry) = fault.and_then(first).filter(|_| record.violation.is_none()) {
         let text = format!("first failure after the fault: {}", answered(record, entry, None));
@@ -346,7 +350,7 @@ fn answers(run: &Run<'_>, all: &mut Candidates) {
     }
 }
 
-/// What every run has, for a story of few moments: its start, the first node that stands for election, its end.
+/// Adds low-weight fallback moments: the start of the run, the first election candidate, and the end.
 fn outline(record: &Record, all: &mut Candidates) {
     let roles = Roles::of(record);
     if let Some(change) = record.statuses.iter().find(|change| roles.class_of(&change.role).is_in_election())
@@ -359,7 +363,7 @@ fn outline(record: &Record, all: &mut Candidates) {
     }
 }
 
-/// The first and the last time that the rarest marks were made.
+/// Adds moments for the first and last occurrence of the three rarest marks.
 fn marks(recording: &Recording, all: &mut Candidates) {
     let events = &recording.events;
     let mut seen: SortedMap<&str, (Time, Time, u32)> = SortedMap::new();

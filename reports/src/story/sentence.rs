@@ -1,4 +1,4 @@
-//! What happened, in a sentence or two.
+//! Summarizes a run in a sentence or two.
 
 use checks::in_flight::outcomes;
 use checks::metrics::gossip::first_hearings;
@@ -61,7 +61,7 @@ pub(super) fn sentence(run: &Run<'_>) -> String {
     format!("{text}. The longest time without an answer was {}{resolution}.", duration(ms * 1e6))
 }
 
-/// How far a rumor came.
+/// Describes how many nodes a rumor reached, and how quickly.
 fn spread(record: &Record) -> Option<String> {
     let heard = first_hearings(record);
     let (first, last) = (heard.first()?, heard.last()?);
@@ -74,11 +74,12 @@ fn spread(record: &Record) -> Option<String> {
     })
 }
 
-/// That some clients had no success for a long time, while others were served.
+/// Describes a partial outage, in which some clients had no success for a long time while the others were served.
 fn deprived(record: &Record) -> Option<String> {
     let waits = outage::of_clients(record);
     let longest = waits.iter().copied().max().filter(|longest| *longest >= Span::ms(500))?;
-    // Those who waited nearly as long, beside those who hardly waited.
+    // Split clients into those that waited at least half of the longest wait, and those that waited less than a
+    // quarter.
     let (many, few) =
         (waits.iter().filter(|own| own.0 * 2 >= longest.0), waits.iter().filter(|own| own.0 * 4 < longest.0));
     let (cut, served) = (many.count(), few.count());
@@ -91,7 +92,8 @@ fn deprived(record: &Record) -> Option<String> {
     })
 }
 
-/// The fault before an instant, if it is the only one so far, or the only one in force: of several, any may have mattered.
+/// Describes the fault that preceded time `at`, if it is the only fault so far or the only active one. With several,
+/// the cause is ambiguous.
 fn circumstance(record: &Record, at: Time) -> Option<String> {
     let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
     let before = faults.filter(|(_, fault)| fault.at <= at).collect_vec();

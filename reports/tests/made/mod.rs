@@ -1,4 +1,4 @@
-//! Records and verdicts made by hand, where a run would not give just this.
+//! Hand-built records and verdicts, for cases that a real run would not produce exactly.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use reports::{Distributions, Failure, Finding, MetricOverSeeds};
@@ -8,7 +8,7 @@ use sim_core::record::{NodeInfo, Record};
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
-/// An operation of a process, from and to in milliseconds; answered nothing where `to` is absent.
+/// Builds an operation from `from_ms` to `to_ms`. Without `to_ms`, it never completes.
 pub fn entry(process: u32, call: Call, from_ms: u64, to_ms: Option<u64>, answer: Option<Answer>) -> Entry {
     let txn = matches!(call, Call::Txn(_));
     Entry {
@@ -24,7 +24,7 @@ pub fn entry(process: u32, call: Call, from_ms: u64, to_ms: Option<u64>, answer:
     }
 }
 
-/// A record of three nodes with this history.
+/// Builds a three-node record with the given history.
 pub fn record(name: &str, end_ms: u64, entries: Vec<Entry>) -> Record {
     let node = |i: u32| NodeInfo { name: format!("n{i}"), place: String::new() };
     let mut record = Record { scenario: name.into(), seed: 42, ..Record::default() };
@@ -38,7 +38,7 @@ fn answer(value: Value) -> Option<Answer> {
     Some(Answer::Value(value))
 }
 
-/// A read that misses a write which had ended before it began.
+/// Builds a record in which a read misses a write that completed before the read began.
 pub fn stale_read() -> Record {
     let write = |n: i64| Call::Write(n.into());
     record(
@@ -58,7 +58,7 @@ fn txn(steps: Vec<Micro>) -> Call {
     Call::Txn(steps)
 }
 
-/// Two transactions that each miss the other's append.
+/// Builds a record with a G-single anomaly: a transaction sees only one of another's two appends.
 pub fn g_single() -> Record {
     let (x, y) = (Key(1), Key(2));
     let list = |items: &[i64]| Some(Value::List(items.iter().map(|i| Value::Int(*i)).collect()));
@@ -74,7 +74,7 @@ pub fn g_single() -> Record {
     record("sql/read-skew", 1_000, all.collect())
 }
 
-/// Many operations of many processes.
+/// Builds a record of 18 operations by seven processes, for a long witness.
 pub fn long_argument() -> Record {
     let entries = (0..18u64).map(|i| {
         let call = if i % 3 == 0 { Call::Write((i as i64).into()) } else { Call::Read };
@@ -93,7 +93,7 @@ fn fail(check: &str, witness: Witness) -> Finding {
     Finding { check: check.into(), verdict: Verdict::Fail(Box::new(witness)), detail }
 }
 
-/// What checks said of the record of this name.
+/// Returns the check results for the sample record `name`.
 pub fn findings(name: &str) -> Vec<Finding> {
     match name {
         "stale-read" => vec![
@@ -152,7 +152,7 @@ pub fn findings(name: &str) -> Vec<Finding> {
     }
 }
 
-/// Some metrics.
+/// Returns sample metrics.
 pub fn metrics() -> Vec<(String, f64)> {
     let all = [
         ("ops_per_second", 93.2),
@@ -163,7 +163,7 @@ pub fn metrics() -> Vec<(String, f64)> {
     all.iter().map(|(name, value)| ((*name).to_string(), *value)).collect()
 }
 
-/// Explorations of several kinds.
+/// Returns named sample results of multi-seed explorations.
 pub fn explorations() -> Vec<(&'static str, Distributions)> {
     let spread = |i: u64, m: u64| (i * 7919 % m) as f64 / m as f64;
     let seeds: Vec<u64> = (1..=400).collect();

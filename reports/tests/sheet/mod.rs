@@ -1,9 +1,10 @@
-//! Reads an SVG back, as far as to judge it: balanced tags, finite numbers, texts inside the sheet and apart.
+//! A minimal SVG checker for tests: tags are balanced, numbers are finite, and labels stay on the canvas without
+//! overlapping.
 
 use reports::canvas::Rect;
 use reports::text::width;
 
-/// What is wrong with a picture.
+/// Returns the defects found in `svg`.
 pub fn complaints(svg: &str) -> Vec<String> {
     let mut complaints = Vec::new();
     let mut open: Vec<&str> = Vec::new();
@@ -51,7 +52,7 @@ fn attribute(tag: &str, name: &str) -> Option<String> {
     tag[start..].split('"').next().map(str::to_string)
 }
 
-/// The box of a text, a little smaller than its letters may take: what overlaps here is seen.
+/// Returns a slightly undersized bounding box for a label, so that any overlap found is really visible.
 fn extent(tag: &str, content: &str) -> Rect {
     let number = |name: &str| attribute(tag, name).and_then(|n| n.parse::<f64>().ok()).unwrap_or(f64::NAN);
     let (x, y, size) = (number(" x"), number(" y"), number("font-size"));

@@ -1,7 +1,7 @@
-//! A toy protocol that elects leaders and stores one value by majority, and worlds to run it in: real records for the
-//! pictures' tests, without any model.
+//! A toy protocol that elects a leader and stores one value by majority. It gives the chart tests real records without
+//! depending on a model.
 //!
-//! Not covered: correctness. It forgets its votes when it crashes, and answers reads from memory.
+//! It is not correct: nodes forget their votes when they crash, and serve reads from memory.
 
 use sim_core::client::load::{Arrivals, Load};
 use sim_core::client::retry::{Backoff, RetryConfig};
@@ -21,7 +21,7 @@ use sim_core::units::{Rate, Ratio};
 use sim_core::value::{Call, Value};
 use sim_core::world::{ClockConfig, NodeGroup, Schedule, World, WorldConfig};
 
-/// A toy's node.
+/// A node of the toy protocol.
 #[derive(Debug)]
 pub struct Toy {
     nodes: u32,
@@ -35,7 +35,7 @@ pub struct Toy {
     serial: u64,
 }
 
-/// What toys say.
+/// Messages of the toy protocol.
 #[derive(Clone, Debug, Hash)]
 pub enum Said {
     Stand(u64),
@@ -44,7 +44,7 @@ pub enum Said {
     Ack(u64),
 }
 
-/// What toys wait for.
+/// Timers of the toy protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Wait {
     Election,
@@ -189,23 +189,22 @@ impl Node for Toy {
     }
 }
 
-/// How to run toys.
+/// Settings for a run of the toy protocol.
 pub struct Setting {
     /// The scenario's name.
     pub name: &'static str,
-    /// The seed.
     pub seed: u64,
-    /// How many nodes.
+    /// Number of nodes.
     pub nodes: u32,
-    /// How long.
+    /// Duration of the run.
     pub end: Span,
-    /// Operations a second of each of five clients; 0 for no clients.
+    /// Operations per second for each of five clients, or 0 for no clients.
     pub rate: f64,
-    /// What goes wrong.
+    /// Faults to inject.
     pub faults: Vec<FaultLine>,
 }
 
-/// Runs toys.
+/// Runs the toy protocol and returns the record.
 pub fn run(setting: Setting) -> Record {
     let unit = Span((setting.end.0 / 100).min(50_000_000));
     let rate = Rate::per_second(setting.rate.max(0.001)).expect("a rate");

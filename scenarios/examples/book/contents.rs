@@ -1,7 +1,7 @@
-//! All pages of the library, the page of each group, and their part of the book's contents.
+//! Generates the book's library pages, group pages and their table of contents.
 //!
-//! Groups come in the order of the links on the page `library.md`, and the files of a group in that of the links in the
-//! group's note. What is linked nowhere comes last, by name.
+//! Groups follow the order of the links in `library.md`, and a group's files follow the links in its note. Unlinked
+//! entries come last, sorted by name.
 
 use std::collections::BTreeMap;
 
@@ -12,18 +12,18 @@ use super::page::{Material, page};
 use super::site;
 use super::vocabulary::vocabulary;
 
-/// What is written.
+/// The generated library section of the book.
 pub struct Library {
-    /// Path below the book's pages, and text.
+    /// Page text by path, relative to the book's pages directory.
     pub pages: BTreeMap<String, String>,
     /// The lines that follow the hand-written part of `SUMMARY.md`.
     pub summary: String,
 }
 
-/// Writes every page from the overview, a note for each name that has one, and each run's material.
+/// Generates all library pages from the overview page, the optional notes and each run's output.
 ///
 /// # Errors
-/// Lists the files whose opening comment lacks a part.
+/// Lists the files whose header comment is incomplete.
 pub fn library(
     overview: &str,
     note: &dyn Fn(&str) -> Option<String>,
@@ -62,7 +62,7 @@ pub fn library(
     if complaints.is_empty() { Ok(written) } else { Err(complaints.join("\n")) }
 }
 
-/// The position of a link in a text; the end if it is not there.
+/// Returns the position of `link` in `text`, or `usize::MAX` if it is absent.
 fn place(text: &str, link: &str) -> usize {
     text.find(link).unwrap_or(usize::MAX)
 }

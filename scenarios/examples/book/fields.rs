@@ -1,12 +1,13 @@
-//! Tables of fields and variants, from the descriptions of their types.
+//! Generates the book's tables of fields and variants from type descriptions.
 
 use scenarios::Scenario;
 use sim_core::describe::{Describe as _, Description, Member, Shape};
 
-/// A line `<!-- table: model.Raft.persistence -->` of a chapter stands for the table of the type at that path.
+/// Prefix of a table placeholder. A line such as `<!-- table: model.Raft.persistence -->` is replaced by the table for
+/// the type at that path.
 const MARKER: &str = "<!-- table:";
 
-/// The members of a type as a table. The fields of a variant follow it.
+/// Renders a type's members as a Markdown table. Each variant is followed by its fields.
 pub fn table(of: &Description) -> String {
     let head = if of.is_enum { "| value | content | meaning |" } else { "| field | type | meaning |" };
     let mut text = format!("{head}\n|---|---|---|\n");
@@ -24,15 +25,15 @@ fn row(name: &str, member: &Member) -> String {
     format!("| `{name}` | {} | {} |\n", of.map(|of| format!("`{of}`")).unwrap_or_default(), cell(member.text))
 }
 
-/// A comment as the text of a cell. Links to Rust's items lead nowhere in the book.
+/// Escapes a doc comment for a table cell. Removes rustdoc links, which do not work in the book.
 pub fn cell(text: &str) -> String {
     text.replace("[`", "`").replace("`]", "`").replace('|', "\\|")
 }
 
-/// A chapter with its tables.
+/// Replaces each table placeholder in `chapter` with its table.
 ///
 /// # Errors
-/// The path of a marker at which there is no struct or enum.
+/// Returns the path of a placeholder that names no struct or enum.
 pub fn with_tables(chapter: &str) -> Result<String, String> {
     let line = |line: &str| {
         let Some(path) = line.strip_prefix(MARKER) else { return Ok(line.to_string()) };

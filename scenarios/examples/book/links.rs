@@ -1,9 +1,10 @@
-//! Links between pages that lead to no page, no file or no heading.
+//! Finds links in the book that point to a missing page, file or heading.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// Complaints about the links of all pages, which are given by their path. `exists` answers for files that are no pages.
+/// Returns a message for each broken link in `pages`, which maps paths to text. `exists` checks link targets that are
+/// not pages.
 pub fn broken(pages: &BTreeMap<String, String>, exists: &dyn Fn(&str) -> bool) -> Vec<String> {
     let mut complaints = Vec::new();
     for (path, text) in pages {
@@ -24,7 +25,7 @@ pub fn broken(pages: &BTreeMap<String, String>, exists: &dyn Fn(&str) -> bool) -
     complaints
 }
 
-/// The lines outside of code blocks.
+/// Returns the lines outside code blocks.
 fn prose(text: &str) -> impl Iterator<Item = &str> {
     let mut in_code = false;
     text.lines().filter(move |line| {
@@ -65,7 +66,7 @@ pub fn targets(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-/// The anchors that mdBook gives to headings.
+/// Returns the anchors that mdBook generates for the headings in `text`.
 fn headings(text: &str) -> impl Iterator<Item = String> {
     let anchor = |title: &str| {
         let kept = title.trim().chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c));
@@ -74,7 +75,7 @@ fn headings(text: &str) -> impl Iterator<Item = String> {
     prose(text).filter(|line| line.starts_with('#')).map(move |line| anchor(line.trim_start_matches('#')))
 }
 
-/// A relative path, seen from a page.
+/// Resolves `target` relative to `page`.
 pub fn resolve(page: &str, target: &str) -> String {
     let mut parts: Vec<&str> = page.split('/').collect();
     parts.pop();

@@ -1,11 +1,11 @@
-//! Writes the book's library: a page for each scenario and comparison, a page for each group, and the contents.
+//! Generates the book's library section: a page for each scenario, comparison and group, and the table of contents.
 //!
 //! ```text
 //! cargo run -p squall-scenarios --example book -- BOOK
 //! ```
 //!
-//! `BOOK/make` calls it after it has copied `BOOK/src` to `BOOK/pages` and has run the library. The notes in `BOOK/notes`
-//! hold what a scenario's file and its run cannot say. Exit code 1 reports links that lead nowhere.
+//! `BOOK/make` calls it after copying `BOOK/src` to `BOOK/pages` and running the library. `BOOK/notes` contains
+//! hand-written additions to the pages. The exit code is 1 if a link is broken.
 
 mod contents;
 mod fields;
@@ -76,7 +76,7 @@ fn main() -> io::Result<()> {
     std::process::exit(i32::from(!broken.is_empty()));
 }
 
-/// Pictures and output of a run, as far as `make` has made them.
+/// Loads the charts and output that `make` has produced for a run, if any.
 fn material(folder: &Path) -> Material {
     let mut figures: Vec<Figure> = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {

@@ -1,4 +1,4 @@
-//! The page of one scenario or comparison.
+//! Generates the book page for one scenario or comparison.
 
 use scenarios::schema::Expect;
 use scenarios::{library, load};
@@ -6,27 +6,27 @@ use scenarios::{library, load};
 use scenarios::library::verb;
 use scenarios::opening::{Action, Change, Opening};
 
-/// What a run leaves for its page.
+/// The charts and output of a run, for inclusion in its page.
 pub struct Material {
     pub figures: Vec<Figure>,
-    /// What the run printed.
+    /// The run's terminal output.
     pub output: Option<String>,
 }
 
-/// A picture in the run's folder.
+/// A chart in the run's output folder.
 pub struct Figure {
     pub file: String,
     pub title: String,
 }
 
-/// The title of an SVG picture.
+/// Extracts the title of an SVG image.
 pub fn title(svg: &str) -> String {
     let from_title = svg.split_once("<title").map_or("", |(_, rest)| rest);
     let text = from_title.split_once('>').map_or("", |(_, rest)| rest);
     text.split('<').next().unwrap_or("").to_string()
 }
 
-/// Writes the page.
+/// Renders the page for the library file `name`.
 pub fn page(name: &str, comment: &Opening, note: Option<&str>, material: &Material) -> String {
     let about = library::about(name).unwrap_or_default();
     let (shown, others): (Vec<_>, Vec<_>) = material.figures.iter().partition(|figure| {
@@ -56,7 +56,7 @@ pub fn page(name: &str, comment: &Opening, note: Option<&str>, material: &Materi
     text + "## File\n\n" + &block("ron", code(library::either(name).unwrap_or_default()))
 }
 
-/// The outcome that the file expects of its checks.
+/// Returns a sentence describing the violation that the scenario expects, if any.
 fn expected(name: &str) -> String {
     match load(name, &[]).map(|loaded| loaded.scenario.expect) {
         Ok(Expect::Violates { check, share: (least, most) }) if least == most => {
@@ -74,7 +74,7 @@ fn pictures(name: &str, figures: &[&Figure]) -> String {
     figures.iter().map(line).collect()
 }
 
-/// A change with the command that makes it.
+/// Renders a suggested change and its command as a list item.
 fn item(name: &str, change: &Change) -> String {
     let mut effect = linked(&change.effect);
     if let Action::Other(other) = &change.action {
@@ -87,7 +87,7 @@ fn item(name: &str, change: &Change) -> String {
     format!("- {effect}\n\n  ```sh\n  {command}\n  ```\n\n")
 }
 
-/// The text with each name of a library file as a link to its page.
+/// Turns each backticked library name in `text` into a link to its page.
 fn linked(text: &str) -> String {
     let pieces = text.split('`').enumerate().map(|(at, piece)| match (at % 2, library::either(piece)) {
         (1, Some(_)) => format!("[{piece}](../{piece}.md)"),
@@ -97,7 +97,7 @@ fn linked(text: &str) -> String {
     pieces.collect()
 }
 
-/// The text with each address as a link.
+/// Turns each URL in `text` into a link.
 fn addressed(text: &str) -> String {
     let word = |word: &str| {
         let address = word.trim_end_matches(['.', ',', ';', ')']);
@@ -107,7 +107,7 @@ fn addressed(text: &str) -> String {
     text.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
-/// A file without its opening comment.
+/// Strips the header comment from a scenario file.
 fn code(text: &str) -> &str {
     text.find("\n(").map_or(text, |at| &text[at + 1..])
 }

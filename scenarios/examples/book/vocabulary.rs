@@ -1,6 +1,6 @@
-//! The vocabulary: every name that a scenario file, a result or a picture uses, on one page.
+//! Generates the book's vocabulary page, which lists every name used in scenario files, results and charts.
 //!
-//! All of it comes from the code.
+//! The page is derived entirely from the code.
 
 use std::collections::BTreeSet;
 
@@ -13,10 +13,10 @@ use sim_core::fault::Fault;
 
 use super::fields::{cell, table};
 
-/// Objects whose keys are names of metrics, marks, candidates or checks.
+/// JSON objects whose keys are names of metrics, marks, candidates or checks.
 const KEYED: [&str; 6] = ["metrics", "marks", "candidates", "differences", "sensitivity", "shares"];
 
-/// The page.
+/// Renders the vocabulary page.
 pub fn vocabulary() -> String {
     let mut page = String::from(
         "# Vocabulary\n\nEvery name that scenario files, results and pictures use. `squall explain NAME` says more of each.\n",
@@ -63,7 +63,7 @@ fn quoted(words: BTreeSet<String>) -> String {
     words.iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(", ")
 }
 
-/// The part of the page on the types of files, each once.
+/// Renders the section on the types used in input files, listing each type once.
 fn types() -> String {
     let mut text = String::from(
         "\n## Fields\n\nA scenario's file holds a `Scenario`, a comparison's a `ComparisonFile`, and that of `squall advise` \
@@ -76,7 +76,7 @@ fn types() -> String {
     text
 }
 
-/// The part of the page on JSON, from a document of each command.
+/// Renders the section on JSON keys from a sample output of each command.
 pub fn json_keys(documents: &[(String, String)]) -> String {
     let mut text = String::from(
         "\n## JSON keys\n\nThe keys that `--json` prints for an example of each command. `[]` is an item of a list, and `NAME` is \
@@ -106,7 +106,7 @@ fn keys_of(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
     }
 }
 
-/// The part of the page on commands and options, from what `squall list options --json` says.
+/// Renders the section on commands and options from the output of `squall list options --json`.
 pub fn commands(listed: &str) -> String {
     let listed: serde_json::Value = serde_json::from_str(listed).unwrap_or_default();
     let mut page = String::from("\n## Commands and options\n\n| command or option | effect |\n|---|---|\n");

@@ -1,4 +1,5 @@
-//! Finds a bug of the museum, and decides whether its documented fix cures a failing run. `tests/museum.rs` shares this file.
+//! Searches for a known bug from the library, and decides whether its documented fix makes a failing run pass.
+//! `tests/museum.rs` shares this file.
 
 use std::fmt;
 
@@ -10,13 +11,14 @@ use scenarios::schema::Expect;
 use scenarios::verdict::Verdict;
 use scenarios::{Loaded, limits, load, panics};
 
-/// Further seeds on which a fix must not fail. A fix also shifts the timing, which may avoid an unrelated failure by chance.
+/// Number of extra seeds on which a fix must not fail. A fix also shifts timing, so one seed could avoid an unrelated
+/// failure by chance.
 const OTHER_SEEDS: u64 = 3;
 
-/// Settings that a hunt needs besides the scenario, where the mistake is in something that seldom happens.
+/// Extra overrides for hunts whose bug needs a rare event.
 const SETTINGS: [(&str, &[&str]); 1] = [(
     "raft/early-change",
-    // Each server changes the membership as soon as it leads.
+    // Each server changes the membership as soon as it becomes leader.
     &[
         "model.Raft.eligible=None",
         "model.Raft.admin=[(at:\"1s\",do:AddServer(4),by:Some(0)),(at:\"1s\",do:RemoveServer(0),by:Some(1)),\
@@ -24,32 +26,32 @@ const SETTINGS: [(&str, &[&str]); 1] = [(
     ],
 )];
 
-/// Seeds that are tried with a scenario's own faults.
+/// Number of seeds to try with the scenario's own fault plan.
 const SEEDS_MAX: u64 = 100;
 
-/// The search for one bug.
+/// The result of searching for one bug.
 pub struct Search {
-    /// The first failing run that the fix cures.
+    /// The first failing run that passes with the fix.
     pub find: Option<Find>,
-    /// The failing runs of the hunt before it, each with the reason why it is no find.
+    /// Earlier failing runs, each with the reason it does not count.
     pub rejected: Vec<(Bug, Rejection)>,
 }
 
-/// A failing run that the fix cures.
+/// A failing run that passes with the fix.
 pub struct Find {
     pub capsule: Capsule,
-    /// Its number in the hunt, or its seed.
+    /// The run's number in the hunt, or its seed.
     pub run: u64,
-    /// The strategy that made it; `None` if it needs the scenario's own faults.
+    /// The hunt strategy that found the run, or `None` if it needs the scenario's own faults.
     pub strategy: Option<Strategy>,
 }
 
-/// The reason why a failing run is no find.
+/// The reason a failing run does not count as finding the bug.
 #[derive(Debug)]
 pub enum Rejection {
-    /// A check fails with the fix too.
+    /// A check still fails with the fix.
     Fails(String),
-    /// The fix does not apply to the run, or leaves it without a verdict.
+    /// The fix cannot be applied to the run, or the verdict with it is unknown.
     NoVerdict(String),
 }
 
@@ -62,7 +64,8 @@ impl fmt::Display for Rejection {
     }
 }
 
-/// Hunts a bug for at most `runs` runs without its fault plan. If that finds nothing, tries seeds with the plan.
+/// Hunts for the bug in scenario `name` for up to `runs` runs, without its fault plan. If that fails, tries seeds with
+/// the plan.
 pub fn search(name: &str, runs: u64) -> Search {
     let own = load(name, &[]).expect("a scenario of the library");
     let Expect::Violates { check, .. } = &own.scenario.expect else { panic!("{name} expects no violation") };
@@ -92,10 +95,10 @@ pub fn search(name: &str, runs: u64) -> Search {
     Search { find: hunted.or_else(|| (1..=SEEDS_MAX).find_map(with_own_faults)), rejected }
 }
 
-/// Whether the fix of the museum's scenario `name` cures a failing run.
+/// Checks that the documented fix of scenario `name` makes a failing run pass.
 ///
-/// With the fix, the capsule's check must pass: an unknown verdict is no cure. No safety check may fail instead, neither with the
-/// capsule's seed nor with the next few.
+/// With the fix, the capsule's check must pass; an unknown verdict is not enough. No safety check may fail with the
+/// capsule's seed or the next few.
 pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
     let fixed = fixed(name, &capsule.loaded).map_err(Rejection::NoVerdict)?;
     for seed in capsule.seed..=capsule.seed + OTHER_SEEDS {
@@ -105,7 +108,7 @@ pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
             Verdict::Fail(_) => is_own(check) || judges(&fixed, &check.name),
             Verdict::Unknown(_) => seed == capsule.seed && (is_own(check) || check.name == limits::CHECK),
         };
-        // A limit or a panic comes last, and explains the others.
+        // Search from the end: an exceeded limit or a panic is listed last and explains the other results.
         if let Some(check) = attempt(&fixed, seed).checks.into_iter().rfind(objects) {
             let why = format!("seed {seed}: {}: {}", check.name, check.detail);
             return Err(if check.verdict.is_fail() {
@@ -118,13 +121,14 @@ pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// A scenario with the fix of the library's scenario `name`: the item of its `Change next:` that says so.
+/// Applies the fix of library scenario `name` to `loaded`. The fix is the `Change next:` item that starts with "the
+/// fix".
 pub fn fixed(name: &str, loaded: &Loaded) -> Result<Loaded, String> {
     let comment = Opening::of_library(name);
     let mut fixes = comment.changes.iter().filter(|change| change.effect.starts_with("the fix. "));
     let fixed = match fixes.next().map(|fix| &fix.action) {
         Some(Action::Set(overrides)) => Loaded::parse(name, &loaded.text, overrides),
-        // The fix is a scenario of its own, so it applies to the original alone.
+        // This fix is a separate scenario, so it applies only to the unmodified original.
         Some(Action::Other(other)) if load(name, &[]).is_ok_and(|own| own.hash == loaded.hash) => {
             load(other, &[])
         }

@@ -1,11 +1,13 @@
-//! The book's scoreboard: after how many runs each bug of the museum is found, and how small it shrinks.
+//! Generates the book's scoreboard: how many runs it takes to find each known bug in the library, and how far the
+//! failure shrinks.
 //!
 //! ```text
 //! cargo run --release -p squall-scenarios --example scoreboard [BUG…] > book/src/measured/scoreboard.txt
 //! ```
 //!
-//! A failing run counts only if the documented fix cures it; `cure` has the rule. Standard error lists the other failing runs. The
-//! table counts runs, so it is the same on every machine. The exit code is 1 if a bug has no find at all.
+//! A failing run counts only if it passes with the documented fix (see `cure`). Other failing runs are listed on
+//! standard error. The table counts runs, so it is the same on every machine. The exit code is 1 if any bug is not
+//! found.
 
 mod cure;
 
@@ -17,7 +19,7 @@ use scenarios::shrink::{Size, shrink};
 
 use self::cure::{Find, Search, cures, search};
 
-/// The most runs of a hunt.
+/// Maximum number of runs per hunt.
 const RUNS_MAX: u64 = 1_200;
 
 fn main() -> ExitCode {
@@ -52,7 +54,8 @@ fn main() -> ExitCode {
     code
 }
 
-/// The last three cells of a row.
+/// Shrinks a failing run and returns the last three table cells: size before, size after, and whether the fix still
+/// works.
 fn shrunk(name: &str, Find { capsule, .. }: &Find) -> String {
     let stop = AtomicBool::new(false);
     let small = shrink(&capsule.loaded, capsule.seed, capsule.check.as_deref(), &|_| {}, &stop)

@@ -1,4 +1,5 @@
-//! What the random worlds of a family had in force: each fault, each pair of faults, and which marks of the model none made.
+//! Coverage report for a model family's random scenarios: which faults and pairs of faults were active, and which marks
+//! never occurred.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -6,19 +7,19 @@ use std::fmt::Write;
 use scenarios::catalogue;
 use scenarios::run::{Injection, Record};
 
-/// The worlds of a family so far.
+/// Coverage counts for one model family.
 #[derive(Default)]
 pub struct Coverage {
     worlds: u64,
-    /// How many worlds had each fault in force, by its name.
+    /// Number of runs in which each fault was active, by name.
     faults: BTreeMap<String, u64>,
-    /// How many had two at the same time, by their names in order.
+    /// Number of runs in which two faults overlapped, by sorted pair of names.
     pairs: BTreeMap<(String, String), u64>,
     marks: BTreeMap<String, u64>,
 }
 
 impl Coverage {
-    /// Adds a world.
+    /// Adds a run to the counts.
     pub fn add(&mut self, record: &Record) {
         self.worlds += 1;
         let live: Vec<&Injection> = record.effective_faults().collect();
@@ -27,7 +28,7 @@ impl Coverage {
         let mut pairs = BTreeSet::new();
         for (place, one) in live.iter().enumerate() {
             let until = one.until.unwrap_or(record.ended);
-            // Faults are in the order of their times.
+            // Faults are sorted by start time.
             for other in live[place + 1..].iter().take_while(|other| other.at <= until) {
                 let (a, b) = (&one.fault, &other.fault);
                 pairs.insert(if a <= b { (a, b) } else { (b, a) });
@@ -41,7 +42,7 @@ impl Coverage {
         }
     }
 
-    /// What was in force how often, and what never was.
+    /// Formats how often each fault was active, and what never occurred.
     pub fn told(&self, model: &str) -> String {
         let mut text = String::new();
         let share = |count: u64| 100.0 * count as f64 / self.worlds.max(1) as f64;

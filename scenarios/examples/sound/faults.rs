@@ -1,10 +1,11 @@
-//! The faults of a random sound world.
+//! Generates the faults of a random scenario that must pass.
 
 use std::fmt::Write;
 
 use super::Draw;
 
-/// Some lines of every kind of fault. Each value is drawn whether or not its line is used.
+/// Returns a random fault list in RON, drawn from all kinds of fault. Every parameter is drawn even if its fault is not
+/// used.
 pub(super) fn faults(draw: &mut Draw, family: &str, drift_ppm_max: Option<u64>) -> String {
     let drift = drift_ppm_max.unwrap_or(1_000_000);
     let (slow, lost, twice) = (draw.between(2, 100), draw.between(5, 90), draw.between(10, 90));

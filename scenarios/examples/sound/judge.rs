@@ -1,11 +1,11 @@
-//! Whether a sound world is as sound as it must be.
+//! Runs a generated scenario and requires its checks to pass.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use scenarios::load::Loaded;
 use scenarios::run::{Record, RunOptions, run};
 
-/// The record of a sound world, or what went wrong in it.
+/// Runs the scenario `text`. Returns its record, or a description of the failed checks or panic.
 pub fn judge(family: &str, seed: u64, text: &str) -> Result<Record, String> {
     let name = format!("{family}-{seed}");
     let loaded = Loaded::parse(&name, text, &[]).map_err(|error| error.to_string())?;
@@ -14,7 +14,7 @@ pub fn judge(family: &str, seed: u64, text: &str) -> Result<Record, String> {
     let wrong: Vec<String> = outcome
         .checks
         .iter()
-        // A world in which nobody asked what a check needs says nothing of it.
+        // Ignore checks that had no relevant operations in this run.
         .filter(|check| check.verdict.word() != "pass" && !check.detail.starts_with("nothing to check"))
         .map(|check| format!("{} {}: {}", check.name, check.verdict.word(), check.detail))
         .collect();

@@ -1,10 +1,11 @@
-//! Runs random sound worlds and writes down those that are violated, not live, or endless.
+//! Runs random scenarios that should always pass, and saves those that violate a check, fail to recover or never end.
 //!
 //! ```text
 //! cargo run --release --example sound -- FOLDER SEEDS [FAMILY…]      SEEDS: N or A..B, for each family
 //! ```
 //!
-//! FOLDER gets each failing world as a scenario file. For each family it prints which faults and pairs of faults were in force.
+//! Each failing scenario is written to FOLDER. For each model family, the program prints which faults and pairs of
+//! faults were active.
 
 mod coverage;
 mod judge;

@@ -1,6 +1,6 @@
-//! Random sound worlds: settings, clients and faults drawn from a seed, under which nothing may be violated and everything
-//! must be live again after healing. Left out is only what no configuration of the model promises to survive: disks that
-//! are wiped or flip bits, and clocks beyond a lease's bound.
+//! Generates random scenarios that must pass all checks and recover after the faults end. Settings, clients and faults
+//! are drawn from a seed. Only faults that no configuration promises to survive are excluded: wiped disks, bit flips,
+//! and clock drift beyond a lease's bound.
 
 #[path = "faults.rs"]
 mod faults;
@@ -11,7 +11,7 @@ use sim_core::random::Rng;
 
 use self::faults::faults;
 
-/// The families of models that promise to survive all of this.
+/// The model families that must survive all generated faults.
 pub const FAMILIES: &[&str] = &[
     "raft",
     "quorum",
@@ -30,8 +30,8 @@ pub const FAMILIES: &[&str] = &[
     "tx",
 ];
 
-/// Number of the families whose worlds are keyed by seed and place together. Each later family has keys of its own, so that a
-/// new one changes no world.
+/// Number of families whose random key interleaves the seed with the family's index. Later families use separate key
+/// ranges, so adding one changes no existing scenario.
 const FIRST: u64 = 4;
 
 struct Draw(Rng);
@@ -48,7 +48,7 @@ impl Draw {
     }
 }
 
-/// The text of the scenario that a family and a seed stand for.
+/// Returns the text of the scenario generated for `family` and `seed`.
 pub fn world(family: &str, seed: u64) -> String {
     let (parts, mut draw) = parts(family, seed);
     let faults = faults(&mut draw, family, parts.drift_ppm_max);
@@ -61,7 +61,7 @@ pub fn world(family: &str, seed: u64) -> String {
     )
 }
 
-/// What a family draws for itself, and the draws that follow.
+/// Draws the family-specific settings. Also returns the generator for the remaining draws.
 fn parts(family: &str, seed: u64) -> (Parts, Draw) {
     let place = FAMILIES.iter().position(|name| *name == family).expect("a family") as u64;
     let key = if place < FIRST { seed.wrapping_mul(FIRST).wrapping_add(place) } else { seed ^ (place << 56) };
@@ -86,7 +86,7 @@ fn parts(family: &str, seed: u64) -> (Parts, Draw) {
     (parts, draw)
 }
 
-/// The name of a family's model.
+/// Returns the name of a family's model.
 pub fn model(family: &str) -> String {
     let model = parts(family, 1).0.model;
     model.split('(').next().unwrap_or_default().to_string()
@@ -99,7 +99,7 @@ struct Parts {
     clients: String,
     settle: &'static str,
     checks: &'static str,
-    /// The greatest error of a clock's rate that the settings allow for.
+    /// The largest clock drift that the settings tolerate.
     drift_ppm_max: Option<u64>,
 }
 
@@ -110,12 +110,13 @@ fn raft(draw: &mut Draw) -> Parts {
         write!(model, "{field}: {}, ", draw.chance(usual)).expect("a string");
     }
     let reads = draw.one(&["Log", "ReadIndex", "Follower", "Lease(drift_ppm: 100000)"]);
-    // Reads beside the log wait for an entry of the leader's own term, and the last clients only read (D 6.4).
+    // Reads that bypass the log wait for an entry from the leader's own term, and the last clients only read
+    // (dissertation §6.4).
     let no_op = draw.chance(0.9) || reads != "Log";
     write!(model, "no_op: {no_op}, ").expect("a string");
     let lease = reads.starts_with("Lease");
     let changes = draw.chance(0.4) && nodes >= 4;
-    // A server that was removed and does not know it stands for election again and again (D 4.2.3).
+    // A removed server that does not know of its removal keeps starting elections (dissertation §4.2.3).
     let sticky = draw.chance(0.8) || lease || changes;
     let (batch, in_flight) = (draw.one(&["4", "64", "256"]), draw.one(&["1", "2", "16"]));
     write!(model, "leader_stickiness: {sticky}, reads: {reads}, batch_entries_max: {batch}, in_flight_max: {in_flight}, ")
@@ -183,7 +184,7 @@ fn quorum(draw: &mut Draw) -> Parts {
         checks: if strict {
             "Linearizable, Fresh, Live(\"99%\")"
         } else if model.contains("Vectors") {
-            // Two writes through one coordinator look ordered, and the earlier is lost.
+            // Concurrent writes through the same coordinator look ordered, so the earlier one is lost.
             "Agrees(\"3s\"), Live(\"99%\")"
         } else {
             "Fresh, Agrees(\"3s\"), Live(\"99%\")"
@@ -239,12 +240,14 @@ fn swim(draw: &mut Draw) -> Parts {
     }
 }
 
-/// Synchronous replication with a watchdog: whatever clients were told survives each failover.
+/// Draws settings for synchronous replication with a watchdog. Every result that a client has seen must survive
+/// failover.
 fn replication(draw: &mut Draw) -> Parts {
     let databases = draw.between(2, 5);
     let replicas = draw.between(1, databases - 1);
     let (reads, confirm) = (draw.one(&["Primary", "ByPosition"]), draw.one(&["Stored", "Applied"]));
-    // What a replica shows must survive a failover: with one replica to confirm a write, that one suffices.
+    // Data read from a replica must survive failover. That is guaranteed if one replica's acknowledgement commits a
+    // write.
     let replicas = if reads == "Primary" { replicas } else { 1 };
     let (replay, routing) = (draw.one(&["0", "1ms"]), draw.one(&["Sticky", "Random"]));
     let checks = match reads {
@@ -265,7 +268,7 @@ fn replication(draw: &mut Draw) -> Parts {
     }
 }
 
-/// A storage that checks fencing tokens. Clocks may go as wrong as they like.
+/// Draws settings for a lock service whose storage checks fencing tokens. Any clock error is allowed.
 fn lock(draw: &mut Draw) -> Parts {
     let purpose = draw.one(&["Leadership", "EachOperation"]);
     let (steps_down, work) = (draw.chance(0.5), draw.one(&["0", "1ms", "5ms"]));
@@ -287,7 +290,7 @@ fn lock(draw: &mut Draw) -> Parts {
     }
 }
 
-/// A chain whose tail stops answering before the master removes it.
+/// Draws settings for a chain whose tail stops serving before the master removes it.
 fn chain(draw: &mut Draw) -> Parts {
     let servers = draw.between(1, 6);
     let length = draw.between(1, servers.min(4));
@@ -302,12 +305,12 @@ fn chain(draw: &mut Draw) -> Parts {
         clients: clients(draw, "[(Read, 0.5), (Write, 0.25), (Cas, 0.25)]", routing, 10),
         settle: "6s",
         checks: "Linearizable, Live(\"99%\")",
-        // Several drifts of one clock add up.
+        // The bound is low because overlapping drift faults on one clock add up.
         drift_ppm_max: Some(9_000),
     }
 }
 
-/// Any proposers and reads. Clocks may go as wrong as they like.
+/// Draws Paxos settings with any proposer and read mode. Any clock error is allowed.
 fn paxos(draw: &mut Draw) -> Parts {
     let proposers = draw.one(&["Leader", "Leader", "Any"]);
     let (reads, announce) = (draw.one(&["Log", "ReadIndex"]), draw.chance(0.5));
@@ -322,8 +325,8 @@ fn paxos(draw: &mut Draw) -> Parts {
     }
 }
 
-/// Acknowledgements of all in-sync replicas, and brokers that write each batch to disk. An application that repeats an append
-/// makes another record of it, so the clients do not repeat theirs.
+/// Draws settings for a log that waits for all in-sync replicas and syncs each batch to disk. Clients do not retry
+/// appends, because a retry would create a duplicate record.
 fn log(draw: &mut Draw) -> Parts {
     let (brokers, applications, partitions) = (draw.between(2, 5), draw.between(1, 2), draw.between(1, 4));
     let replicas = draw.between(1, brokers.min(3));
@@ -354,12 +357,12 @@ fn log(draw: &mut Draw) -> Parts {
     }
 }
 
-/// Consumer groups: every record takes effect, and where transactions carry it to a second topic, exactly once. The group
-/// that reads the second topic has a memory alone of what it has done, so it stays up.
+/// Draws consumer group settings. Every record must take effect, and exactly once if transactions copy it to a second
+/// topic. The second topic's group tracks its effects only in memory, so it is never crashed.
 fn groups(draw: &mut Draw) -> Parts {
     let (brokers, partitions, members) = (draw.between(3, 4), draw.between(1, 4), draw.between(1, 3));
     let assignor = draw.one(&["Range", "CooperativeSticky"]);
-    // The work of a poll must fit between two polls.
+    // Processing a poll's records must fit within the maximum poll interval.
     let (fixed, polled, work) = (draw.chance(0.3), draw.one(&["10", "30"]), draw.one(&["0", "1ms", "3ms"]));
     let (commit, longest) = (draw.one(&["Auto", "AfterWork"]), draw.one(&["1s", "2s"]));
     let exactly = draw.chance(0.6);
@@ -402,7 +405,8 @@ fn groups(draw: &mut Draw) -> Parts {
     }
 }
 
-/// A read model from which each session reads what it has written and read before, whatever version a node has.
+/// Draws settings for an event-sourced read model. Sessions must get read-your-writes and monotonic reads from any
+/// node.
 fn events(draw: &mut Draw) -> Parts {
     let (brokers, views, partitions) = (draw.between(3, 4), draw.between(1, 3), draw.between(1, 3));
     let (snapshots, early) = (draw.one(&["None", "Some(\"500ms\")"]), draw.chance(0.5));
@@ -429,7 +433,7 @@ fn events(draw: &mut Draw) -> Parts {
     }
 }
 
-/// As many liars as the replicas withstand, or none. Faults strike the others as well.
+/// Draws PBFT settings with either f Byzantine replicas or none. Faults are injected into the correct replicas too.
 fn pbft(draw: &mut Draw) -> Parts {
     let faulty = draw.between(1, 2);
     let replicas = 3 * faulty + 1;
@@ -452,14 +456,14 @@ fn pbft(draw: &mut Draw) -> Parts {
             &format!("OwnFrom({replicas})"),
             10,
         ),
-        // Each change of the view waits twice as long as the one before, and silent replicas are primaries in their turn.
+        // Recovery is slow: each view change doubles the timeout, and silent replicas also take turns as primary.
         settle: "20s",
         checks: "Linearizable, Invariants, Live(\"99%\")",
         drift_ppm_max: None,
     }
 }
 
-/// Reads through the log are linearizable, and all others keep to what their session has seen.
+/// Draws Zab settings. Reads through the log must be linearizable; other reads must meet the session guarantees.
 fn zab(draw: &mut Draw) -> Parts {
     let (reads, routing) = (draw.one(&["Local", "Sync", "Log"]), draw.one(&["Sticky", "Random"]));
     let checks = match reads {
@@ -477,9 +481,9 @@ fn zab(draw: &mut Draw) -> Parts {
     }
 }
 
-/// Quorum queues with manual acknowledgements, and a store that knows its results. Tasks fail, and return until they are done.
-/// A worker has a limit of tasks if nobody extends their visibility timeout. Otherwise a backlog may wait at the worker for
-/// longer than that, return again and again, and never end.
+/// Draws settings for quorum queues with manual acknowledgements and a deduplicating store. Failed tasks are
+/// redelivered until they succeed. Prefetch is limited unless visibility timeouts are extended; otherwise a worker's
+/// backlog could time out and be redelivered forever.
 fn queue(draw: &mut Draw) -> Parts {
     let (brokers, workers) = (draw.between(1, 5), draw.between(1, 4));
     let (prefetch, concurrency, priorities) = (draw.between(0, 4), draw.between(1, 3), draw.between(1, 3));
@@ -512,7 +516,8 @@ fn queue(draw: &mut Draw) -> Parts {
     }
 }
 
-/// Two-phase commit, sagas and events with an outbox. Clients try again only where their keys are known.
+/// Draws settings for two-phase commit, sagas or events with an outbox. Clients retry only if idempotency keys protect
+/// them.
 fn transactions(draw: &mut Draw) -> Parts {
     let protocol = draw.one(&["TwoPhase", "Saga", "Events()", "Events(reply: AtOnce)"]);
     let refusals = if protocol.contains("AtOnce") { "0%" } else { draw.one(&["0%", "10%"]) };
@@ -542,7 +547,7 @@ fn transactions(draw: &mut Draw) -> Parts {
 
 fn clients(draw: &mut Draw, mix: &str, routing: &str, keys: u64) -> String {
     let (count, rate, attempts) = (draw.between(2, 8), draw.between(5, 20), draw.between(1, 4));
-    // What nobody writes to any more can be compared; reads go on to the end.
+    // Writers stop early so that replicas can converge; readers continue to the end.
     let reads = format!(
         "(count: 3, load: Open(rate: \"10/s\"), mix: (operations: [(Read, 1)], keys: {keys}), routing: {routing}, retry: (timeout: \"500ms\", attempts: 3))"
     );

@@ -1,4 +1,5 @@
-//! The answer: what each candidate showed, which is the cheapest that meets every requirement, and which requirements decide.
+//! The result of `squall advise`: each candidate's measurements, the cheapest candidate that meets all requirements,
+//! and the requirement changes that would alter the choice.
 
 use checks::metrics::cost;
 use checks::metrics::direction::Better;
@@ -14,52 +15,52 @@ use crate::campaign::{World, WorldKey, Worlds};
 use crate::compare::Comparison;
 use crate::compare::size::{MARGIN, is_near};
 
-/// What a candidate showed over all runs.
+/// A candidate's measurements over all runs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Evidence {
-    /// The mean of the 99th percentiles of reads and of writes while nothing fails, in ms.
+    /// The p99 latency of `[reads, writes]` without failures, in ms, averaged over runs.
     pub latency_ms: [Option<f64>; 2],
-    /// The longest time for which a client was without reads or without writes, in ms.
+    /// The longest time that a client could not read, or could not write, in ms.
     pub outage_ms: Option<f64>,
-    /// The most acknowledged writes that a run lost.
+    /// The maximum number of acknowledged writes lost in one run.
     pub lost: Option<f64>,
-    /// The longest stretch of time of which a failure lost writes, in ms.
+    /// The longest window of writes lost in one failure, in ms.
     pub stretch_ms: Option<f64>,
-    /// The weakest consistency that a run showed, and none beyond the guarantee.
+    /// The weakest consistency observed in any run, capped at the architecture's guarantee.
     pub consistency: Consistency,
-    /// The cost of an hour.
+    /// The cost per hour.
     pub cost: Option<f64>,
-    /// The requirements that it does not meet, each with the number of runs and the first seed.
+    /// Each unmet requirement, with the number of failing runs and the first failing seed.
     pub misses: Vec<(Subject, u64, u64)>,
 }
 
-/// Another requirement, with which the answer is another.
+/// A change to one requirement that leads to a different recommendation.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Change {
-    /// What it is about.
+    /// The requirement that changes.
     pub subject: Subject,
-    /// The requirement, as the field of a file has it.
+    /// The new value, in the syntax of the requirements file.
     pub value: String,
-    /// Whether it asks for less than the file does.
+    /// True if the new value is less strict than the file's.
     pub relaxes: bool,
-    /// The candidate to choose then, if there is one.
+    /// The candidate recommended after the change, if any qualifies.
     pub choice: Option<usize>,
 }
 
-/// The answer to a file.
+/// The recommendation for a requirements file, with its evidence.
 #[derive(Clone, Debug)]
 pub struct Advice {
-    /// The candidates, as the comparison calls them.
+    /// The candidates' labels in the comparison.
     pub labels: Vec<String>,
-    /// What each showed.
+    /// The measurements of each candidate.
     pub evidence: Vec<Evidence>,
-    /// The candidate to choose; `None` if none meets every requirement in every run.
+    /// The recommended candidate, or `None` if none meets every requirement in every run.
     pub choice: Option<usize>,
-    /// What would change that.
+    /// Requirement changes that would alter the recommendation.
     pub changes: Vec<Change>,
-    /// The comparison: a run is as expected if it meets the requirements.
+    /// The comparison of the candidates. A run counts as expected if it meets the requirements.
     pub comparison: Comparison,
-    /// Whether it was stopped before all runs had ended.
+    /// True if the study was interrupted before all runs finished.
     pub stopped: bool,
 }
 
@@ -80,7 +81,7 @@ impl Advice {
     }
 }
 
-/// Finished runs, judged by the requirements of a file or by others.
+/// Evaluates finished runs against the file's requirements or variations of them.
 struct Judge<'a> {
     study: &'a Study,
     worlds: &'a Worlds,
@@ -93,7 +94,7 @@ impl Judge<'_> {
             .filter_map(move |seed| Some((*seed, self.worlds.get(WorldKey { seed: *seed, candidate })?)))
     }
 
-    /// Whether a run of a candidate meets a requirement.
+    /// Returns true if a candidate's run meets the requirement `subject`.
     fn meets(&self, needs: &Needs, subject: Subject, candidate: usize, world: &World) -> bool {
         let architecture = &self.study.designs[candidate].0;
         let may = subject != Subject::Consistency || architecture.guarantees >= needs.consistency;
@@ -102,7 +103,7 @@ impl Judge<'_> {
             && !is_refuted(needs, subject, architecture, world)
     }
 
-    /// The comparison of all candidates, in which a run is as expected if it meets these requirements.
+    /// Compares all candidates, counting a run as expected if it meets the given requirements.
     fn compare(&self, needs: &Needs) -> Comparison {
         let plan = &self.study.plan;
         let mut judged = Worlds::default();
@@ -119,8 +120,8 @@ impl Judge<'_> {
         plan.judge(&judged)
     }
 
-    /// Of the candidates that meet the requirements in every run, the cheapest; of those that cost about as much, the fastest;
-    /// and of those that are about as fast, the simplest, which comes first.
+    /// Chooses the cheapest candidate that meets the requirements in every run. Near-ties go to the fastest, then to
+    /// the first listed, which is the simplest.
     fn choose(&self, found: &Comparison) -> Option<usize> {
         let is_fit = |c: &usize| found.unexpected[*c] == 0 && !found.seeds.is_empty();
         let fit: Vec<usize> = (0..found.labels.len()).filter(is_fit).collect_vec();
@@ -161,11 +162,11 @@ impl Judge<'_> {
         };
         let all = self.of_candidate(candidate, seeds).map(|(_, world)| consistency(world));
         let mut misses: Vec<(Subject, u64, u64)> = Subject::ALL.into_iter().filter_map(misses).collect();
-        // The figures of a candidate that is always overloaded say nothing about its other requirements.
+        // If a candidate is overloaded in every run, its other metrics are meaningless.
         if misses.iter().any(|(subject, runs, _)| *subject == Subject::Load && *runs == seeds.len() as u64) {
             misses.retain(|(subject, ..)| *subject == Subject::Load);
         }
-        // A missed requirement may have been missed in the second reading only.
+        // Only the audit may have found a missed requirement, so report the worse of the two values.
         let worst = |subject: Subject, metric: &str, audited: &str| {
             let is_missed = misses.iter().any(|(own, ..)| *own == subject);
             let second = self.most(candidate, seeds, audited).filter(|_| is_missed);
@@ -182,8 +183,8 @@ impl Judge<'_> {
         }
     }
 
-    /// Requirements with which the answer is another: each relaxed as far as the runs can tell, and each just beyond what the
-    /// choice showed.
+    /// Finds requirement changes that alter the choice. Tries relaxing each requirement as far as the runs can verify,
+    /// and tightening it just beyond what the chosen candidate achieved.
     fn changes(&self, choice: Option<usize>, seeds: &[u64]) -> Vec<Change> {
         let mut found = Vec::new();
         for subject in Subject::ALL {
@@ -193,7 +194,7 @@ impl Judge<'_> {
                 if other == choice || (relaxes && other.is_none()) {
                     continue;
                 }
-                // A relaxed requirement need only be as weak as what the other candidate showed.
+                // Relax the requirement only as far as the other candidate needs.
                 let shown = other.filter(|_| relaxes).and_then(|own| self.shown(subject, own, seeds));
                 let needs = shown.map_or(needs.clone(), |span| with(&needs, subject, span));
                 found.push(Change { subject, value: value(&needs, subject), relaxes, choice: other });
@@ -202,7 +203,7 @@ impl Judge<'_> {
         found
     }
 
-    /// The file with another requirement, if there is one to try.
+    /// Returns the requirements with `subject` relaxed or tightened, or `None` if there is nothing to try.
     fn neighbour(
         &self,
         subject: Subject,
@@ -227,14 +228,15 @@ impl Judge<'_> {
         match subject {
             Subject::Reads => needs.read_p99.map(|_| Needs { read_p99: None, ..needs.clone() }),
             Subject::Writes => needs.write_p99.map(|_| Needs { write_p99: None, ..needs.clone() }),
-            // Nothing can be said of an outage that ends with the failure.
+            // Stay below the failure's duration, because the runs say nothing about an outage that lasts until the
+            // failure ends.
             Subject::Downtime => Some(with(needs, subject, failures::length(needs.downtime).times(0.95))),
             Subject::Loss => Some(with(needs, subject, needs.data_loss.max(Span::secs(3_600)))),
             Subject::Consistency | Subject::Load => None,
         }
     }
 
-    /// The worst that a candidate showed of what a requirement bounds.
+    /// Returns a candidate's worst observed value of the quantity that `subject` limits.
     fn shown(&self, subject: Subject, candidate: usize, seeds: &[u64]) -> Option<Span> {
         let names = Names::of(&self.study.needs);
         let [metric, audited] = match subject {
@@ -250,18 +252,18 @@ impl Judge<'_> {
     }
 }
 
-/// A bound that a value just misses, with two digits.
+/// Returns a bound slightly below `shown`, rounded down to two significant digits.
 fn below(shown: Span) -> Span {
     rounded(shown.times(1.0 - MARGIN), f64::floor)
 }
 
-/// A length with two digits.
+/// Rounds a duration to two significant digits.
 fn rounded(span: Span, round: fn(f64) -> f64) -> Span {
     let unit = 10_u64.pow(span.0.max(1).ilog10().saturating_sub(1));
     Span(round(span.0 as f64 / unit as f64) as u64 * unit)
 }
 
-/// The file with another bound.
+/// Returns a copy of the requirements with a new bound for `subject`.
 fn with(needs: &Needs, subject: Subject, span: Span) -> Needs {
     let mut needs = needs.clone();
     match subject {
@@ -274,7 +276,7 @@ fn with(needs: &Needs, subject: Subject, span: Span) -> Needs {
     needs
 }
 
-/// A requirement as a file has it.
+/// Formats a requirement's value as in a requirements file.
 pub(super) fn value(needs: &Needs, subject: Subject) -> String {
     let span = |span: Option<Span>| span.map_or("any".into(), |span| rounded(span, f64::ceil).to_string());
     match subject {

@@ -1,4 +1,4 @@
-//! The assumptions and simplifications that matter for a particular file, as sentences for the result.
+//! Lists the assumptions and simplifications that apply to a requirements file, for the report.
 
 use sim_core::time::Span;
 
@@ -8,7 +8,7 @@ use super::words::time;
 use super::{Study, failures};
 
 impl Study {
-    /// The assumptions that a reader needs in order to judge the answer.
+    /// Returns the assumptions behind the recommendation, as sentences.
     #[must_use]
     pub fn assumptions(&self) -> Vec<String> {
         let file = self.requirements();
@@ -41,7 +41,7 @@ impl Study {
             (
                 fails && length > simulated,
                 format!(
-                    "A failure lasts {}, of which {} are simulated. A design without service by then stays so until the failure ends.",
+                    "A failure lasts {}, of which {} are simulated. A design that is still down by then counts as down until the failure ends.",
                     in_words(length),
                     in_words(simulated)
                 ),

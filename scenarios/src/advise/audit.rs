@@ -1,7 +1,8 @@
-//! A second reading of a run, from the clients' history alone.
+//! An independent cross-check of a run, computed only from the client history.
 //!
-//! Metrics and checkers choose the recommendation. This module shares no code with them, and asks no model what it holds, so a
-//! mistake in either reading shows as a disagreement. It handles only reads and writes of registers with unique integer values.
+//! The recommendation comes from the regular metrics and checkers. This module shares no code with them and never
+//! inspects model state, so a bug on either side shows up as a disagreement. It supports only reads and writes of
+//! registers with unique integer values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,7 @@ pub(super) struct Loss {
     pub(super) writes: u64,
     /// The longest time from the invocation of a lost write to the failure that followed it.
     pub(super) age: Span,
-    /// Number of keys with an acknowledged write that no final read returned a known value for.
+    /// Number of keys that have an acknowledged write but no final read with a recognizable value.
     pub(super) unread_keys: u64,
 }
 
@@ -38,8 +39,8 @@ pub(super) fn p99(entries: &[Entry], reads: bool) -> Option<Span> {
     latencies.get((latencies.len() * 99).div_ceil(100).checked_sub(1)?).copied()
 }
 
-/// The longest time from an operation that failed or needed a retry until its client had a success of the same kind that it
-/// invoked no earlier. `end` is the time at which clients stop.
+/// Returns the longest time from a failed or retried operation until the same client's next success of the same kind
+/// (read or write). `end` is the time at which clients stop.
 pub(super) fn longest_wait(entries: &[Entry], clients: u32, end: Time) -> Span {
     let mut next_success: BTreeMap<(u32, bool), Time> = BTreeMap::new();
     let mut longest = Span::ZERO;
@@ -55,7 +56,7 @@ pub(super) fn longest_wait(entries: &[Entry], clients: u32, end: Time) -> Span {
     longest
 }
 
-/// The strongest consistency that a history has.
+/// Returns the strongest consistency level that a history satisfies.
 pub(super) fn consistency(entries: &[Entry]) -> Consistency {
     let registers = Registers::of(entries);
     if registers.is_linearizable() {
@@ -114,7 +115,7 @@ impl Version {
     }
 }
 
-/// A history, with the write of each value.
+/// A history, with an index from each written value to its version.
 struct Registers<'a> {
     entries: &'a [Entry],
     writes: BTreeMap<(Option<Key>, i64), Version>,
@@ -143,7 +144,7 @@ impl Registers<'_> {
         }
     }
 
-    /// Whether no session reads a version that precedes one that it has written or read.
+    /// Returns true if no session reads a version older than one that it already wrote or read.
     fn keeps_sessions(&self) -> bool {
         let mut latest: BTreeMap<(u32, Option<Key>), Version> = BTreeMap::new();
         self.entries.iter().filter(|entry| entry.is_ok()).all(|entry| {
@@ -154,8 +155,9 @@ impl Registers<'_> {
         })
     }
 
-    /// The zone test of Gibbons and Korach. Of a write and its reads, take the first completion and the last invocation. If the
-    /// completion comes first, the register must hold the value throughout that interval, else at some instant of it.
+    /// Runs the zone test of Gibbons and Korach. A value's zone spans the first completion and the last invocation
+    /// among its write and reads. If the completion comes first, the register must have the value throughout the zone,
+    /// otherwise at some instant in it.
     fn is_linearizable(&self) -> bool {
         let mut zones: BTreeMap<Option<Key>, BTreeMap<Version, (i128, i128)>> = BTreeMap::new();
         for entry in self.entries.iter().filter(|entry| entry.is_ok()) {
@@ -194,7 +196,7 @@ mod tests {
         Time::ZERO + Span::ms(ms)
     }
 
-    /// A write of `value` to key 0. Without an end, its outcome is unknown.
+    /// Builds a write of `value` to key 0. Without `to`, its outcome is unknown.
     fn write(process: u32, value: i64, from: u64, to: Option<u64>) -> Entry {
         Entry {
             process,
@@ -209,7 +211,7 @@ mod tests {
         }
     }
 
-    /// A read of key 0; the value 0 stands for none.
+    /// Builds a read of key 0. A `value` of 0 means nil.
     fn read(process: u32, value: i64, from: u64, to: u64) -> Entry {
         let value = if value == 0 { Value::Nil } else { Value::Int(value) };
         let operation = Operation { key: Some(Key(0)), call: Call::Read };

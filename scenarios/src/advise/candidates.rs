@@ -1,6 +1,7 @@
-//! The candidates: each architecture of `architectures.ron` as two scenarios, a load test and a failure test.
+//! Builds the candidates of `squall advise`. Each architecture in `architectures.ron` becomes two scenarios: a load
+//! test and a failure test.
 //!
-//! All candidates have the same clients and the same times of failures, so that they are comparable.
+//! All candidates have the same clients and failure times, so that they are comparable.
 
 use std::sync::Arc;
 
@@ -22,81 +23,83 @@ use crate::load::Loaded;
 use crate::schema::{Prices, Scenario};
 use crate::text::Document;
 
-/// An architecture, as `architectures.ron` describes it.
+/// An entry of `architectures.ron`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Architecture {
-    /// Its name in results.
+    /// The name shown in results.
     pub name: String,
-    /// A description in one sentence.
+    /// A one-sentence description.
     pub about: String,
-    /// The consistency that it guarantees. Runs can refute a guarantee, but not prove one.
+    /// The consistency that the architecture guarantees. Runs can refute a guarantee, but not prove one.
     pub guarantees: Consistency,
-    /// Products that work this way, each with the settings that it takes.
+    /// Real products with this architecture, each with the settings that it needs.
     #[serde(default)]
     pub products: Vec<String>,
-    /// Minimum number of nodes with data.
+    /// Minimum number of data nodes.
     fewest: u32,
-    /// Whether it has exactly `fewest` nodes with data.
+    /// True if the architecture always has exactly `fewest` data nodes.
     #[serde(default)]
     is_fixed: bool,
-    /// An event that only the most important node causes; `None` if all nodes are equal.
+    /// An event that identifies the worst node to lose, such as the leader. `None` if all nodes are equal.
     #[serde(default)]
     pub(super) worst: Option<Event>,
     #[serde(default)]
     pub(super) coordinator: Option<Coordinator>,
-    /// Whether timestamps order the writes. Clocks are then exact, so that only failures lose writes.
+    /// True if timestamps order the writes. The scenario then uses perfect clocks, so that only failures lose writes.
     #[serde(default)]
     last_write_wins: bool,
-    /// The model, with words in braces for numbers.
+    /// The model's RON text, with placeholders such as `{nodes}`.
     model: String,
-    /// The requirements of the study that it belongs to.
+    /// The requirements of the study that this architecture belongs to.
     #[serde(skip)]
     pub(super) requirements: Option<Arc<Requirements>>,
 }
 
-/// A further node without data, which chooses the primary or the chain.
+/// An extra node without data that chooses the primary or configures the chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub(super) enum Coordinator {
     /// A lock service or a witness.
     Locks,
     /// The master of a chain.
     Master,
-    /// A lock service that stands for a person. It costs nothing and never fails.
+    /// A human operator, simulated as a lock service that costs nothing and never fails.
     Operator,
 }
 
-/// An architecture with a number of nodes, for some requirements.
+/// A candidate design: an architecture with a node count, for a set of requirements.
 pub(super) struct Design<'a> {
     pub(super) architecture: &'a Architecture,
-    /// Number of nodes with data.
+    /// Number of data nodes.
     pub(super) nodes: u32,
     pub(super) requirements: &'a Requirements,
     pub(super) sites: Sites<'a>,
 }
 
-/// Clients begin when every cluster has a leader.
+/// Start time of the clients, late enough for every cluster to have a leader.
 pub(super) const START: Span = Span::secs(5);
-/// The shortest outage that a simulated operator causes: the lease of 20 s, less the time in which the dying primary still serves.
+/// The shortest simulated outage with a manual promotion: the 20 s lease, minus the time in which the failing primary
+/// still serves.
 const SIMULATED_PROMOTION: Span = Span::secs(16);
-/// Maximum time for a request in a failure test whose traffic is scaled down. With more, heartbeats alone would be a load.
+/// Cap on the per-request processing time in a failure test with scaled-down traffic. Above it, heartbeats alone would
+/// load the nodes.
 const SCALED_WORK_MAX: Span = Span::ms(2);
 
-/// All architectures.
+/// Parses the built-in `architectures.ron`.
 pub(super) fn architectures() -> Result<Vec<Architecture>, ScenarioError> {
     Ok(Document::parse(include_str!("architectures.ron"), "architectures.ron", Shape::NOTHING, &[])?
         .read()?)
 }
 
 impl Coordinator {
-    /// Its name in scenarios.
+    /// Returns the coordinator's node name in scenarios.
     pub(super) fn node(self) -> String {
         if self == Coordinator::Master { "master0" } else { "locks0" }.into()
     }
 }
 
 impl Architecture {
-    /// The numbers of nodes to try: the minimum with a node in each region, and the maximum.
+    /// Returns the node counts to try: the smallest that puts a node in each region, and the largest allowed.
     pub(super) fn sizes(&self, requirements: &Requirements) -> Vec<u32> {
         let max = requirements.nodes.min(COUNT_MAX);
         let min =
@@ -108,12 +111,12 @@ impl Architecture {
         }
     }
 
-    /// Whether it has replicas. Without them, a lost write means that all data is lost.
+    /// Returns true if the architecture has replicas. Without them, losing one disk loses all data.
     pub(super) fn is_replicated(&self) -> bool {
         self.fewest > 1
     }
 
-    /// Whether an operator promotes the standby.
+    /// Returns true if a human operator promotes the standby.
     pub(super) fn is_manual(&self) -> bool {
         self.coordinator == Some(Coordinator::Operator)
     }
@@ -128,12 +131,12 @@ impl<'a> Design<'a> {
         Design { architecture, nodes, requirements, sites: Sites::of(requirements) }
     }
 
-    /// Its name in results.
+    /// Returns the name shown in results: the architecture and its node count.
     pub(super) fn label(&self) -> String {
         format!("{}, {} node{}", self.architecture.name, self.nodes, if self.nodes == 1 { "" } else { "s" })
     }
 
-    /// The scenario with the file's load and without a failure. It has no checks.
+    /// Builds the load test: the required load, no failures, and no checks.
     pub(super) fn load_test(&self) -> Result<Scenario, ScenarioError> {
         let test = LoadTest::of(self.requirements);
         let mut scenario = self.scenario(test.traffic, self.requirements.work)?;
@@ -143,7 +146,8 @@ impl<'a> Design<'a> {
         Ok(scenario)
     }
 
-    /// The scenario with the file's failures. Its nodes are about as busy as under the file's load. It has no checks.
+    /// Builds the failure test, without checks. Processing time is scaled so that nodes are about as busy as under the
+    /// required load.
     pub(super) fn failure_test(&self) -> Result<Scenario, ScenarioError> {
         let (traffic, Requirements { work, cores, .. }) =
             (Traffic::during_failures(self.requirements), self.requirements);
@@ -162,7 +166,8 @@ impl<'a> Design<'a> {
         Ok(scenario)
     }
 
-    /// The real length of a simulated outage. Runs skip the uneventful part of a long failure and of the wait for an operator.
+    /// Converts a simulated outage to its real length. Runs skip the uneventful part of a long failure and of the wait
+    /// for an operator.
     pub(super) fn real_outage(&self, simulated: Span) -> Span {
         let downtime = self.requirements.downtime;
         let mut outage = simulated;
@@ -175,7 +180,8 @@ impl<'a> Design<'a> {
         outage
     }
 
-    /// The longest simulated outage that meets the requirement: the inverse of [`Design::real_outage`].
+    /// Returns the longest simulated outage that meets the downtime requirement. This is the inverse of
+    /// [`Design::real_outage`].
     pub(super) fn simulated_downtime(&self) -> Span {
         let downtime = self.requirements.downtime;
         let limit = downtime.min(failures::until_the_end(downtime));
@@ -213,7 +219,7 @@ impl<'a> Design<'a> {
         let (work, workers) = (Distribution::Fixed(work), requirements.cores);
         cluster.processor =
             ProcessorConfig { message: work.clone(), request: work, workers, ..ProcessorConfig::default() };
-        // A scenario pays for every node, but an operator is no machine.
+        // A scenario charges for every node, so lower the price to exclude the operator's.
         let paid = if architecture.is_manual() { f64::from(*nodes) / f64::from(all) } else { 1.0 };
         cluster.prices =
             Some(Prices { node_hour: requirements.prices.node_hour * paid, ..requirements.prices });
@@ -225,7 +231,7 @@ impl<'a> Design<'a> {
         Ok(scenario)
     }
 
-    /// The zones of all nodes.
+    /// Returns the zone of each node.
     fn zones(&self, all: u32) -> Vec<String> {
         let witness = self.requirements.witness.as_ref();
         let zone = |slot: u32| match witness {
@@ -239,7 +245,7 @@ impl<'a> Design<'a> {
         (0..all).map(zone).collect()
     }
 
-    /// The model with its numbers.
+    /// Returns the model's RON text with its placeholders filled in.
     fn model(&self) -> String {
         let rtt = self.sites.rtt_max();
         let heartbeat = rtt.max(Span::ms(50));
@@ -263,7 +269,7 @@ impl<'a> Design<'a> {
     }
 }
 
-/// A scenario under a name, read again, so that it is as valid as one in a file.
+/// Serializes and reparses a scenario, so that it gets the same validation as a file.
 pub(super) fn loaded(name: &str, scenario: &Scenario) -> Result<Loaded, ScenarioError> {
     Loaded::parse(name, &scenario.to_brief_text(), &[])
 }

@@ -1,4 +1,4 @@
-//! The fault plan of a candidate: each required failure in turn, with a calm period after it.
+//! Builds a candidate's fault plan: each required failure in turn, followed by a quiet period.
 
 use sim_core::fault::{Crash, Event, Fault, PlannedFault, Shape, Target, Trigger};
 use sim_core::time::Span;
@@ -6,39 +6,39 @@ use sim_core::time::Span;
 use super::candidates::{Coordinator, Design, START};
 use super::needs::{COUNT_MAX, Disaster};
 
-/// The time before the first failure, and after each.
+/// The quiet period before the first failure and after each failure.
 const CALM: Span = Span::secs(20);
-/// A node, zone or region is cut off for this long before it fails.
+/// How long a node, zone or region is isolated before it crashes.
 const DYING: Span = Span::secs(2);
-/// Every automatic failover is over well within this time, so no failure is simulated for longer.
+/// Maximum simulated length of a failure. Every automatic failover completes well within this time.
 const SIMULATED_MAX: Span = Span::secs(80);
 
-/// The length of a failure: longer than the tolerated downtime, so that a design cannot wait for its end, and longer than the
-/// lease of a primary.
+/// Returns the length of a failure. It exceeds the tolerated downtime, so that a design cannot just wait it out, and
+/// also a primary's lease.
 pub(super) fn length(downtime: Span) -> Span {
     (downtime.times(1.25) + Span::secs(5)).max(Span::secs(30))
 }
 
-/// The part of [`length`] that is simulated.
+/// Returns the part of [`length`] that is simulated.
 pub(super) fn simulated_length(downtime: Span) -> Span {
     length(downtime).min(SIMULATED_MAX)
 }
 
-/// The shortest simulated outage that counts as lasting until the end of the failure.
+/// Returns the shortest simulated outage that counts as lasting until the failure ends.
 pub(super) fn until_the_end(downtime: Span) -> Span {
     simulated_length(downtime).times(0.95)
 }
 
-/// A fault plan.
+/// The fault plan of a failure test.
 pub(super) struct Failures {
     pub(super) lines: Vec<PlannedFault>,
-    /// The start of the next failure, and so the end of the plan.
+    /// Start time of the next failure to add. In a finished plan, the end of the plan.
     pub(super) at: Span,
     lasts: Span,
 }
 
 impl Failures {
-    /// The plan of a design. All designs for one file have their failures at the same times.
+    /// Builds the fault plan of a design. All designs for the same requirements fail at the same times.
     pub(super) fn of(design: &Design) -> Failures {
         let Design { requirements, sites, .. } = design;
         let lasts = simulated_length(requirements.downtime);
@@ -49,7 +49,7 @@ impl Failures {
                     plan.lose(Crash::Wipe, design.architecture.worst.as_ref(), vec!["n0".into()])
                 }
                 Disaster::Zone => {
-                    // No design has a node in the further zones.
+                    // Skip the zones in which no design has a node.
                     for zone in 0..sites.zones().min(requirements.nodes.min(COUNT_MAX) + 1) {
                         plan.lose(Crash::LoseUnsynced, None, members(design, zone, sites.zones()));
                     }
@@ -59,7 +59,7 @@ impl Failures {
                         plan.lose(Crash::LoseUnsynced, None, members(design, region, sites.regions()));
                     }
                 }
-                // Of two regions, each is cut off when the other is.
+                // With two regions, isolating one also isolates the other, so one partition is enough.
                 Disaster::Partition if sites.regions() == 2 => plan.cut_off(sides(design, 0)),
                 Disaster::Partition => (0..sites.regions()).for_each(|own| plan.cut_off(sides(design, own))),
             }
@@ -67,7 +67,8 @@ impl Failures {
         plan
     }
 
-    /// Nodes lose their links to the others, and then crash: the node that causes `event`, or else the named ones.
+    /// Adds a failure that isolates nodes and then crashes them. It targets the node that causes `event` if given,
+    /// otherwise `nodes`.
     fn lose(&mut self, crash: Crash, event: Option<&Event>, nodes: Vec<String>) {
         let from = self.at;
         self.at = from + DYING + self.lasts + CALM;
@@ -84,7 +85,7 @@ impl Failures {
         self.lines.extend([cut_off.lasting(DYING), crash.lasting(self.lasts)]);
     }
 
-    /// Groups cannot reach each other.
+    /// Adds a network partition between `groups`.
     fn cut_off(&mut self, groups: Vec<Vec<String>>) {
         let partition = Fault::partition(Shape::Groups(groups));
         self.lines.push(PlannedFault::new(Trigger::At(self.at), Target::All, partition).lasting(self.lasts));
@@ -92,10 +93,10 @@ impl Failures {
     }
 }
 
-/// The nodes that fail with one of `count` zones or regions.
+/// Returns the nodes that fail with `location`, one of `count` zones or regions.
 ///
-/// A lock service or a master stands for a replicated one, which survives the loss of any location if there are three. An
-/// operator is in no location.
+/// A lock service or master represents a replicated service, which survives the loss of any one of three or more
+/// locations. An operator has no location.
 fn members(design: &Design, location: u32, count: u32) -> Vec<String> {
     let is_there = |slot: &u32| slot % count == location;
     let slot = |coordinator: &Coordinator| match coordinator {
@@ -108,7 +109,7 @@ fn members(design: &Design, location: u32, count: u32) -> Vec<String> {
     with_data.chain(coordinator.map(Coordinator::node)).collect()
 }
 
-/// A region with its client, and all others.
+/// Returns the two sides of a partition: `region` with its client, and everything else.
 fn sides(design: &Design, region: u32) -> Vec<Vec<String>> {
     let regions = design.sites.regions();
     let mut inside = members(design, region, regions);

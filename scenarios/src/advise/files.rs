@@ -1,4 +1,4 @@
-//! The candidates as scenario files and comparisons, whose checks are the requirements.
+//! Exports the candidates as scenario files and comparison files, with the requirements as their checks.
 
 use checks::metrics::cost;
 
@@ -11,7 +11,7 @@ use crate::schema::Scenario;
 /// The requirements that the load test checks. The failure test checks the others.
 const OF_LOAD_TEST: [Subject; 3] = [Subject::Load, Subject::Reads, Subject::Writes];
 
-/// The name of a file, and its text.
+/// A file's name and contents.
 type File = (String, String);
 
 #[derive(Clone, Copy, PartialEq)]
@@ -21,19 +21,19 @@ enum Test {
 }
 
 impl Study {
-    /// The failure tests of the candidates as files, and a comparison of them: a name and a text each, the comparison first.
+    /// Returns the name and contents of a comparison file, followed by each candidate's failure test.
     ///
     /// # Errors
-    /// As of [`Study::of`].
+    /// As for [`Study::of`].
     pub fn files(&self) -> Result<Vec<(String, String)>, ScenarioError> {
         self.files_of(Test::Failure, &|_| true)
     }
 
-    /// The failure tests and the load tests as files, with a comparison of each. A comparison leaves out the candidates that
-    /// fail the other test, because it cannot see that.
+    /// Returns the failure tests and the load tests as files, with one comparison per test. Each comparison omits the
+    /// candidates that fail the other test, which it could not detect.
     ///
     /// # Errors
-    /// As of [`Study::of`].
+    /// As for [`Study::of`].
     pub fn all_files(&self, advice: &Advice) -> Result<Vec<(String, String)>, ScenarioError> {
         let mut files = Vec::new();
         for test in [Test::Failure, Test::Load] {
@@ -45,7 +45,7 @@ impl Study {
 
     fn files_of(&self, test: Test, is_eligible: &dyn Fn(usize) -> bool) -> Result<Vec<File>, ScenarioError> {
         let (requirements, suffix) = (self.requirements(), if test == Test::Load { "-load" } else { "" });
-        // Runs cannot prove a guarantee, so a comparison would recommend a design that has none.
+        // Exclude designs whose guarantee is too weak. They might pass every run by chance and be recommended.
         let is_eligible =
             |index: usize| is_eligible(index) && self.designs[index].0.guarantees >= self.needs.consistency;
         let has_choice = (0..self.designs.len()).filter(|index| is_eligible(*index)).count() > 1;
@@ -79,7 +79,7 @@ impl Study {
         Ok(files)
     }
 
-    /// One test of a design, with the requirements as its checks.
+    /// Builds one test of a design, with the requirements as its checks.
     fn scenario(&self, test: Test, design: &Design) -> Result<Scenario, ScenarioError> {
         let check = |subject: Subject| match subject {
             Subject::Downtime => Some(up_to(OUTAGE, design.simulated_downtime())),
@@ -98,7 +98,7 @@ impl Test {
     }
 }
 
-/// A name as files have it: `primary-read-replicas`.
+/// Converts a name to a file name stem, such as `primary-read-replicas`.
 fn slug(name: &str) -> String {
     let words = name.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     words.map(str::to_lowercase).collect::<Vec<_>>().join("-")

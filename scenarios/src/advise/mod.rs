@@ -1,9 +1,9 @@
-//! An architecture from requirements: `squall advise`.
+//! `squall advise`: recommends an architecture for a file of requirements.
 //!
-//! [`needs`] is the vocabulary of the file, and `architectures.ron` the list of architectures. `candidates` makes a load test and a
-//! failure test of each, from `sites`, `traffic` and `failures`. `runs` runs them with the same seeds, and [`requirements`] turns
-//! the file into checks. [`answer`] chooses the cheapest candidate that meets every requirement in every run. `audit` reads that
-//! candidate's histories a second time, and `verification` reports what it found.
+//! [`needs`] defines the file format, and `architectures.ron` lists the architectures. `candidates` builds a load test
+//! and a failure test for each, using `sites`, `traffic` and `failures`. `runs` runs them with the same seeds, and
+//! [`requirements`] turns the file into checks. [`answer`] chooses the cheapest candidate that meets every requirement
+//! in every run. `audit` independently rechecks that candidate's histories, and `verification` reports the result.
 
 pub mod answer;
 mod assumptions;
@@ -38,36 +38,36 @@ use self::candidates::{Design, architectures, loaded};
 use self::requirements::{LOST, Names, OUTAGE, Subject, check, is_met};
 use self::runs::Runner;
 
-/// A file to start from.
+/// The template for a new requirements file.
 pub const STARTER: &str = include_str!("starter.ron");
 
 /// The requirements that more nodes may help to meet.
 const SIZED: [Subject; 4] = [Subject::Load, Subject::Reads, Subject::Writes, Subject::Downtime];
 
-/// The candidates for some requirements.
+/// The candidate designs for a set of requirements, and the plan for comparing them.
 #[derive(Clone, Debug)]
 pub struct Study {
-    /// The basic requirements; [`Study::requirements`] has all.
+    /// The basic requirements. [`Study::requirements`] returns the full set.
     pub needs: Needs,
-    /// The architecture and the number of nodes of each candidate of the plan.
+    /// The architecture and node count of each candidate in `plan`.
     pub designs: Vec<(Architecture, u32)>,
-    /// The comparison of their failure tests.
+    /// The plan for comparing the candidates' failure tests.
     pub plan: Plan,
 }
 
 impl Study {
-    /// Like [`Study::of`], for the basic requirements.
+    /// Like [`Study::of`], but takes only the basic requirements.
     ///
     /// # Errors
-    /// A model that cannot be configured for these requirements.
+    /// If a model cannot be configured for these requirements.
     pub fn new(needs: Needs, seeds: Range<u64>) -> Result<Study, ScenarioError> {
         Study::of(needs.into(), seeds)
     }
 
-    /// Makes a candidate of each architecture, with the fewest nodes and with all.
+    /// Creates candidates for each architecture, at its smallest and its largest node count.
     ///
     /// # Errors
-    /// A model that cannot be configured for these requirements.
+    /// If a model cannot be configured for these requirements.
     pub fn of(requirements: Requirements, seeds: Range<u64>) -> Result<Study, ScenarioError> {
         let (needs, requirements) = (requirements.needs(), Arc::new(requirements));
         let (mut designs, mut candidates) = (Vec::new(), Vec::new());
@@ -76,7 +76,7 @@ impl Study {
             for nodes in architecture.sizes(&requirements) {
                 let design = Design::new(&architecture, nodes, &requirements);
                 runs::load_test(&design)?;
-                // The one check that needs the whole history; all others are bounds on metrics.
+                // Only linearizability needs the whole history. All other requirements are bounds on metrics.
                 let scenario = Scenario { checks: vec![CheckSpec::Linearizable], ..design.failure_test()? };
                 candidates
                     .push(Candidate { loaded: loaded(&design.label(), &scenario)?, label: design.label() });
@@ -99,15 +99,16 @@ impl Study {
         Ok(Study { needs, designs, plan })
     }
 
-    /// The requirements from which the candidates were made.
+    /// Returns the requirements that the candidates were built from.
     #[must_use]
     pub fn requirements(&self) -> Requirements {
         let stored = self.designs.first().and_then(|(architecture, _)| architecture.requirements.as_deref());
         stored.cloned().unwrap_or_else(|| self.needs.clone().into())
     }
 
-    /// Runs each architecture with its fewest nodes, and with all where those miss a requirement that more nodes may meet. Then
-    /// verifies the best candidate, and the next best if that fails. Returns the study of the candidates that ran, with their runs.
+    /// Runs each architecture at its smallest size, then at its largest if more nodes might fix a missed requirement.
+    /// Verifies the best candidate, and the next best if verification fails. Returns the study restricted to the
+    /// candidates that ran, the advice, and the runs.
     pub fn run(self, campaign: &mut Campaign) -> (Study, Advice, Worlds) {
         let requirements = self.requirements();
         let is_larger =
@@ -136,7 +137,7 @@ impl Study {
         }
     }
 
-    /// Whether a candidate misses a requirement that more nodes may meet.
+    /// Returns true if a candidate misses a requirement that more nodes might meet.
     fn needs_more_nodes(&self, candidate: usize, worlds: &Worlds) -> bool {
         let check =
             |subject| check(&self.needs, subject, &self.designs[candidate].0, &Names::of(&self.needs));
@@ -145,7 +146,7 @@ impl Study {
         runs.any(|world| checks.iter().any(|check| !is_met(world, check)))
     }
 
-    /// The study of some of its candidates, with their runs.
+    /// Returns the study and its runs restricted to the candidates in `kept`, renumbered.
     fn only(&self, kept: &[usize], worlds: &Worlds) -> (Study, Worlds) {
         let candidates = kept.iter().map(|index| self.plan.candidates[*index].clone()).collect();
         let plan = Plan { candidates, ..self.plan.clone() };
@@ -161,7 +162,7 @@ impl Study {
         (Study { needs: self.needs.clone(), designs, plan }, own)
     }
 
-    /// The answer that finished runs give, by seed and by the candidates' indexes.
+    /// Computes the advice from finished runs.
     #[must_use]
     pub fn judge(&self, worlds: &Worlds, stopped: bool) -> Advice {
         Advice::of(self, worlds, stopped)

@@ -1,4 +1,4 @@
-//! The file of `squall advise`: an architect's requirements, and their validation.
+//! The requirements file of `squall advise`: its fields and their validation.
 
 use serde::{Deserialize, Deserializer, Serialize};
 use sim_core::describe::Describe;
@@ -10,7 +10,7 @@ use crate::error::ScenarioError;
 use crate::schema::Prices;
 use crate::text::{Document, Kind, raise, read_by, tree_of};
 
-/// Declares a struct with the fields that [`Needs`] and [`Requirements`] share, followed by its own.
+/// Declares a struct with the fields that [`Needs`] and [`Requirements`] share, plus the fields given.
 macro_rules! with_shared_fields {
     ($(#[$attribute:meta])* pub struct $name:ident { $($own:tt)* }) => {
         $(#[$attribute])*
@@ -21,46 +21,48 @@ macro_rules! with_shared_fields {
             #[serde(default, alias = "description")]
             #[describe(prefer_alias)]
             pub about: String,
-            /// What a read may return.
+            /// Required consistency of reads.
             pub consistency: Consistency,
             /// Reads per second, over all clients.
             pub reads: Rate,
             /// Writes per second, over all clients.
             pub writes: Rate,
-            /// Maximum number of nodes that hold data; Squall tries up to 15. A witness, lock service or master is a further node.
+            /// Maximum number of data nodes; Squall tries up to 15. A witness, lock service or master is extra.
             /// Default: 3.
             #[serde(default = "three")]
             pub nodes: u32,
-            /// Regions in which there are clients and nodes, in equal shares. Default: one region without a name.
+            /// Regions over which clients and nodes are spread evenly. Default: one unnamed region.
             #[serde(default)]
             pub regions: Vec<String>,
             /// Round-trip times between pairs of regions, in either order. Messages take the shortest route. Default: none.
             #[serde(default)]
             pub rtt: Vec<(String, String, Span)>,
-            /// Time for which a failure may leave a client without reads or without writes (recovery time objective). Default: 30 s.
+            /// Longest time that a failure may leave a client unable to read or to write (recovery time objective).
+            /// Default: 30 s.
             #[serde(default = "half_a_minute", alias = "rto", alias = "recovery_time")]
             pub downtime: Span,
-            /// Stretch of acknowledged writes that a failure may destroy (recovery point objective). It helps only with `Eventual`, as
-            /// a lost write breaks every other consistency. Default: 0.
+            /// Time window of acknowledged writes that a failure may lose (recovery point objective). Useful only with
+            /// `Eventual`, because a lost write violates the other levels. Default: 0.
             #[serde(default, alias = "rpo", alias = "recovery_point")]
             pub data_loss: Span,
-            /// Latency that 99% of the reads keep while nothing fails. Default: any.
+            /// Limit on the 99th percentile of read latency, without failures. Default: any.
             #[serde(default)]
             pub read_p99: Option<Span>,
-            /// Latency that 99% of the writes keep while nothing fails. Default: any.
+            /// Limit on the 99th percentile of write latency, without failures. Default: any.
             #[serde(default)]
             pub write_p99: Option<Span>,
-            /// Number of records. Some are popular: the k-th is used 1 / k as often as the first. Default: 10,000.
+            /// Number of records. Access follows Zipf's law: the k-th is used 1 / k as often as the first. Default:
+            /// 10,000.
             #[serde(default = "ten_thousand")]
             pub keys: u64,
             /// Size of a record in bytes. Default: 1,000.
             #[serde(default = "a_thousand")]
             pub value_bytes: u32,
-            /// Time that a node needs for a request, and for a message of another node. Default: 50 µs.
+            /// CPU time that a node needs for one request, or one message from another node. Default: 50 µs.
             #[serde(default = "some_work", alias = "service_time")]
             #[describe(prefer_alias)]
             pub work: Span,
-            /// Prices, in any currency. Default: 1 for a node and an hour, so that the cost counts nodes.
+            /// Prices, in any currency. Default: 1 per node-hour, so that the cost equals the number of nodes.
             #[serde(default = "nodes_alone")]
             pub prices: Prices,
             $($own)*
@@ -82,11 +84,11 @@ with_shared_fields! {
         /// Round-trip time between two zones of a region. Default: 1 ms.
         #[serde(default = "a_millisecond")]
         pub zone_rtt: Span,
-        /// A further region without clients and data, for the witness or lock service of a primary. `rtt` must connect it.
+        /// An extra region without clients or data, for the primary's witness or lock service. `rtt` must connect it.
         /// Default: none.
         #[serde(default)]
         pub witness: Option<String>,
-        /// Time that an operator needs to notice a failure and promote a standby, 20 s at least. Default: 10 min.
+        /// Time that an operator needs to notice a failure and promote a standby, at least 20 s. Default: 10 min.
         #[serde(default = "ten_minutes", alias = "promotion_time")]
         #[describe(prefer_alias)]
         pub promotion: Span,
@@ -97,7 +99,7 @@ with_shared_fields! {
 }
 
 with_shared_fields! {
-    /// The basic [`Requirements`], which can be built by a literal.
+    /// A subset of [`Requirements`] that can be built with a struct literal.
     pub struct Needs {
         /// Failures that the store must survive, one after the other. Default: `[Node]`.
         #[serde(default = "one_node")]
@@ -105,43 +107,42 @@ with_shared_fields! {
     }
 }
 
-/// What a read may return.
+/// The consistency level of reads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Describe)]
 pub enum Consistency {
-    /// Old values, as long as replicas agree in the end.
+    /// Reads may be stale, but replicas eventually agree.
     #[default]
     Eventual,
-    /// Old values, but none older than what the same session has written or read.
+    /// Reads may be stale, but never older than what the same session has written or read.
     Session,
-    /// The latest value, as if there were one copy.
+    /// Reads return the latest value, as if there were a single copy.
     Linearizable,
 }
 
-/// A failure that the store must survive, in [`Needs`]. [`Disaster`] also has the loss of a zone.
+/// A failure that the store must survive, as used in [`Needs`]. [`Disaster`] adds the loss of a zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Failure {
-    /// As [`Disaster::Node`].
+    /// Same as [`Disaster::Node`].
     Node,
-    /// As [`Disaster::Region`].
+    /// Same as [`Disaster::Region`].
     Region,
-    /// As [`Disaster::Partition`].
+    /// Same as [`Disaster::Partition`].
     Partition,
 }
 
-/// A failure that the store must survive. It lasts longer than the tolerated downtime, and 30 s at least.
+/// A failure that the store must survive. It lasts longer than the tolerated downtime, and at least 30 s.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[non_exhaustive]
 pub enum Disaster {
-    /// A node is lost with its disk: the leader or primary, if there is one. For its last 2 s, it does not reach the other
-    /// nodes. In the end, an empty one replaces it.
+    /// One node (the leader or primary, if any) is isolated for 2 s and then lost with its disk. An empty node later
+    /// replaces it.
     Node,
-    /// All nodes of an availability zone lose their power, in each zone in turn. For their last 2 s, they do not reach the other
-    /// zones.
+    /// Each availability zone in turn is isolated for 2 s, and then all its nodes lose power.
     #[serde(alias = "AvailabilityZone")]
     Zone,
-    /// All nodes of a region lose their power, in each region in turn. For their last 2 s, they do not reach the other regions.
+    /// Each region in turn is isolated for 2 s, and then all its nodes lose power.
     Region,
-    /// A region and its clients cannot reach the others, in each region in turn. The tolerated downtime applies to its
+    /// Each region in turn is cut off from the others, with its clients. The tolerated downtime applies to those
     /// clients too.
     Partition,
 }
@@ -196,12 +197,12 @@ fn nodes_alone() -> Prices {
     Prices { node_hour: 1.0, region_gigabyte: 0.0 }
 }
 
-/// Maximum number of regions, of zones in a region, and of simulated nodes with data.
+/// Maximum number of regions, of zones per region, and of simulated data nodes.
 pub(super) const COUNT_MAX: u32 = 15;
-/// Maximum of all lengths of time, which keeps their sums and multiples from overflowing.
+/// Upper limit on durations in the file, so that their sums and multiples cannot overflow.
 const SPAN_MAX: Span = Span::secs(366 * 86_400);
 
-/// Names for a number of zones: `a`, `b` and so on.
+/// Returns `count` zone names: `a`, `b` and so on.
 pub(super) fn zone_names(count: u32) -> Vec<String> {
     ('a'..='z').take(count as usize).map(String::from).collect()
 }
@@ -223,10 +224,10 @@ fn fail(path: &str, why: String) -> Result<(), Invalid> {
 }
 
 impl Requirements {
-    /// Reads and validates a file's text. `origin` is its name in messages.
+    /// Parses and validates a requirements file. `origin` is the file's name in error messages.
     ///
     /// # Errors
-    /// The invalid field, with its position.
+    /// Reports the invalid field with its position.
     pub fn parse(text: &str, origin: &str, overrides: &[String]) -> Result<Requirements, ScenarioError> {
         let document = Document::parse(text, origin, Requirements::SHAPE, overrides)?;
         let requirements: Requirements = document.read()?;
@@ -268,7 +269,7 @@ impl Requirements {
                 return fail(field, format!("at most {COUNT_MAX} {field}"));
             }
             if let Some(i) = (1..names.len()).find(|i| names[..*i].contains(&names[*i])) {
-                return fail(&format!("{field}[{i}]"), format!("\"{}\" is there twice", names[i]));
+                return fail(&format!("{field}[{i}]"), format!("\"{}\" is listed twice", names[i]));
             }
         }
         for (i, failure) in self.survives.iter().enumerate() {
@@ -300,7 +301,7 @@ impl Requirements {
         }
     }
 
-    /// The basic requirements. The loss of a zone appears in them as the loss of a node.
+    /// Converts to the basic requirements, which treat the loss of a zone as the loss of a node.
     pub(super) fn needs(&self) -> Needs {
         let basic = |failure: &Disaster| match failure {
             Disaster::Node | Disaster::Zone => Failure::Node,
@@ -358,10 +359,10 @@ impl From<Needs> for Requirements {
 }
 
 impl Needs {
-    /// Like [`Requirements::parse`], for a file with the basic fields only.
+    /// Like [`Requirements::parse`], for a file with only the basic fields.
     ///
     /// # Errors
-    /// The invalid field, with its position.
+    /// Reports the invalid field with its position.
     pub fn parse(text: &str, origin: &str, overrides: &[String]) -> Result<Needs, ScenarioError> {
         let document = Document::parse(text, origin, Needs::SHAPE, overrides)?;
         let needs: Needs = document.read()?;

@@ -1,7 +1,7 @@
-//! The requirements of a file as checks of a scenario, and whether finished runs meet them.
+//! Converts requirements to scenario checks, and tests finished runs against them.
 //!
-//! Runs keep metrics and one verdict, that on linearizability. Every other requirement is a bound on a metric, so another
-//! requirement needs no other run. The second reading of a run has bounds of its own.
+//! A run stores its metrics and one verdict, for linearizability. All other requirements are bounds on metrics, so a
+//! changed requirement can be evaluated without new runs. The audit's metrics (see `audit`) are tested separately.
 
 use std::ops::RangeInclusive;
 
@@ -12,25 +12,25 @@ use super::needs::{Consistency, Needs};
 use crate::campaign::World;
 use crate::schema::CheckSpec;
 
-/// What a requirement is about.
+/// A kind of requirement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
-    /// What reads return.
+    /// The consistency level of reads.
     Consistency,
-    /// Whether the nodes can serve the load while nothing fails.
+    /// The ability to serve the load without failures.
     Load,
-    /// The latency of reads while nothing fails.
+    /// Read latency without failures.
     Reads,
-    /// The latency of writes while nothing fails.
+    /// Write latency without failures.
     Writes,
     /// Time without service.
     Downtime,
-    /// Acknowledged writes that are lost.
+    /// Loss of acknowledged writes.
     Loss,
 }
 
 impl Subject {
-    /// All, in the order of results.
+    /// All kinds, in the order in which results list them.
     pub const ALL: [Subject; 6] = [
         Subject::Consistency,
         Subject::Load,
@@ -40,7 +40,8 @@ impl Subject {
         Subject::Loss,
     ];
 
-    /// The field of the file that states it; the load is stated by two.
+    /// Returns the name of the file's field for this requirement. `Load` maps to `reads`, although `writes` also
+    /// defines it.
     #[must_use]
     pub fn field(self) -> &'static str {
         match self {
@@ -54,7 +55,7 @@ impl Subject {
     }
 }
 
-/// The share of operations that must succeed while nothing fails.
+/// The share of operations that must succeed in the load test.
 pub(super) const SERVED: f64 = 0.95;
 
 /// Names of the metrics that the load test contributes to a candidate's results.
@@ -70,14 +71,14 @@ pub(super) const LOST: &str = "lost_writes";
 pub(super) const STRETCH: &str = "recovery_point_ms";
 const GONE_BACK: &str = "session_anomalies";
 
-/// Names under which a candidate's results have the second reading.
+/// Names of the metrics that the audit adds to a candidate's results.
 pub(super) mod audited {
     pub(in crate::advise) const PREFIX: &str = "audit_";
     pub(in crate::advise) const SERVED: &str = "audit_availability";
     pub(in crate::advise) const READS: &str = "audit_read_ms_p99";
     pub(in crate::advise) const WRITES: &str = "audit_write_ms_p99";
     pub(in crate::advise) const OPERATIONS: &str = "audit_operations";
-    /// The discriminant of a `Consistency`.
+    /// The audited `Consistency`, stored as its discriminant.
     pub(in crate::advise) const CONSISTENCY: &str = "audit_consistency";
     pub(in crate::advise) const OUTAGE: &str = "audit_outage_ms";
     /// Number of planned faults that were never injected.
@@ -88,7 +89,7 @@ pub(super) mod audited {
 }
 
 impl Names {
-    /// The names in the load test itself.
+    /// The metric names as the load test reports them, without a phase suffix.
     pub(super) const WHOLE_RUN: Names = Names {
         mean: "latency_ms_mean",
         reads: "latency_read_ms_p99",
@@ -121,12 +122,13 @@ fn none(metric: &str) -> CheckSpec {
     CheckSpec::Metric(metric.into(), 0.0, 0.0)
 }
 
-/// Whether a candidate may lose its latest writes. A single server that loses its disk loses all of them, however short the run.
+/// Returns true if the requirements let this architecture lose its latest writes. Never true for a single server, which
+/// loses all writes with its disk, however short the run.
 fn may_lose(needs: &Needs, architecture: &Architecture) -> bool {
     needs.data_loss > Span::ZERO && !needs.survives.is_empty() && architecture.is_replicated()
 }
 
-/// The check of a requirement on a candidate; `None` where nothing is required.
+/// Returns the check for one requirement on a candidate, or `None` if nothing is required.
 pub(super) fn check(
     needs: &Needs,
     subject: Subject,
@@ -148,7 +150,7 @@ pub(super) fn check(
     }
 }
 
-/// Whether the second reading of a run contradicts a requirement. A run without a second reading contradicts none.
+/// Returns true if the audit of a run contradicts a requirement. Returns false for a run that was not audited.
 pub(super) fn is_refuted(
     needs: &Needs,
     subject: Subject,
@@ -169,14 +171,14 @@ pub(super) fn is_refuted(
     }
 }
 
-/// The consistency that the second reading of a run found.
+/// Returns the consistency level that the audit found, if the run was audited.
 pub(super) fn audited_consistency(world: &World) -> Option<Consistency> {
     let found = world.value(audited::CONSISTENCY)?;
     let all = [Consistency::Eventual, Consistency::Session, Consistency::Linearizable];
     all.into_iter().find(|own| f64::from(*own as u8) == found)
 }
 
-/// Whether a run meets a check. A metric that it lacks proves nothing.
+/// Returns true if a run passes a check. A missing metric counts as a failure.
 pub(super) fn is_met(world: &World, check: &CheckSpec) -> bool {
     match check {
         CheckSpec::Metric(name, least, most) => {
@@ -187,7 +189,7 @@ pub(super) fn is_met(world: &World, check: &CheckSpec) -> bool {
     }
 }
 
-/// The strongest consistency that a run shows.
+/// Returns the strongest consistency level that a run satisfied.
 pub(super) fn consistency(world: &World) -> Consistency {
     match world.value(GONE_BACK) {
         _ if world.verdict == "pass" => Consistency::Linearizable,

@@ -1,7 +1,7 @@
-//! The runs of a study: load tests, failure tests, and the verification of the recommended candidate.
+//! Executes a study's runs: load tests, failure tests, and the audit of the recommended candidate.
 //!
-//! The results of one candidate and seed are combined into one [`World`]. Its latencies, availability and cost come from the load
-//! test, and its verdict, outage and loss from the failure test.
+//! The results for one candidate and seed are merged into one [`World`]. Latencies, availability and cost come from the
+//! load test. The verdict, outage and data loss come from the failure test.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::load::Loaded;
 use crate::run::{Outcome, RunOptions, named};
 use crate::schema::{CheckSpec, Scenario};
 
-/// The time between the last operation of the clients and the first final read. Retries end within it.
+/// Delay between the clients' last operation and the first final read, long enough for all retries to end.
 const QUIET: Span = Span::secs(10);
 
 /// Runs the candidates of a study.
@@ -38,14 +38,15 @@ pub(super) struct Runner<'a, 'c> {
     pub(super) campaign: &'a mut Campaign<'c>,
 }
 
-/// The load test of a design, ready to run.
+/// Builds and validates the load test of a design.
 pub(super) fn load_test(design: &Design) -> Result<Loaded, ScenarioError> {
     let checks = vec![CheckSpec::Metric(Names::WHOLE_RUN.served.into(), SERVED, 1.0)];
     loaded(&design.label(), &Scenario { checks, ..design.load_test()? })
 }
 
 impl Runner<'_, '_> {
-    /// Runs both tests of some candidates. A candidate without a valid load test gets no results.
+    /// Runs the load test and the failure test of the given candidates. A candidate without a valid load test gets no
+    /// results.
     pub(super) fn test(&mut self, candidates: &[usize]) -> Vec<(WorldKey, World)> {
         let (seeds, test) = (self.study.plan.seeds.clone(), LoadTest::of(self.requirements));
         let load_seeds = test.seeds_max().min(seeds.end - seeds.start);
@@ -70,10 +71,10 @@ impl Runner<'_, '_> {
         failures.into_iter().filter_map(combine).collect()
     }
 
-    /// Repeats the failure tests of a candidate with final reads, and adds the second reading to its worlds.
+    /// Reruns a candidate's failure tests with final reads, and adds the audit's metrics to its results.
     pub(super) fn verify(&mut self, candidate: usize, worlds: &mut Worlds) {
         let tested = &self.study.plan.candidates[candidate];
-        // Another description gives these runs their own entries in the log.
+        // Change the description so that these runs get separate entries in the run log.
         let about = format!("{}, with final reads", tested.loaded.scenario.about);
         let scenario = Loaded::of(&tested.label, Scenario { about, ..tested.loaded.scenario.clone() });
         let seeds = Seeds::all(self.study.plan.seeds.clone());
@@ -126,7 +127,8 @@ impl Runner<'_, '_> {
         }
     }
 
-    /// The cost at the file's rates. Nodes cost money for the whole load test, and traffic only while its clients are active.
+    /// Returns the hourly cost at the required request rates. Nodes are charged for the whole load test, but traffic
+    /// only while clients are active.
     fn cost_per_hour(&self, load_test: &Scenario, load: &World) -> Option<f64> {
         let test = LoadTest::of(self.requirements);
         let nodes = f64::from(load_test.cluster.nodes) * load_test.cluster.prices?.node_hour;
@@ -140,7 +142,7 @@ fn hours(span: Span) -> f64 {
     span.as_secs_f64() / 3_600.0
 }
 
-/// Runs a load test, and measures it without its warm-up.
+/// Runs a load test and computes its metrics, excluding the warm-up.
 fn run_load_test(loaded: &Loaded, seed: u64, pulse: &Arc<Pulse>, test: LoadTest) -> Outcome {
     let mut record = named(loaded, drive::whole(&loaded.scenario, seed, Some(pulse)));
     let from = Time::ZERO + START + test.warm_up;
@@ -165,8 +167,8 @@ fn run_load_test(loaded: &Loaded, seed: u64, pulse: &Arc<Pulse>, test: LoadTest)
     outcome
 }
 
-/// Runs a failure test twice: to learn which keys the clients write, and with a further client that reads them all in the end.
-/// The outcome has the second reading in place of the metrics.
+/// Runs a failure test twice: once to learn which keys are written, then with an extra client that reads them all at
+/// the end. The outcome contains the audit's metrics instead of the usual ones.
 fn run_with_final_reads(loaded: &Loaded, seed: u64, pulse: &Arc<Pulse>, spacing: Span) -> Outcome {
     let keys = audit::written_keys(&drive::whole(&loaded.scenario, seed, Some(pulse)).history.entries);
     let scenario = with_final_reads(&loaded.scenario, &keys, spacing);
@@ -194,7 +196,7 @@ fn run_with_final_reads(loaded: &Loaded, seed: u64, pulse: &Arc<Pulse>, spacing:
     Outcome { record, checks: Vec::new(), metrics, as_expected: true }
 }
 
-/// A scenario with a further client, which reads one of the keys every `spacing` after the others have stopped.
+/// Returns the scenario with an extra client that reads each key, one every `spacing`, after the other clients stop.
 fn with_final_reads(scenario: &Scenario, keys: &BTreeSet<u64>, spacing: Span) -> Scenario {
     let (mut scenario, end) = (scenario.clone(), scenario.run.duration);
     let read =

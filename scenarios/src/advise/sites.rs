@@ -1,6 +1,7 @@
-//! The regions and zones of a file, and the placement of nodes and clients in them.
+//! Places nodes and clients in the regions and zones of a requirements file.
 //!
-//! Node i and client i take slot i. Consecutive slots go through the regions first, and then through the zones of each region.
+//! Node i and client i take slot i. Slots are assigned round-robin across regions first, then across the zones of each
+//! region.
 
 use indexmap::IndexMap;
 use sim_core::network::link::LinkConfig;
@@ -10,10 +11,10 @@ use sim_core::time::Span;
 
 use super::needs::{Disaster, Requirements, zone_names};
 
-/// The one-way latency within a zone.
+/// Median one-way latency within a zone.
 const WITHIN: Span = Span::us(250);
 
-/// The locations of a store.
+/// The regions and zones in which a store is deployed.
 pub(super) struct Sites<'a> {
     requirements: &'a Requirements,
     /// Regions with clients and data; never empty.
@@ -33,22 +34,22 @@ impl Sites<'_> {
         }
     }
 
-    /// The number of regions with clients and data.
+    /// Returns the number of regions with clients and data.
     pub(super) fn regions(&self) -> u32 {
         self.regions.len() as u32
     }
 
-    /// The number of zones in all those regions.
+    /// Returns the total number of zones in those regions.
     pub(super) fn zones(&self) -> u32 {
         self.regions() * self.zones.len().max(1) as u32
     }
 
-    /// The number of clients: one in each region, or three in a single region.
+    /// Returns the number of clients: one per region, or three if there is a single region.
     pub(super) fn clients(&self) -> u32 {
         if self.regions() > 1 { self.regions() } else { 3 }
     }
 
-    /// The name of a slot's zone in the topology.
+    /// Returns the topology name of a slot's zone.
     pub(super) fn zone(&self, slot: u32) -> String {
         let region = &self.regions[(slot % self.regions()) as usize];
         match self.zones.get((slot % self.zones() / self.regions()) as usize) {
@@ -57,12 +58,12 @@ impl Sites<'_> {
         }
     }
 
-    /// The links within a zone.
+    /// Returns the configuration of links within a zone.
     pub(super) fn link() -> LinkConfig {
         LinkConfig::with_latency(Distribution::LogNormal { median: WITHIN, sigma: 0.4 })
     }
 
-    /// The topology, if there are several locations.
+    /// Returns the network topology, or `None` if there is only one location.
     pub(super) fn topology(&self) -> Option<Topology> {
         let Requirements { witness, rtt, zone_rtt, .. } = self.requirements;
         if self.zones() < 2 && witness.is_none() {
@@ -81,10 +82,10 @@ impl Sites<'_> {
         })
     }
 
-    /// The longest round trip between two nodes with data.
+    /// Returns the longest round-trip time between two data nodes.
     pub(super) fn rtt_max(&self) -> Span {
         let distances = self.topology().and_then(|topology| topology.distances().ok()).unwrap_or_default();
-        // The witness has the last row and the last column.
+        // Skip the witness, which is the last row and column of the matrix.
         let with_data = self.regions.len();
         let rows = distances.chunks(with_data + usize::from(self.requirements.witness.is_some()));
         let one_way =

@@ -1,7 +1,8 @@
-//! The clients of the two tests that each candidate runs.
+//! Client traffic for each candidate's load test and failure test.
 //!
-//! The load test has the file's request rates and no failure. The failure test has rates that are high enough to resolve an outage
-//! and low enough to simulate minutes. So neither the answer nor its running time depends much on the file's rates.
+//! The load test uses the required request rates and has no failures. The failure test uses rates high enough to
+//! measure an outage precisely, and low enough to simulate minutes. So neither the advice nor its running time depends
+//! much on the required rates.
 
 use sim_core::client::load::{Arrivals, Load};
 use sim_core::client::retry::{Backoff, Jitter, RetryConfig};
@@ -14,18 +15,18 @@ use super::candidates::START;
 use super::needs::Requirements;
 use super::sites::Sites;
 
-/// Maximum number of simulated keys. With more, operations only conflict less often.
+/// Maximum number of simulated keys. More keys would only make conflicts rarer.
 pub(super) const KEYS_MAX: u64 = 100_000;
-/// Maximum rate of the failure test, per second.
+/// Maximum request rate of the failure test, in operations per second.
 pub(super) const FAILURE_RATE_MAX: f64 = 250.0;
-/// Number of reads, and of writes, from which a load test takes a 99th percentile.
+/// Target number of reads, and of writes, for estimating a 99th percentile.
 const SAMPLES: f64 = 500.0;
-/// Number of operations after which a load test may end.
+/// Number of operations that is enough for one load test.
 const OPERATIONS_ENOUGH: f64 = 10_000.0;
-/// Number of operations in all load tests of one candidate, above which it runs fewer seeds.
+/// Operation budget for all load tests of one candidate. Fewer seeds run if it would be exceeded.
 const OPERATIONS_MAX: f64 = 250_000.0;
 
-/// Operations of all clients.
+/// The combined request rates of all clients, and the number of keys.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Traffic {
     /// Reads per second.
@@ -35,18 +36,19 @@ pub(super) struct Traffic {
     keys: u64,
 }
 
-/// The traffic and the times of a load test.
+/// The traffic and timing of a load test.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LoadTest {
     pub(super) traffic: Traffic,
-    /// Time in which clients find their nodes. Its operations are not measured.
+    /// Initial period in which clients discover their nodes. Its operations are not measured.
     pub(super) warm_up: Span,
-    /// Time that is measured.
+    /// Length of the measured period.
     pub(super) window: Span,
 }
 
 impl LoadTest {
-    /// A kind of operation that is too rare for a percentile becomes more frequent, but only by a negligible load.
+    /// Plans the load test. If reads or writes are too rare for a percentile, raises their rate, but only by a
+    /// negligible load.
     pub(super) fn of(requirements: &Requirements) -> LoadTest {
         let (stated, rtt) = (Traffic::stated(requirements), Sites::of(requirements).rtt_max());
         let idle_window = (SAMPLES * 100.0 * requirements.work.as_secs_f64()).clamp(20.0, 600.0);
@@ -57,7 +59,7 @@ impl LoadTest {
         LoadTest { traffic, warm_up: window.times(0.1).max(rtt.times(4.0)), window }
     }
 
-    /// The number of seeds that are worth their time: one long run has as many operations as many short ones.
+    /// Returns the maximum number of seeds worth running. A long run already has as many operations as many short ones.
     pub(super) fn seeds_max(&self) -> u64 {
         let operations = self.traffic.total() * (self.warm_up + self.window).as_secs_f64();
         if operations < 2.0 * OPERATIONS_ENOUGH {
@@ -69,13 +71,14 @@ impl LoadTest {
 }
 
 impl Traffic {
-    /// The traffic that a file states.
+    /// Returns the traffic that the requirements specify.
     pub(super) fn stated(requirements: &Requirements) -> Traffic {
         let Requirements { reads, writes, keys, .. } = requirements;
         Traffic { reads: reads.get(), writes: writes.get(), keys: KEYS_MAX.min(*keys) }
     }
 
-    /// The traffic of the failure test. It has many keys, because a later write to the same key hides a lost one.
+    /// Returns the traffic of the failure test. It uses many keys, because a later write to the same key hides a lost
+    /// write.
     pub(super) fn during_failures(requirements: &Requirements) -> Traffic {
         let stated = Traffic::stated(requirements);
         let share = (FAILURE_RATE_MAX / stated.total()).min(1.0);
@@ -88,17 +91,18 @@ impl Traffic {
         Traffic { reads: self.reads.max(rate), writes: self.writes.max(rate), ..self }
     }
 
-    /// Operations per second.
+    /// Returns the total operations per second.
     pub(super) fn total(self) -> f64 {
         self.reads + self.writes
     }
 
-    /// The load on the nodes, in reads per second. A write also takes messages to and from replicas, so it counts three times.
+    /// Returns the load on the nodes, in read equivalents per second. A write counts as three reads, because of its
+    /// replication messages.
     pub(super) fn weight(self) -> f64 {
         self.reads + 3.0 * self.writes
     }
 
-    /// The clients, with equal shares of the traffic.
+    /// Returns client configurations that share the traffic equally.
     pub(super) fn clients(self, requirements: &Requirements) -> Vec<ClientConfig> {
         let sites = Sites::of(requirements);
         let count = sites.clients();
@@ -126,7 +130,7 @@ impl Traffic {
     }
 }
 
-/// The time for which a client waits for a reply.
+/// Returns the clients' request timeout.
 pub(super) fn timeout(sites: &Sites) -> Span {
     sites.rtt_max().times(4.0).max(Span::ms(500))
 }

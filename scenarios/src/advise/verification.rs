@@ -1,4 +1,4 @@
-//! The second reading of a candidate's runs, set against each requirement.
+//! Reports the independent audit of a candidate's runs, requirement by requirement.
 
 use serde::Serialize;
 use sim_core::time::Span;
@@ -8,38 +8,37 @@ use super::requirements::{SERVED, Subject, audited, audited_consistency, is_refu
 use super::words::{consistency, time};
 use crate::campaign::{World, WorldKey, Worlds};
 
-/// The result of reading a candidate's histories without the metrics and checkers that chose it.
+/// The result of auditing a candidate's histories independently of the metrics and checkers that chose it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Verification {
-    /// The candidate's label.
     pub candidate: String,
-    /// Number of failure tests that were read.
+    /// Number of failure-test runs audited.
     pub runs: u64,
-    /// Number of operations in them.
+    /// Total number of operations in those runs.
     pub operations: u64,
-    /// Whether every requirement holds.
+    /// True if every requirement is met.
     pub holds: bool,
-    /// One reading for each requirement.
+    /// One audit result per requirement.
     pub readings: Vec<Reading>,
 }
 
-/// The worst that any history shows of one requirement.
+/// The worst audited value for one requirement, over all runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Reading {
-    /// The field that states the requirement, or `load`.
+    /// The name of the requirement's field in the file, or `load`.
     pub requirement: &'static str,
-    /// The finding, in words.
+    /// The worst value found, formatted for display.
     pub found: String,
-    /// The requirement, in words.
+    /// The required value, formatted for display.
     pub required: String,
-    /// Whether the finding meets the requirement.
+    /// True if the requirement is met.
     pub holds: bool,
 }
 
 impl Study {
-    /// The second reading of a candidate; `None` unless [`Study::run`] has made one with every seed.
+    /// Returns a candidate's audit, or `None` unless [`Study::run`] audited it with every seed.
     #[must_use]
     pub fn verification(&self, candidate: usize, worlds: &Worlds) -> Option<Verification> {
         let read = |seed| {

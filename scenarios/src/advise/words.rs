@@ -1,4 +1,4 @@
-//! An answer in sentences and as a document.
+//! Formats the result of `squall advise` as text and as JSON.
 
 use serde_json::{Value, json};
 use sim_core::lists::CollectVec as _;
@@ -11,13 +11,13 @@ use super::requirements::Subject;
 use super::{Architecture, Needs, Study};
 use crate::version::VERSION;
 
-/// A time in ms with a unit that fits.
+/// Formats a duration, given in ms, in a suitable unit.
 #[must_use]
 pub fn time(ms: Option<f64>) -> String {
     ms.map_or("–".into(), milliseconds)
 }
 
-/// A consistency as a word.
+/// Returns the lower-case name of a consistency level.
 #[must_use]
 pub fn consistency(own: Consistency) -> &'static str {
     match own {
@@ -27,13 +27,13 @@ pub fn consistency(own: Consistency) -> &'static str {
     }
 }
 
-/// An amount with three digits or two decimals.
+/// Formats a cost with two decimals, or with none from 100 upward.
 #[must_use]
 pub fn amount(cost: Option<f64>) -> String {
     cost.map_or("–".into(), |cost| if cost >= 100.0 { format!("{cost:.0}") } else { format!("{cost:.2}") })
 }
 
-/// Why a candidate fails a requirement: what it showed, and what the file asks.
+/// Explains why a candidate fails a requirement, with the observed value and the limit.
 fn reason(needs: &Needs, architecture: &Architecture, own: &Evidence, subject: Subject) -> String {
     let slow = |kind: &str, mean: Option<f64>, limit: Option<Span>| match limit.unwrap_or_default() {
         limit if mean.is_some_and(|mean| mean <= limit.as_ms_f64()) => {
@@ -70,7 +70,7 @@ fn reason(needs: &Needs, architecture: &Architecture, own: &Evidence, subject: S
 }
 
 impl Advice {
-    /// Why a candidate cannot be chosen; empty if it can.
+    /// Returns the reasons why a candidate is rejected. Empty if it qualifies.
     #[must_use]
     pub fn reasons(&self, study: &Study, candidate: usize) -> Vec<String> {
         let (own, all) = (&self.evidence[candidate], self.comparison.seeds.len() as u64);
@@ -81,7 +81,8 @@ impl Advice {
         own.misses.iter().map(words).collect_vec()
     }
 
-    /// The candidates that cannot be chosen, with the reasons. An architecture whose candidates fail alike has one line.
+    /// Returns one line per rejected candidate, with the reasons. Sizes of one architecture that miss the same
+    /// requirements share a line.
     #[must_use]
     pub fn unfit(&self, study: &Study) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
@@ -101,7 +102,7 @@ impl Advice {
         lines
     }
 
-    /// What another requirement changes, as a sentence.
+    /// Describes in one sentence how a changed requirement alters the recommendation.
     #[must_use]
     pub fn change(&self, study: &Study, change: &Change) -> String {
         let Change { subject, value, choice, .. } = change;
@@ -122,7 +123,7 @@ impl Advice {
         )
     }
 
-    /// The document that `advise --json` prints.
+    /// Returns the JSON document that `advise --json` prints.
     #[must_use]
     pub fn to_json(&self, study: &Study) -> Value {
         let candidate = |place: usize| {

@@ -1,51 +1,51 @@
-//! What a folder asks of a file system, and the one way in which a file there is replaced: written beside the old one,
-//! synced, renamed over it, and the folder synced. ext4 and XFS may otherwise keep the rename and not the content, which
-//! leaves an empty file after a loss of power.
+//! The file system interface of an output folder, and atomic file replacement: write a temporary file, sync it, rename
+//! it, and sync the folder. Without the first sync, ext4 and XFS may persist the rename but not the contents, leaving
+//! an empty file after a power loss.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-/// The operations of a file system. The tests have one that loses power.
+/// File system operations, abstracted so that tests can simulate power loss.
 pub trait Disk: Send + Sync {
-    /// The content of a file; `None` only if there is no such file.
+    /// Reads a file. Returns `None` only if the file does not exist.
     ///
     /// # Errors
-    /// The file is there and cannot be read.
+    /// If the file exists but cannot be read.
     fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>>;
-    /// Makes a file of these bytes, whatever it was before.
+    /// Creates or overwrites a file.
     ///
     /// # Errors
-    /// What the system says.
+    /// Any I/O error.
     fn create(&self, path: &Path, bytes: &[u8]) -> io::Result<()>;
-    /// Adds bytes at the end of a file; answers how many it took.
+    /// Appends to a file and returns the number of bytes written, which may be fewer than given.
     ///
     /// # Errors
-    /// It took none.
+    /// If nothing could be written.
     fn append(&self, path: &Path, bytes: &[u8]) -> io::Result<usize>;
-    /// Returns once a file's content would survive a loss of power.
+    /// Makes a file's contents durable (fsync).
     ///
     /// # Errors
-    /// It might not.
+    /// If the contents may not be durable.
     fn sync(&self, path: &Path) -> io::Result<()>;
-    /// Gives a file another name, in place of the file that has it.
+    /// Renames a file, replacing any file at `to`.
     ///
     /// # Errors
-    /// Both are as they were.
+    /// If the rename fails. Both files are then unchanged.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
-    /// Returns once the names in a folder would survive a loss of power.
+    /// Makes a folder's entries durable (directory fsync).
     ///
     /// # Errors
-    /// They might not.
+    /// If the entries may not be durable.
     fn sync_folder(&self, path: &Path) -> io::Result<()>;
     /// Removes a file.
     ///
     /// # Errors
-    /// It is still there.
+    /// If the file could not be removed.
     fn remove(&self, path: &Path) -> io::Result<()>;
 }
 
-/// The file system of the machine.
+/// The real file system.
 #[derive(Clone, Copy, Debug)]
 pub struct System;
 
@@ -67,7 +67,7 @@ impl Disk for System {
     }
 
     fn sync(&self, path: &Path) -> io::Result<()> {
-        // Windows syncs only what is open for writing.
+        // Windows can sync only files that are open for writing.
         OpenOptions::new().append(true).open(path)?.sync_all()
     }
 
@@ -76,7 +76,7 @@ impl Disk for System {
     }
 
     fn sync_folder(&self, path: &Path) -> io::Result<()> {
-        // Windows opens no folder as a file, and some file systems refuse to sync one.
+        // Windows cannot open a folder as a file, and some file systems refuse to sync a folder.
         if cfg!(windows) {
             return Ok(());
         }
@@ -91,18 +91,18 @@ impl Disk for System {
     }
 }
 
-/// Replaces a file, whole or not at all, now or after a loss of power.
+/// Replaces a file atomically, even across a power loss.
 ///
 /// # Errors
-/// The file is as it was.
+/// Any I/O error. The file is never left partly written.
 pub fn replace(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> io::Result<()> {
     put(disk, path, |temporary| disk.create(temporary, bytes))
 }
 
-/// The same for content that is written bit by bit, so that memory need not hold it.
+/// Like `replace`, but streams the contents instead of buffering them all in memory.
 ///
 /// # Errors
-/// The file is as it was.
+/// Any I/O error. The file is never left partly written.
 pub fn replace_by(path: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
     put(&System, path, |temporary| {
         let mut out = BufWriter::new(File::create(temporary)?);
@@ -114,12 +114,12 @@ pub fn replace_by(path: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<
 fn put(disk: &dyn Disk, path: &Path, create: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
     let name =
         path.file_name().ok_or_else(|| io::Error::new(ErrorKind::InvalidInput, "not a file's name"))?;
-    // One name for all who write it: what a killed process left is written over by the next.
+    // Use a fixed temporary name, so that the next writer overwrites what a killed process left behind.
     let temporary = path.with_file_name(format!(".{}.part", name.to_string_lossy()));
     let written =
         create(&temporary).and_then(|()| disk.sync(&temporary)).and_then(|()| disk.rename(&temporary, path));
     if let Err(why) = written {
-        // Nothing half-written stays behind; if even that fails, the first error is the one to report.
+        // Remove the partial file. If that fails too, report the original error.
         let _ = disk.remove(&temporary);
         return Err(why);
     }

@@ -1,5 +1,5 @@
-//! The folder of `--out`: one process at a time writes into it, files are replaced whole, and what cannot be read is an
-//! error, never an empty file.
+//! The output folder given by `--out`. A lock admits one writing process at a time, files are replaced atomically, and
+//! an unreadable file is an error rather than empty.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 use super::disk::{Disk, System, replace};
 use crate::error::ScenarioError;
 
-/// The file that a process locks while it writes into the folder. The system releases the lock when the process ends,
-/// however it ends; the file stays, since to remove it would let two processes in.
+/// Name of the lock file. The OS releases the lock when the process exits for any reason. The file is never deleted,
+/// because that could let two processes take the lock.
 pub const LOCK: &str = "squall.lock";
 
-/// A folder that is open for writing.
+/// An open output folder.
 pub struct Folder {
     path: PathBuf,
     disk: Box<dyn Disk>,
@@ -20,18 +20,18 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Makes the folder if it is not there, and locks it.
+    /// Creates the folder if necessary, and locks it.
     ///
     /// # Errors
-    /// Another process writes into it; it cannot be made or written.
+    /// If another process has the lock, or the folder cannot be created or written.
     pub fn open(path: &Path) -> Result<Folder, ScenarioError> {
         Folder::enter(path, false)
     }
 
-    /// The same, once nobody else writes into it.
+    /// Like `open`, but waits for the lock.
     ///
     /// # Errors
-    /// It cannot be made or written.
+    /// If the folder cannot be created or written.
     pub fn open_when_free(path: &Path) -> Result<Folder, ScenarioError> {
         Folder::enter(path, true)
     }
@@ -49,49 +49,48 @@ impl Folder {
                     path.display()
                 )));
             }
-            // Some file systems have no locks.
+            // Some file systems do not support locks, so continue without one.
             Err(TryLockError::Error(_)) => None,
         };
         Ok(Folder { path: path.to_path_buf(), disk: Box::new(System), lock })
     }
 
-    /// A folder on a disk of the caller's, without a lock.
+    /// Opens a folder on the given `Disk`, without locking it.
     #[must_use]
     pub fn on(disk: Box<dyn Disk>, path: &Path) -> Folder {
         Folder { path: path.to_path_buf(), disk, lock: None }
     }
 
-    /// A folder that is only read.
+    /// Opens a folder for reading, without locking it.
     #[must_use]
     pub fn to_read(path: &Path) -> Folder {
         Folder::on(Box::new(System), path)
     }
 
-    /// Where it is.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Whether other processes are kept out; on a file system without locks they are not.
+    /// Returns true if this process has the lock. Always false on a file system without lock support.
     #[must_use]
     pub fn is_locked(&self) -> bool {
         self.lock.is_some()
     }
 
-    /// The content of a file in it; `None` only if there is no such file.
+    /// Reads a file in the folder. Returns `None` only if the file does not exist.
     ///
     /// # Errors
-    /// The file is there and cannot be read.
+    /// If the file exists but cannot be read.
     pub fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ScenarioError> {
         let path = self.path.join(name);
         self.disk.read(&path).map_err(|why| unusable(&path, why))
     }
 
-    /// Replaces a file in it, whole or not at all.
+    /// Atomically replaces a file in the folder.
     ///
     /// # Errors
-    /// The file is as it was.
+    /// Any I/O error. The file is never left partly written.
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<(), ScenarioError> {
         let path = self.path.join(name);
         replace(&*self.disk, &path, bytes).map_err(|why| unusable(&path, why))

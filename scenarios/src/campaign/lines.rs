@@ -1,7 +1,7 @@
-//! The lines of a log, one for each finished run: which scenario, which build, which seed, and what came of it.
+//! The JSON Lines format of the run log. Each line has a finished run's scenario hash, build, seed and result.
 //!
-//! A folder may hold runs of several scenarios and builds. Only those of this build are reused; all others stay as they
-//! are, whatever they say.
+//! A log may contain runs of several scenarios and builds. Only runs of the current build are reused. All other lines
+//! are preserved unchanged.
 
 use std::ops::Range;
 
@@ -12,7 +12,7 @@ use sim_core::sorted::SortedMap;
 use super::part::Seeds;
 use crate::version::build;
 
-/// What every line begins with.
+/// The fields that identify the run on a log line.
 #[derive(Deserialize)]
 struct Head {
     scenario: String,
@@ -20,7 +20,7 @@ struct Head {
     seed: u64,
 }
 
-/// A line as it is written.
+/// A complete log line, for serialization.
 #[derive(Serialize)]
 struct Line<'a, T> {
     scenario: &'a str,
@@ -30,34 +30,34 @@ struct Line<'a, T> {
     run: &'a T,
 }
 
-/// A run as a line, its end included. `hash` is that of the scenario.
+/// Serializes a run as a log line, including the newline. `hash` is the scenario's hash.
 pub(super) fn line<T: Serialize>(hash: &str, seed: u64, run: &T) -> String {
-    // Strings and finite numbers can always be written.
+    // Serializing strings and finite numbers cannot fail.
     let text =
         serde_json::to_string(&Line { scenario: hash, version: build(), seed, run }).unwrap_or_default();
     text + "\n"
 }
 
-/// Whose lines count.
+/// Selects which builds' runs to read from a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Builds {
-    /// Those of this build.
+    /// Only the current build.
     This,
-    /// Those of all; where several have the same run, that of this build.
+    /// All builds. If several have the same run, the current build wins.
     All,
 }
 
-/// A log with an index of its runs.
+/// The contents of a run log, indexed by scenario and seed.
 #[derive(Debug, Default)]
 pub struct Lines {
     text: Vec<u8>,
-    /// Where the line of a run is, by scenario and seed.
+    /// Byte range of each run's line, by scenario hash and seed.
     places: SortedMap<String, SortedMap<u64, Range<usize>>>,
     others: u64,
 }
 
 impl Lines {
-    /// Reads a log.
+    /// Indexes the contents of a log.
     #[must_use]
     pub fn parse(text: Vec<u8>, builds: Builds) -> Lines {
         let mut lines = Lines { text, ..Lines::default() };
@@ -77,31 +77,31 @@ impl Lines {
         lines
     }
 
-    /// A run, if there is a whole line of it.
+    /// Deserializes a run. Returns `None` if its line is missing or invalid.
     #[must_use]
     pub fn get<T: DeserializeOwned>(&self, hash: &str, seed: u64) -> Option<T> {
         serde_json::from_slice(self.line(hash, seed)?).ok()
     }
 
-    /// Where in the log the line of a run begins.
+    /// Returns the byte offset of a run's line.
     #[must_use]
     pub fn begins(&self, hash: &str, seed: u64) -> Option<usize> {
         Some(self.places.get(hash)?.get(&seed)?.start)
     }
 
-    /// The line of a run.
+    /// Returns the raw line of a run.
     #[must_use]
     pub fn line(&self, hash: &str, seed: u64) -> Option<&[u8]> {
         self.text.get(self.places.get(hash)?.get(&seed)?.clone())
     }
 
-    /// Those of these seeds that a scenario has.
+    /// Returns the seeds in `seeds` for which the log has a run of the scenario.
     pub fn seeds(&self, hash: &str, seeds: &Seeds) -> impl Iterator<Item = u64> {
         let own = self.places.get(hash).map(|own| own.range(seeds.range()));
         own.into_iter().flatten().map(|(seed, _)| *seed).filter(|seed| seeds.has(*seed))
     }
 
-    /// How many runs there are of scenarios that `wanted` says yes to, and how many lines besides.
+    /// Returns the number of runs whose scenario hash satisfies `wanted`, and the number of other lines.
     #[must_use]
     pub fn sizes(&self, wanted: impl Fn(&str) -> bool) -> (u64, u64) {
         let (mut mine, mut others) = (0, self.others);
@@ -111,13 +111,13 @@ impl Lines {
         (mine, others)
     }
 
-    /// The scenarios, each with its seeds.
+    /// Iterates over the scenario hashes, each with its logged seeds.
     pub fn runs(&self) -> impl Iterator<Item = (&str, impl Iterator<Item = u64>)> {
         self.places.iter().map(|(hash, seeds)| (hash.as_str(), seeds.keys().copied()))
     }
 }
 
-/// The places of a log's lines, each with what it begins with; `None` for a line that is none of a finished run.
+/// Iterates over a log's lines, yielding each byte range with its header, or `None` if the line is not a run.
 fn heads(text: &[u8]) -> impl Iterator<Item = (Range<usize>, Option<Head>)> {
     let mut start = 0;
     text.split_inclusive(|byte| *byte == b'\n').map(move |line| {
@@ -127,9 +127,10 @@ fn heads(text: &[u8]) -> impl Iterator<Item = (Range<usize>, Option<Head>)> {
     })
 }
 
-/// A log without what a kill or a loss of power left at its end, every line with its end; `None` if it is no log at all.
+/// Repairs a log after a kill or power loss: drops a torn last line and ensures a final newline. Returns `None` if the
+/// text is not a run log.
 pub(super) fn mended(text: &[u8]) -> Option<Vec<u8>> {
-    // Some file systems fill what they lost with zeros.
+    // Some file systems fill lost data with zeros.
     let full = text.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
     let (lines, rest) =
         text[..full].split_at(text[..full].iter().rposition(|b| *b == b'\n').map_or(0, |i| i + 1));
@@ -143,15 +144,15 @@ pub(super) fn mended(text: &[u8]) -> Option<Vec<u8>> {
     is_log.then_some(mended)
 }
 
-/// Whether a text is, as far as it goes, what [`line()`] writes.
+/// Returns true if `text` could be the start of a line written by [`line()`].
 fn begins_a_line(text: &[u8]) -> bool {
     const BEGIN: &[u8] = b"{\"scenario\":\"";
     let both = text.len().min(BEGIN.len());
     text[..both] == BEGIN[..both]
 }
 
-/// A log in its lasting order: first the lines of others as they came, then this build's by scenario and seed, each run
-/// once. So equal runs are equal bytes, wherever they were interrupted.
+/// Returns the log in canonical order: foreign lines in their original order, then this build's runs sorted by scenario
+/// and seed, without duplicates. The bytes are then the same however often the campaign was interrupted.
 pub(super) fn in_order(text: &[u8]) -> Vec<u8> {
     let (mut all, mut own) = (Vec::with_capacity(text.len()), SortedMap::new());
     for (place, head) in heads(text) {
@@ -201,7 +202,7 @@ mod tests {
                 let mut torn = whole.as_bytes()[..length].to_vec();
                 torn.extend(vec![0; zeros]);
                 let kept = mended(&torn).expect("a log");
-                // Without its end of line the last run is whole.
+                // The last run is complete even without its trailing newline.
                 let runs = if length + 1 >= whole.len() { whole.len() } else { whole.len() - two.len() };
                 assert_eq!(kept, whole.as_bytes()[..runs], "{length} bytes and {zeros} zeros");
             }

@@ -1,7 +1,8 @@
-//! The log of finished runs in a folder: read when a campaign begins, added to as runs end, put in order when it is done.
+//! The log of finished runs in an output folder. A campaign reads it at the start, appends to it as runs finish, and
+//! sorts it at the end.
 //!
-//! A kill costs the line that was being written. A loss of power costs what ended in the last second: such runs are run
-//! again.
+//! A kill loses at most the line being written. A power loss loses the runs that finished since the last sync,
+//! typically one second's worth. Lost runs are simply run again.
 
 use std::io;
 use std::sync::{Mutex, PoisonError};
@@ -13,15 +14,15 @@ use super::folder::{Folder, unusable};
 use super::lines::{Builds, Lines, in_order, line, mended};
 use crate::error::ScenarioError;
 
-/// The log of `explore`.
+/// File name of the log of `explore`.
 pub const RUNS: &str = "runs.jsonl";
-/// The log of `compare`, `sweep` and `metastable`.
+/// File name of the log of `compare`, `sweep` and `metastable`.
 pub const WORLDS: &str = "worlds.jsonl";
 
-/// Added lines are synced when the last sync was this long ago.
+/// Minimum interval between syncs of appended lines.
 const SYNC_EVERY: Duration = Duration::from_secs(1);
 
-/// A log that is open.
+/// An open run log.
 pub struct Log<'a> {
     folder: &'a Folder,
     name: &'static str,
@@ -29,22 +30,22 @@ pub struct Log<'a> {
     end: Mutex<End>,
 }
 
-/// What is to be added.
+/// The bytes still to append, and the time of the last sync.
 struct End {
     unwritten: Vec<u8>,
     synced: Instant,
 }
 
 impl<'a> Log<'a> {
-    /// Opens a log, or begins one.
+    /// Opens a log, creating or repairing it if necessary.
     ///
     /// # Errors
-    /// The file cannot be read, or is no log.
+    /// If the file cannot be read or is not a run log.
     pub fn open(folder: &'a Folder, name: &'static str) -> Result<Log<'a>, ScenarioError> {
         let found = folder.read(name)?;
         let Some(text) = mended(found.as_deref().unwrap_or_default()) else {
             return Err(ScenarioError::Folder(format!(
-                "{} is no log of finished runs: choose another --out",
+                "{} is not a log of finished runs: choose another --out",
                 folder.path().join(name).display()
             )));
         };
@@ -55,18 +56,18 @@ impl<'a> Log<'a> {
         Ok(Log { folder, name, found: Lines::parse(text, Builds::This), end })
     }
 
-    /// The runs that were there when it was opened.
+    /// Returns the runs that the log contained when it was opened.
     #[must_use]
     pub fn found(&self) -> &Lines {
         &self.found
     }
 
-    /// Adds a run. What the disk does not take is kept, and tried again with the next run and at the end.
+    /// Appends a run. Bytes that cannot be written stay buffered, and are retried with the next run and on `close`.
     pub fn add<T: Serialize>(&self, hash: &str, seed: u64, run: &T) {
         self.add_lines(line(hash, seed, run).as_bytes());
     }
 
-    /// Adds lines of another log.
+    /// Appends raw lines, such as those of another log.
     pub fn add_lines(&self, lines: &[u8]) {
         let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
         end.unwritten.extend_from_slice(lines);
@@ -89,10 +90,10 @@ impl<'a> Log<'a> {
         Ok(())
     }
 
-    /// Puts the log in its lasting order.
+    /// Flushes the log and rewrites it in canonical order.
     ///
     /// # Errors
-    /// Something could not be written. What the log has by then stays.
+    /// If a write fails. Runs already in the file are preserved.
     pub fn close(&self) -> Result<(), ScenarioError> {
         let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
         self.write(&mut end).map_err(|why| unusable(&self.folder.path().join(self.name), why))?;

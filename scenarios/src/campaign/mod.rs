@@ -1,8 +1,9 @@
-//! A campaign: scenarios times seeds, run in parallel, kept in a folder, gone on with, done in parts.
+//! The campaign runner: runs scenarios with many seeds in parallel, with support for resuming from an output folder and
+//! for sharding.
 //!
-//! `explore`, `compare`, `sweep` and `metastable` are readings of one. [`disk`] is the file system, [`folder`] a folder
-//! that is locked and written safely, [`lines`] and [`log`] the finished runs in it, [`recipe`] the scenarios that they are
-//! runs of, [`part`] the seeds, [`world`] what comparisons keep of a run; here is the runner.
+//! `explore`, `compare`, `sweep` and `metastable` are built on it. [`disk`] abstracts the file system, and [`folder`]
+//! locks and writes the output folder. [`lines`] and [`log`] store finished runs, and [`recipe`] their scenarios.
+//! [`part`] shards the seeds, and [`world`] is the per-run summary that comparisons store.
 
 pub mod disk;
 pub mod folder;
@@ -36,44 +37,44 @@ use crate::run::{Outcome, RunOptions, run_with_pulse};
 
 pub use self::world::{World, WorldKey, Worlds};
 
-/// One policy of a comparison, one point of a sweep.
+/// One side of a comparison, or one point of a sweep.
 #[derive(Clone, Debug)]
 pub struct Candidate {
-    /// What tells it from the others: the scenario's name, or the values that were varied.
+    /// The display name: the scenario's name, or the values that were varied.
     pub label: String,
-    /// What is run.
+    /// The scenario to run.
     pub loaded: Loaded,
 }
 
-/// What a campaign keeps of a run.
+/// The summary of a run that a campaign stores.
 pub trait Kept: Serialize + DeserializeOwned + Send {
-    /// What is kept of an outcome.
+    /// Summarizes a finished run.
     fn of(outcome: Outcome) -> Self;
-    /// What is kept where the run panicked.
+    /// Creates the summary of a run that panicked.
     fn panicked(message: String) -> Self;
-    /// Whether progress counts it as failed.
+    /// Returns true if the progress display should count the run as failed.
     fn is_failure(&self) -> bool;
 }
 
-/// Hears of runs as they end, from any thread, in any order.
+/// Receives progress reports from a campaign. Calls come from any thread, in any order.
 pub trait Progress: Sync {
-    /// This many more are to be run.
+    /// Reports that `runs` more runs are planned.
     fn planned(&self, runs: u64);
-    /// One begins, and its pulse shows how far it is.
+    /// Reports that a run has started. `pulse` tracks its progress.
     fn began(&self, loaded: &Loaded, pulse: &Arc<Pulse>) {
         let _ = (loaded, pulse);
     }
-    /// One has ended, after so many events.
+    /// Reports that a run has finished after processing `events` events.
     fn ended(&self, is_failure: bool, events: u64);
 }
 
-/// No progress is shown.
+/// Ignores all progress reports.
 impl Progress for () {
     fn planned(&self, _: u64) {}
     fn ended(&self, _: bool, _: u64) {}
 }
 
-/// Runs scenarios with seeds.
+/// Runs scenarios with many seeds in parallel, optionally logging the results.
 pub struct Campaign<'a> {
     jobs: usize,
     progress: &'a dyn Progress,
@@ -81,27 +82,27 @@ pub struct Campaign<'a> {
     out: Option<Out<'a>>,
 }
 
-/// Where runs are kept.
+/// The output folder of a campaign, with its run log and manifest.
 struct Out<'a> {
     folder: &'a Folder,
     log: Log<'a>,
     recipe: Recipe,
-    /// Whether the recipe has more than its file.
+    /// True if `recipe` has changes that are not yet on disk.
     is_unwritten: bool,
 }
 
 impl<'a> Campaign<'a> {
-    /// A campaign that keeps nothing. `jobs` is how many runs at once, 0 for as many as there are processors. Set `stop`
-    /// from elsewhere to end with what is finished.
+    /// Creates a campaign without an output folder. `jobs` is the number of parallel runs, or 0 for one per CPU.
+    /// Setting `stop` ends the campaign early, with the runs finished so far.
     #[must_use]
     pub fn new(jobs: usize, progress: &'a dyn Progress, stop: &'a AtomicBool) -> Campaign<'a> {
         Campaign { jobs, progress, stop, out: None }
     }
 
-    /// The same, kept in a folder: finished runs are taken from the log there, and new ones added to it.
+    /// Attaches an output folder. Runs already in its log are reused, and new runs are appended.
     ///
     /// # Errors
-    /// The folder's files cannot be read, or are not squall's.
+    /// If the folder's files cannot be read or were not written by squall.
     pub fn keep_in(
         mut self,
         folder: &'a Folder,
@@ -114,39 +115,39 @@ impl<'a> Campaign<'a> {
         Ok(self)
     }
 
-    /// The log, if there is one.
+    /// Returns the run log, if the campaign has an output folder.
     #[must_use]
     pub fn log(&self) -> Option<&Log<'a>> {
         self.out.as_ref().map(|out| &out.log)
     }
 
-    /// Whether it was told to stop.
+    /// Returns true if the stop flag is set.
     #[must_use]
     pub fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Runs each scenario with each seed, but for the runs that the log has; answers them all, by seed and by the numbers
-    /// that came with the scenarios. Fewer come back if it is stopped.
+    /// Runs each scenario with each seed, reusing logged runs. Returns the results sorted by seed, then by the index
+    /// paired with each scenario. If the campaign is stopped, the results are partial.
     pub fn run<T: Kept>(&mut self, scenarios: &[(usize, &Loaded)], seeds: &Seeds) -> Vec<(WorldKey, T)> {
         self.run_by(scenarios, seeds, &|loaded, seed, pulse| {
             run_with_pulse(loaded, seed, &RunOptions::default(), pulse)
         })
     }
 
-    /// The same with any way of making one run.
+    /// Like `run`, but calls the given function to execute each run.
     pub(crate) fn run_by<T: Kept>(
         &mut self,
         scenarios: &[(usize, &Loaded)],
         seeds: &Seeds,
         one: &(dyn Fn(&Loaded, u64, &Arc<Pulse>) -> Outcome + Sync),
     ) -> Vec<(WorldKey, T)> {
-        // Seeds of no scenario would be walked to their end.
+        // Return early to avoid iterating over a possibly huge range of seeds.
         if scenarios.is_empty() {
             return Vec::new();
         }
         if let Some(out) = &mut self.out {
-            // What to run is written down before it runs. If that fails, the end reports it.
+            // Write the manifest before running anything. If that fails, `close` retries and reports the error.
             scenarios.iter().for_each(|(_, loaded)| out.is_unwritten |= out.recipe.add(loaded));
             let _ = out.write_recipe();
         }
@@ -162,20 +163,20 @@ impl<'a> Campaign<'a> {
             }
             let pulse = Arc::new(Pulse::default());
             self.progress.began(loaded, &pulse);
-            // A run owns all it touches, so nothing half-done outlives its panic.
+            // `AssertUnwindSafe` is sound because a run owns all the state that it mutates.
             let ended = catch_unwind(AssertUnwindSafe(|| {
                 let outcome = one(loaded, seed, &pulse);
                 (outcome.record.events, T::of(outcome))
             }));
             let (events, kept) = ended.unwrap_or_else(|panic| (0, T::panicked(message(&*panic))));
-            // A run that this machine was too small for is tried again, perhaps on another.
+            // Do not log a run that exhausted this machine's resources, so that it is retried later, perhaps elsewhere.
             if let Some(log) = log.filter(|_| !pulse.is_short()) {
                 log.add(&loaded.hash, seed, &kept);
             }
             self.progress.ended(kept.is_failure(), events);
             (key, kept)
         };
-        // Walked as runs begin: seeds that never run cost nothing.
+        // Iterate lazily, so that seeds that never run cost nothing.
         let all =
             seeds.iter().flat_map(|seed| scenarios.iter().map(move |(place, own)| (seed, *place, *own)));
         let wanted = all.take_while(|_| !self.is_stopped());
@@ -186,10 +187,10 @@ impl<'a> Campaign<'a> {
         runs
     }
 
-    /// Writes what could not be written before, and puts the log in its lasting order.
+    /// Flushes pending writes and rewrites the log in canonical order.
     ///
     /// # Errors
-    /// Something could not be written.
+    /// If a write fails.
     pub fn close(&mut self) -> Result<(), ScenarioError> {
         let Some(out) = &mut self.out else { return Ok(()) };
         out.log.close().and(out.write_recipe())

@@ -1,21 +1,22 @@
-//! The seeds of a campaign, and the parts of them that several machines run. Seeds are walked, never listed.
+//! Seed ranges of a campaign, and their division into shards for several machines. Seeds are iterated lazily, never
+//! stored in a list.
 
 use std::iter::successors;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-/// Which part of the seeds: every `of`-th, beginning with the `index`-th, counted from 0.
+/// One shard of a campaign's seeds: every `of`-th seed, starting at offset `index`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Part {
-    /// Which.
+    /// Zero-based index of this shard.
     pub index: u64,
-    /// Of how many.
+    /// Total number of shards.
     pub of: u64,
 }
 
 impl Part {
-    /// All of it.
+    /// The single shard that contains all seeds.
     pub const WHOLE: Part = Part { index: 0, of: 1 };
 }
 
@@ -30,7 +31,7 @@ impl std::str::FromStr for Part {
     }
 }
 
-/// A range of seeds, or the part of it that is run here.
+/// A range of seeds, or one shard of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seeds {
     range: Range<u64>,
@@ -38,43 +39,44 @@ pub struct Seeds {
 }
 
 impl Seeds {
-    /// All of a range.
+    /// Returns all seeds in `range`.
     #[must_use]
     pub fn all(range: Range<u64>) -> Seeds {
         Seeds { range, step: 1 }
     }
 
-    /// The part of a range. Parts are counted from `first` on, the first seed of the whole campaign.
+    /// Returns the seeds of `range` that belong to a shard. Shards are assigned relative to `first`, the campaign's
+    /// first seed.
     #[must_use]
     pub fn of(part: Part, first: u64, range: Range<u64>) -> Seeds {
-        // As far behind a seed of this part as the range begins, so far is it to the next.
+        // `behind` is the distance from this shard's previous seed to the start of the range.
         let behind = ((range.start - first) % part.of + part.of - part.index) % part.of;
         let start = if behind == 0 { Some(range.start) } else { range.start.checked_add(part.of - behind) };
         Seeds { range: start.unwrap_or(range.end)..range.end, step: part.of }
     }
 
-    /// How many there are.
+    /// Returns the number of seeds.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.range.end.saturating_sub(self.range.start).div_ceil(self.step)
     }
 
-    /// Whether a seed is among them.
+    /// Returns true if `seed` is one of these seeds.
     #[must_use]
     pub fn has(&self, seed: u64) -> bool {
         self.range.contains(&seed) && (seed - self.range.start).is_multiple_of(self.step)
     }
 
-    /// From the least to the greatest.
+    /// Iterates over the seeds in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = u64> + use<> {
         let Seeds { range, step } = self.clone();
         let first = Some(range.start).filter(|start| *start < range.end);
         successors(first, move |seed| seed.checked_add(step).filter(|next| *next < range.end))
     }
 
-    /// The range within which they lie.
+    /// Returns the range that contains all these seeds.
     pub(super) fn range(&self) -> Range<u64> {
-        // One that ends before it begins holds nothing, but a map refuses to be asked for it.
+        // Clamp the end, because a map's `range` panics if the end is before the start.
         self.range.start..self.range.end.max(self.range.start)
     }
 }

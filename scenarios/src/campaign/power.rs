@@ -1,8 +1,9 @@
-//! A disk that loses power: what a log survives by the ordering rules of ext4 and XFS, at every moment.
+//! Tests that the run log survives a power loss after any operation, on a simulated disk with the ordering rules of
+//! ext4 and XFS.
 //!
-//! What is not synced may be lost, in part or whole, or read as zeros; names in a folder are journalled in order, so that
-//! those after some moment may be lost; a name may survive without the content that was written before it. ext4 with its
-//! default options flushes a file before a rename over another, XFS does not; the rules here are the weaker ones of both.
+//! Unsynced data may be lost in part or whole, or read as zeros. Directory changes are journalled in order, so any
+//! suffix of them may be lost. A name may survive without the contents written before it. By default ext4 flushes a
+//! file before renaming it over another, but XFS does not. The simulation uses the weaker rule of the two.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -15,25 +16,26 @@ use super::folder::Folder;
 use super::lines::{Builds, Lines, line};
 use super::log::{Log, RUNS};
 
-/// A file's content by its number, and how much of it is synced.
+/// A file's contents, and the length of the synced prefix.
 #[derive(Clone, Debug, Default)]
 struct File {
     bytes: Vec<u8>,
     synced: usize,
 }
 
-/// A folder with the names that it had, the last state being the present one. Those before `synced` are history.
+/// The simulated file system. `names` is the journal of directory states since the last folder sync, ending with the
+/// current state.
 #[derive(Clone, Debug)]
 struct State {
     files: Vec<File>,
     names: Vec<SortedMap<PathBuf, usize>>,
-    /// The state of all after each operation.
+    /// A snapshot after each operation.
     past: Vec<Moment>,
-    /// Whether a sync does nothing, as if it had been forgotten.
+    /// If true, syncs do nothing, which simulates code that forgets to sync.
     forgetful: bool,
 }
 
-/// All files, and the journal of their names up to then.
+/// A snapshot of all files and the directory journal.
 type Moment = (Vec<File>, Vec<SortedMap<PathBuf, usize>>);
 
 #[derive(Clone)]
@@ -58,12 +60,12 @@ impl Simulated {
         Ok(result)
     }
 
-    /// Every content that a loss of power after any operation may leave.
+    /// Returns every disk state that a power loss after any operation could leave.
     fn after_losses(&self) -> Vec<SortedMap<PathBuf, Vec<u8>>> {
         let mut all = Vec::new();
         for (files, journal) in &self.0.lock().expect("no panic before").past {
             for names in journal {
-                // Unsynced bytes: gone, half there, zeros, or there.
+                // Unsynced bytes are lost, half written, zeroed, or intact.
                 for survival in 0..4 {
                     let content = |file: &File| {
                         let unsynced = &file.bytes[file.synced..];
@@ -114,7 +116,7 @@ impl Disk for Simulated {
     fn append(&self, path: &Path, bytes: &[u8]) -> io::Result<usize> {
         self.change(|state| {
             let file = *state.names().get(path).expect("a log is made before it is added to");
-            // Never more than half of it at once, as a full pipe or a signal may have it.
+            // Write only half of the bytes, to simulate short writes.
             let taken = bytes.len().div_ceil(2);
             state.files[file].bytes.extend_from_slice(&bytes[..taken]);
             taken
@@ -158,7 +160,7 @@ impl Disk for Simulated {
 
 const FOLDER: &str = "out";
 
-/// Four hundred runs and somebody's notes, as a finished campaign left them.
+/// Returns a folder whose log has 400 runs, a run of another build, and a line of user notes.
 fn earlier() -> SortedMap<PathBuf, Vec<u8>> {
     let runs = (0..400).map(|seed| line("a", seed, &SortedMap::from([("value", seed)])));
     let other = "{\"scenario\":\"a\",\"version\":\"0.0.1\",\"seed\":1}\nmy notes\n".to_string();
@@ -166,7 +168,7 @@ fn earlier() -> SortedMap<PathBuf, Vec<u8>> {
     SortedMap::from([(Path::new(FOLDER).join(RUNS), log.into_bytes())])
 }
 
-/// Adds runs to what is there, and closes the log.
+/// Appends runs to the existing log and closes it.
 fn campaign(disk: &Simulated, seeds: std::ops::Range<u64>) {
     let folder = Folder::on(Box::new(disk.clone()), Path::new(FOLDER));
     let log = Log::open(&folder, RUNS).expect("a log");
@@ -174,7 +176,7 @@ fn campaign(disk: &Simulated, seeds: std::ops::Range<u64>) {
     log.close().expect("closed");
 }
 
-/// How many of the earlier runs are lost where a campaign goes on after a loss of power.
+/// Resumes a campaign from the given disk state, and returns how many earlier runs (and notes) were lost.
 fn lost(content: SortedMap<PathBuf, Vec<u8>>) -> usize {
     let disk = Simulated::with(content, false);
     let folder = Folder::on(Box::new(disk.clone()), Path::new(FOLDER));
@@ -201,7 +203,7 @@ fn a_loss_of_power_at_any_moment_loses_no_earlier_run() {
     }
 }
 
-/// The disk does lose what is renamed without a sync: the test above can fail.
+/// Shows that the simulated disk loses unsynced data, so the power-loss test is able to fail.
 #[test]
 fn without_a_sync_all_runs_may_be_lost() {
     let disk = Simulated::with(earlier(), true);

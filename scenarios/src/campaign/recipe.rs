@@ -1,5 +1,5 @@
-//! What repeats the runs of a folder: the scenarios as they were, arrivals included, and the commands. Neither the files
-//! that they came from nor the library of the build is needed.
+//! The manifest of an output folder: the commands and the full scenario texts, including arrival times, needed to
+//! reproduce its runs. Reproducing needs neither the original files nor the build's scenario library.
 
 use serde::{Deserialize, Serialize};
 use sim_core::fingerprint::content;
@@ -9,36 +9,35 @@ use super::folder::Folder;
 use crate::error::ScenarioError;
 use crate::load::Loaded;
 
-/// The file.
+/// File name of the manifest.
 pub const RECIPE: &str = "campaign.json";
 
-/// The scenarios of a folder's runs.
+/// The manifest of an output folder: the scenarios and commands behind its runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recipe {
     schema: u32,
-    /// The commands that ran them, without what changes no result.
+    /// The commands that produced the runs, without options that do not affect results.
     #[serde(default)]
     commands: SortedSet<String>,
-    /// The scenarios' texts by their hashes: those that differ in overrides alone share one.
+    /// Scenario texts by content hash. Scenarios that differ only in overrides share a text.
     texts: SortedMap<String, String>,
-    /// The scenarios by the hashes that the log names them by.
+    /// Scenarios by the hash that identifies them in the run log.
     scenarios: SortedMap<String, Variant>,
 }
 
-/// A scenario.
+/// A scenario in the manifest: its name, overrides and text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Variant {
-    /// Its name.
     pub name: String,
-    /// The overrides it ran with.
+    /// The `--set` overrides that the scenario ran with.
     #[serde(default)]
     pub set: Vec<String>,
-    /// The hash of its text.
+    /// Hash of the scenario's text, a key of `Recipe::texts`.
     text: String,
 }
 
 impl Variant {
-    /// Whether the same command names both.
+    /// Returns true if both scenarios have the same name and overrides.
     #[must_use]
     pub fn is_as_typed(&self, other: &Variant) -> bool {
         (&self.name, &self.set) == (&other.name, &other.set)
@@ -46,34 +45,34 @@ impl Variant {
 }
 
 impl Recipe {
-    /// Reads a folder's recipe; one without scenarios if there is none.
+    /// Reads a folder's manifest, or returns an empty one if the file does not exist.
     ///
     /// # Errors
-    /// The file cannot be read, or is none of squall's.
+    /// If the file cannot be read or is not a squall manifest.
     pub fn read(folder: &Folder) -> Result<Recipe, ScenarioError> {
         let Some(text) = folder.read(RECIPE)? else { return Ok(Recipe { schema: 1, ..Recipe::default() }) };
         serde_json::from_slice(&text).map_err(|why| {
             let path = folder.path().join(RECIPE);
             ScenarioError::Folder(format!(
-                "{}: no file of squall's: {why}. Choose another --out",
+                "{}: not a file that squall wrote: {why}. Choose another --out",
                 path.display()
             ))
         })
     }
 
-    /// The recipe as a file's text.
+    /// Serializes the manifest as JSON.
     #[must_use]
     pub fn to_text(&self) -> String {
-        // Strings can always be written.
+        // Serializing strings cannot fail.
         format!("{}\n", serde_json::to_string_pretty(self).unwrap_or_default())
     }
 
-    /// Adds a command; answers whether it is new.
+    /// Adds a command. Returns true if it is new.
     pub fn add_command(&mut self, command: &str) -> bool {
         self.commands.insert(command.to_string())
     }
 
-    /// Adds a scenario; answers whether it is new.
+    /// Adds a scenario. Returns true if it is new.
     pub fn add(&mut self, loaded: &Loaded) -> bool {
         if self.scenarios.contains_key(&loaded.hash) {
             return false;
@@ -85,23 +84,23 @@ impl Recipe {
         true
     }
 
-    /// Takes over what another has.
+    /// Merges another manifest into this one.
     pub fn add_all(&mut self, other: Recipe) {
         self.commands.extend(other.commands);
         self.texts.extend(other.texts);
         self.scenarios.extend(other.scenarios);
     }
 
-    /// The scenarios by their hashes.
+    /// Returns the scenarios, keyed by hash.
     #[must_use]
     pub fn scenarios(&self) -> &SortedMap<String, Variant> {
         &self.scenarios
     }
 
-    /// A scenario, ready to run.
+    /// Loads the scenario with this hash.
     ///
     /// # Errors
-    /// It is not there, or this build cannot run it.
+    /// If the manifest has no such scenario, or this build cannot run it.
     pub fn load(&self, hash: &str) -> Result<Loaded, ScenarioError> {
         let variant = self.scenarios.get(hash);
         let Some((variant, text)) = variant.and_then(|own| Some((own, self.texts.get(&own.text)?))) else {

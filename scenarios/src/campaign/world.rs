@@ -1,4 +1,5 @@
-//! A world: what `compare`, `sweep` and `metastable` keep of a run; and the table of them by seed and candidate.
+//! The per-run summary that `compare`, `sweep` and `metastable` store, and a table of these summaries by seed and
+//! candidate.
 
 use serde::{Deserialize, Serialize};
 use sim_core::sorted::SortedMap;
@@ -8,47 +9,45 @@ use crate::limits::CHECK;
 use crate::options::metric::MARK;
 use crate::run::Outcome;
 
-/// Which world: a seed under a candidate. Ordered by seed first.
+/// Identifies a run by seed and candidate. Sorts by seed first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct WorldKey {
-    /// The seed.
     pub seed: u64,
-    /// The candidate's place in the plan.
+    /// Index of the candidate in the plan.
     pub candidate: usize,
 }
 
-/// What is kept of a world.
+/// The summary of one run that a comparison stores.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct World {
-    /// The run's fingerprint.
     pub fingerprint: String,
-    /// The worst verdict, or `panic`.
+    /// The worst verdict of any check, or `panic`.
     pub verdict: String,
-    /// Whether it is what the scenario expects of a run.
+    /// True if the run matched the scenario's expectation.
     pub as_expected: bool,
-    /// The metrics. Every number is finite.
+    /// The run's metrics. All values are finite.
     pub metrics: SortedMap<String, f64>,
-    /// What a panic said that ended the run.
+    /// The panic message, if the run panicked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub panic: Option<String>,
-    /// Which limit ended the run, and how to set another.
+    /// If the run hit a limit, a message that names the limit and how to raise it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<String>,
 }
 
-/// What the names of metrics begin with that are told from those that begin with the other.
+/// Prefix of the error-rate metrics. Each is derived from the `AVAILABILITY` metric with the same suffix.
 pub(crate) const ERROR_RATE: &str = "error_rate";
 pub(crate) const AVAILABILITY: &str = "availability";
 
 impl World {
-    /// Whether a check failed, whatever the scenario expects.
+    /// Returns true if a check failed, even if the scenario expects that.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.verdict == "fail"
     }
 
-    /// The value of a metric. A mark that was not made was made 0 times, unless the world panicked; the rate of errors is
-    /// what is left of the availability.
+    /// Returns a metric's value. A mark that never occurred counts as 0, unless the run panicked. Error rates are
+    /// computed as 1 − availability.
     #[must_use]
     pub fn value(&self, metric: &str) -> Option<f64> {
         if let Some(part) = metric.strip_prefix(ERROR_RATE) {
@@ -91,47 +90,44 @@ impl Kept for World {
     }
 }
 
-/// Finished worlds, in the order of seeds and candidates whatever the threads did.
+/// Summaries of finished runs, ordered by seed and candidate regardless of completion order.
 #[derive(Clone, Debug, Default)]
 pub struct Worlds {
     table: SortedMap<WorldKey, World>,
 }
 
 impl Worlds {
-    /// Whether this world is known.
     #[must_use]
     pub fn contains(&self, key: WorldKey) -> bool {
         self.table.contains_key(&key)
     }
 
-    /// A world.
     #[must_use]
     pub fn get(&self, key: WorldKey) -> Option<&World> {
         self.table.get(&key)
     }
 
-    /// Adds finished worlds.
     pub fn extend(&mut self, more: Vec<(WorldKey, World)>) {
         self.table.extend(more);
     }
 
-    /// The seed after the greatest that is known: what follows it has not run.
+    /// Returns the highest seed in the table plus one, or 0 if the table is empty.
     #[must_use]
     pub fn end(&self) -> u64 {
         self.table.last_key_value().map_or(0, |(key, _)| key.seed.saturating_add(1))
     }
 
-    /// The worlds that panicked, each with its message.
+    /// Returns the runs that panicked, each with its message.
     pub fn panics(&self) -> impl Iterator<Item = (WorldKey, &str)> {
         self.table.iter().filter_map(|(key, world)| Some((*key, world.panic.as_deref()?)))
     }
 
-    /// The worlds that a limit ended, each with its words.
+    /// Returns the runs that hit a limit, each with its message.
     pub fn limited(&self) -> impl Iterator<Item = (WorldKey, &str)> {
         self.table.iter().filter_map(|(key, world)| Some((*key, world.limit.as_deref()?)))
     }
 
-    /// A candidate's values of a metric, by seed; `None` if a world lacks it.
+    /// Returns a candidate's value of `metric` for each seed, or `None` if any run lacks it.
     #[must_use]
     pub fn values(&self, seeds: &[u64], candidate: usize, metric: &str) -> Option<Vec<f64>> {
         seeds.iter().map(|&seed| self.get(WorldKey { seed, candidate })?.value(metric)).collect()

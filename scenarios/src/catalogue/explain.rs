@@ -1,4 +1,5 @@
-//! The answer of `squall explain`: all that bears a name, of whatever kind.
+//! `squall explain`: looks up a name among scenarios, models, fields, metrics and all other named things, and describes
+//! each match.
 
 use checks::foreign::{CATALOGUE, MAELSTROM_WORKLOADS};
 use checks::{anomalies, metrics};
@@ -15,12 +16,12 @@ use crate::schema::{CheckSpec, Scenario};
 use crate::text::nearest;
 use crate::{library, paths, presets};
 
-/// What there is to say about a thing, of whatever kind.
+/// Describes everything that has the given name.
 ///
 /// # Errors
-/// The names nearest to it, if there is none of that name.
+/// If nothing matches, returns similar names as suggestions.
 pub fn explain(name: &str) -> Result<String, Vec<String>> {
-    // As overrides write a model's path.
+    // Accept the `model.` prefix that overrides use.
     let name = name.strip_prefix("model.").unwrap_or(name);
     let types = types::types_in(&[Scenario::SHAPE]);
     let mut said: Vec<String> = Vec::new();
@@ -46,7 +47,7 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
         typed.extend(types.iter().filter(|own| own.name == name || own.alias() == Some(name)).map(describe));
     }
     said.extend(if typed.is_empty() { fields_called(&types, name) } else { typed });
-    // A type may be reached by its own name and by that of a variant.
+    // Remove duplicates: a type can match both by its name and by a variant's name.
     let said: Vec<String> = said.into_iter().collect::<IndexSet<String>>().into_iter().collect_vec();
     if !said.is_empty() {
         return Ok(said.join("\n\n"));
@@ -68,7 +69,8 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     Ok(format!("Nothing has the name {name}. It is mentioned by{}", lines(&mentioning)))
 }
 
-/// What the lists of metrics, violations, models of histories and fault plans say of a name.
+/// Describes the matches for `name` among metrics, glossary terms, violations, history models, fault presets and model
+/// vocabularies.
 fn listed(name: &str) -> Vec<String> {
     let mut said = Vec::new();
     if let Some(metric) = metrics::about(name) {
@@ -84,7 +86,7 @@ fn listed(name: &str) -> Vec<String> {
         CATALOGUE.iter().chain(MAELSTROM_WORKLOADS).find(|(model, _)| *model == name)
     {
         said.push(format!(
-            "what a history can be asked: {model}\n\n{about}.\n\nsquall check HISTORY --model {model}"
+            "history check: {model}\n\n{about}.\n\nsquall check HISTORY --model {model}"
         ));
     }
     if let Some(preset) = presets::find(name) {
@@ -98,12 +100,13 @@ fn listed(name: &str) -> Vec<String> {
     said
 }
 
-/// A line for each item.
+/// Formats each item on a separate indented line.
 fn lines(items: &[Item]) -> String {
     items.iter().map(|item| format!("\n  {}: {}", item.name, item.about)).collect()
 }
 
-/// A name without what differs in verdicts, which have small letters and spaces: `read your writes`.
+/// Lowercases a name and removes punctuation and spaces, so that `read your writes` in a verdict matches
+/// `ReadYourWrites`.
 fn letters(name: &str) -> String {
     name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
 }
@@ -127,7 +130,7 @@ fn standard(path: &str) -> String {
     paths::standard(path)
 }
 
-/// The variants of this name in all types but the list of models, each with its settings.
+/// Describes each enum variant with this name and its settings, excluding the enum of models.
 fn variants_called(types: &[Description], name: &str) -> Vec<String> {
     let mut said = Vec::new();
     for own in types.iter().filter(|own| own.is_enum && !types::is_models(own)) {
@@ -140,7 +143,7 @@ fn variants_called(types: &[Description], name: &str) -> Vec<String> {
     said
 }
 
-/// The fields of this name in all types, then the types that they hold.
+/// Describes each field with this name, followed by the fields' types.
 fn fields_called(types: &[Description], name: &str) -> Vec<String> {
     let (mut said, mut held) = (Vec::new(), Vec::new());
     for own in types.iter().filter(|own| !own.is_enum) {
@@ -157,7 +160,8 @@ fn fields_called(types: &[Description], name: &str) -> Vec<String> {
     said
 }
 
-/// What mentions a word, such as the name of a product: types, their variants and scenarios, each with the sentence.
+/// Finds the types, variants and scenarios whose documentation mentions `word`, such as a product name. Returns each
+/// with the matching sentence.
 fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
     let word = word.to_lowercase();
     let has_word = |sentence: &str| {
@@ -185,7 +189,7 @@ fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
     all
 }
 
-/// The names like this one, nearest first.
+/// Returns names similar to `name`, closest first.
 fn near(name: &str) -> Vec<String> {
     let mut names: Vec<String> = Kind::ALL.into_iter().flat_map(list).map(|item| item.name).collect_vec();
     let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_string();

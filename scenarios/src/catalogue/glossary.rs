@@ -1,6 +1,6 @@
-//! The concepts that commands, results and the book name, each by one word.
+//! The glossary: the one term that commands, results and the book use for each concept.
 
-/// Each word, and its meaning.
+/// Glossary entries as `(term, definition)`.
 pub const GLOSSARY: &[(&str, &str)] = &[
     ("scenario", "a file that describes a system: model, cluster, network, clients, faults and checks"),
     ("run", "one scenario with one seed"),

@@ -1,7 +1,7 @@
-//! Everything that can be named, with what there is to say about it: for `list` and `explain`.
+//! The catalogue of named things and their descriptions, for `squall list` and `squall explain`.
 //!
-//! Each description has one source elsewhere: the comments of the types for fields, faults and checks, the opening comments
-//! of the library's files, and the table of metrics.
+//! Each description has a single source elsewhere: doc comments for fields, faults and checks, header comments for
+//! library files, and the table of metrics.
 
 mod explain;
 mod glossary;
@@ -25,36 +25,32 @@ use crate::presets::PRESETS;
 use crate::schema::registry::{self, Entry};
 use crate::schema::{CheckSpec, Scenario};
 
-/// A thing with a name.
+/// A named entry of the catalogue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
-    /// The name.
     pub name: String,
-    /// A sentence.
+    /// A one-sentence description.
     pub about: String,
 }
 
-/// The kinds of things there are.
+/// A category of catalogue entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Models.
     Models,
-    /// Faults.
     Faults,
-    /// Checks: those of a scenario, then those of a history.
+    /// Scenario checks, followed by the checks for history files.
     Checks,
-    /// Scenarios of the library.
+    /// The built-in scenarios.
     Scenarios,
-    /// Comparisons of the library.
+    /// The built-in comparisons.
     Comparisons,
-    /// Metrics.
     Metrics,
     /// Fields of a scenario file.
     Fields,
 }
 
 impl Kind {
-    /// All kinds, in the order of a listing.
+    /// All categories, in listing order.
     pub const ALL: [Kind; 7] = [
         Kind::Scenarios,
         Kind::Comparisons,
@@ -65,7 +61,7 @@ impl Kind {
         Kind::Fields,
     ];
 
-    /// The word for it on the command line.
+    /// Returns the category's name on the command line.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {
@@ -88,12 +84,12 @@ fn item(name: impl Into<String>, about: impl Into<String>) -> Item {
     Item { name: name.into(), about: about.into() }
 }
 
-/// The first sentence of a text.
+/// Returns the first sentence of a text, without its period.
 pub(crate) fn first_sentence(text: &str) -> String {
     text.split_once(". ").map_or(text, |(first, _)| first).trim_end_matches('.').to_string()
 }
 
-/// All things of a kind, each with a sentence.
+/// Returns all entries of a category.
 #[must_use]
 pub fn list(kind: Kind) -> Vec<Item> {
     match kind {
@@ -132,7 +128,7 @@ fn variants(of: Shape) -> Vec<Item> {
         .collect_vec()
 }
 
-/// The roles, marks and kinds of messages of each model that names them.
+/// Returns each model's vocabulary (roles, marks and message kinds), if it declares one.
 pub fn words() -> impl Iterator<Item = (&'static str, Words)> {
     models().iter().filter_map(|model| Some((model.name, model.words?)))
 }

@@ -1,4 +1,4 @@
-//! The words of models, for `explain`: roles, marks and kinds of messages.
+//! Descriptions of the models' roles, marks and message kinds, for `squall explain`.
 
 use models::model::Words;
 use sim_core::lists::CollectVec as _;
@@ -6,7 +6,7 @@ use sim_core::lists::CollectVec as _;
 use super::models;
 use crate::schema::registry::Entry;
 
-/// What nodes say of themselves and to each other: roles, marks and kinds of messages.
+/// Describes `name` as a role, mark or message kind: the models that use it, and how a scenario can refer to it.
 pub(super) fn said_by_nodes(name: &str) -> Vec<String> {
     let about = |kind: &str, words: fn(&Words) -> &[&str], uses: &str| {
         let says = |model: &&Entry| model.words.is_some_and(|all| words(&all).contains(&name));
@@ -14,8 +14,8 @@ pub(super) fn said_by_nodes(name: &str) -> Vec<String> {
         let uses = uses.replace("NAME", &format!("\"{name}\""));
         (!models.is_empty()).then(|| format!("{kind} \"{name}\" of {}: {uses}.", models.join(", ")))
     };
-    let role = "`target: Role(NAME)` strikes nodes with this role, `Becomes(NAME)` waits for one";
-    let mark = "runs count it; `Reaches(NAME)` demands it, `Mark(NAME)` waits for it";
+    let role = "`target: Role(NAME)` targets nodes with this role, `Becomes(NAME)` waits for one";
+    let mark = "runs count it; `Reaches(NAME)` requires it, `Mark(NAME)` waits for it";
     let message = "`Drop(kind: NAME, …)` loses one, `Sends(NAME)` waits for one";
     let all = [
         about("role", |own| own.roles, role),

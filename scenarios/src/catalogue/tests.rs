@@ -1,4 +1,4 @@
-//! Lists and explanations of names.
+//! Tests of the catalogue's name lists and explanations.
 
 use sim_core::describe::Describe as _;
 use sim_core::fault::Fault;

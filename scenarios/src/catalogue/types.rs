@@ -1,10 +1,10 @@
-//! The types of scenario files: which there are, the paths of their fields, and their descriptions as text.
+//! Walks the types of the scenario format to list them, list their field paths and describe them as text.
 
 use sim_core::describe::{Describe as _, Description, Member, Shape};
 
 use crate::schema::{ModelSpec, Scenario};
 
-/// All structs and enums that values of these shapes can hold, outer ones first.
+/// Returns all structs and enums reachable from `shapes`, outermost first.
 #[must_use]
 pub fn types_in(shapes: &[Shape]) -> Vec<Description> {
     let mut found = Vec::new();
@@ -29,13 +29,14 @@ fn reach(shape: Shape, found: &mut Vec<Description>) {
     }
 }
 
-/// The model whose settings hold a type, if another type has its name: ` (of Raft)`. Else nothing.
+/// Returns a suffix such as ` (of Raft)` that names the type's model, if another type has the same name. Otherwise
+/// returns an empty string.
 #[must_use]
 pub fn owner(own: &Description) -> String {
     if types_in(&[Scenario::SHAPE]).iter().all(|other| other.name != own.name || other.is_same(own)) {
         return String::new();
     }
-    // Services hold the settings of their databases, too: the smallest model is the type's own.
+    // Service settings embed database settings, so attribute the type to the smallest model that contains it.
     let size = |model: &Member| {
         let held = types_in(&[model.shape]);
         held.iter().any(|held| held.is_same(own)).then_some((held.len(), model.name))
@@ -44,12 +45,12 @@ pub fn owner(own: &Description) -> String {
     smallest.map(|(_, model)| format!(" (of {model})")).unwrap_or_default()
 }
 
-/// Whether a type is the list of models.
+/// Returns whether the description is that of `ModelSpec`, the enum of all models.
 pub(super) fn is_models(own: &Description) -> bool {
     ModelSpec::SHAPE.description().is_some_and(|models| models.is_same(own))
 }
 
-/// The fields of a struct and of the structs in it, by path.
+/// Returns the fields of a struct and of its nested structs, each with its dotted path.
 pub(super) fn fields(of: Shape) -> Vec<(String, Member)> {
     let mut found = Vec::new();
     fields_below(of, "", &mut found);
@@ -57,7 +58,7 @@ pub(super) fn fields(of: Shape) -> Vec<(String, Member)> {
 }
 
 fn fields_below(of: Shape, path: &str, found: &mut Vec<(String, Member)>) {
-    // A type within itself would go on for ever; no scenario type is that deep.
+    // Stop recursive types from looping forever. No scenario type nests this deep.
     if path.matches('.').count() > 6 {
         return;
     }
@@ -69,12 +70,12 @@ fn fields_below(of: Shape, path: &str, found: &mut Vec<(String, Member)>) {
     }
 }
 
-/// The fields that stand in a variant's own brackets.
+/// Returns the named fields of a struct-like enum variant, or an empty slice for other variants.
 pub(super) fn fields_of(variant: &Member) -> &'static [Member] {
     if let Shape::Fields(fields) = variant.shape { fields } else { &[] }
 }
 
-/// A comment as it is, and the summary of a model or a check as a sentence.
+/// Capitalizes `text` and adds a period, unless it is empty or already ends like a sentence.
 pub(super) fn sentence(text: &str) -> String {
     if text.is_empty() || text.ends_with(['.', '…', '?']) {
         return text.to_string();
@@ -83,13 +84,13 @@ pub(super) fn sentence(text: &str) -> String {
     format!("{}{rest}.", first.to_uppercase())
 }
 
-/// A field in one line, under this name.
+/// Formats a field on one line: `name`, type, whether it is required, and documentation.
 pub(super) fn field_line(name: &str, field: &Member) -> String {
     let optional = if field.is_optional() { "may be left out" } else { "required" };
     format!("field {name} ({}, {optional}): {}", field.shape, field.text)
 }
 
-/// A type: its comment and its members.
+/// Formats a type's name and documentation, followed by its members.
 pub(super) fn describe(own: &Description) -> String {
     let mut text = format!("{}{}: {}", own.name, owner(own), own.text);
     for member in own.members.iter() {

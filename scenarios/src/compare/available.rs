@@ -1,4 +1,4 @@
-//! Whether the metrics that are asked for exist: a misspelt name ends a command before its first world.
+//! Checks that the requested metrics exist, so that a misspelled name fails before the campaign starts.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -13,12 +13,14 @@ use crate::error::ScenarioError;
 use crate::run::{RunOptions, run};
 use crate::text::nearest;
 
-/// Whether these metrics are there in one of the first worlds of some candidate. One that the catalogue has may come with
-/// another seed (the time of a detection, where something was detected), so a few seeds are tried. A world that panics has
-/// none, and one that a limit ended may lack some: that is what results tell.
+/// Checks that each metric in `wanted` appears in one of the first runs of some candidate.
+///
+/// Tries several seeds for metrics in the catalogue, because some appear only in some runs (detection time, for
+/// example). A run that panics has no metrics. A run that hits a limit may lack some, so the check passes and the
+/// results report the problem.
 ///
 /// # Errors
-/// The first that is not there, with the nearest that is.
+/// Names the first missing metric and suggests the closest match.
 pub(crate) fn check_metrics(
     candidates: &[Candidate],
     seeds: Range<u64>,
@@ -64,5 +66,5 @@ pub(crate) fn check_metrics(
     Err(ScenarioError::Comparison(message))
 }
 
-/// Of so many candidates at most a world is run to see which metrics there are.
+/// Maximum number of trial runs used to discover the available metrics.
 const CHECKED: usize = 20;

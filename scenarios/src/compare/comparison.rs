@@ -1,4 +1,4 @@
-//! The result of a comparison, and its JSON document.
+//! The result of a comparison and its JSON encoding.
 
 use checks::metrics::direction::Better;
 use checks::statistics::paired::{Difference, LEVEL};
@@ -11,97 +11,99 @@ use super::passage::Passage;
 use crate::options::metric::word;
 use crate::version::VERSION;
 
-/// A finished comparison.
+/// The result of comparing candidates on the same seeds.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    /// What was compared, as it was named.
+    /// Name of the compared scenario or comparison file, as the user gave it.
     pub title: String,
-    /// The command that does it again.
+    /// Command line that reproduces the comparison.
     pub command: String,
-    /// The candidates' labels, in the plan's order.
+    /// Candidate labels, in plan order.
     pub labels: Vec<String>,
-    /// The scenarios behind them: name, overrides, hash.
+    /// Scenario name, overrides and hash of each candidate.
     pub scenarios: Vec<(String, Vec<String>, String)>,
-    /// The baseline's place.
+    /// Index of the baseline candidate.
     pub baseline: usize,
-    /// By candidate: those that are the same system, only larger.
+    /// For each candidate, the indexes of the candidates that are a larger size of the same system.
     pub larger: Vec<Vec<usize>>,
-    /// The seeds whose worlds all candidates finished.
+    /// Seeds for which every candidate finished its run.
     pub seeds: Vec<u64>,
-    /// In how many worlds each candidate's checks did not say what its scenario expects.
+    /// For each candidate, the number of runs whose verdict differed from the scenario's expectation.
     pub unexpected: Vec<u64>,
-    /// The first seed of each candidate with such a world.
+    /// For each candidate, the first seed with an unexpected verdict.
     pub unexpected_first: Vec<Option<u64>>,
-    /// In how many worlds of each a check failed, expected or not.
+    /// For each candidate, the number of runs in which a check failed, expected or not.
     pub failed: Vec<u64>,
-    /// The seeds with which each is an outage: less than half of the operations succeed.
+    /// For each candidate, the seeds that caused an outage: fewer than half of the operations succeeded.
     pub outages: Vec<Vec<u64>>,
-    /// The mean cost of each, where the scenarios have prices.
+    /// Mean cost of each candidate, if the scenarios define prices.
     pub costs: Option<Vec<f64>>,
-    /// The share by which a candidate may be worse than the best if it is smaller or costs less.
+    /// Fraction by which a smaller or cheaper candidate may trail the best and still be recommended.
     pub margin: f64,
-    /// Whether a world of the candidate panicked: it is never the best.
+    /// For each candidate, whether any run panicked. A candidate that panicked is never the best.
     pub panicked: Vec<bool>,
-    /// By metric.
+    /// Results by metric name.
     pub metrics: IndexMap<String, MetricComparison>,
-    /// The bounds that were asked for, with the candidates that keep them.
+    /// The requested bounds, and which candidates satisfy them.
     pub bounds: Vec<Bound>,
-    /// The candidates at the gates, where there are some.
+    /// Result of each gate for each non-baseline candidate. Empty without gates.
     pub passages: Vec<Passage>,
-    /// What follows: a sentence a metric, then what to choose, then the gates.
+    /// Summary sentences: one per metric, then the recommendation, then the gate results.
     pub conclusions: Vec<String>,
-    /// Whether it was stopped before all worlds had run.
+    /// True if the comparison was interrupted before all runs finished.
     pub stopped: bool,
 }
 
-/// A bound on the mean of a metric, and who keeps it.
+/// A bound on a metric's mean, and which candidates satisfy it.
 #[derive(Clone, Debug)]
 pub struct Bound {
-    /// As it was asked for.
+    /// The bound as the user wrote it.
     pub text: String,
-    /// By candidate: whether the whole 95% interval of its mean keeps the bound, or breaks it; `None` where it does neither.
+    /// For each candidate, whether the whole 95% confidence interval of its mean satisfies (`true`) or violates
+    /// (`false`) the bound. `None` if inconclusive.
     pub kept: Vec<Option<bool>>,
-    /// By candidate: in how many worlds the value itself breaks the bound, which a mean may hide.
+    /// For each candidate, the number of individual runs that violate the bound. The mean can hide these.
     pub broken_worlds: Vec<u64>,
 }
 
-/// One metric of a comparison.
+/// Comparison results for one metric.
 #[derive(Clone, Debug)]
 pub struct MetricComparison {
-    /// Each candidate's own values, summarized.
+    /// Summary statistics for each candidate.
     pub candidates: Vec<Summary>,
-    /// In how many worlds each candidate lacks the metric.
+    /// For each candidate, the number of runs that lack the metric.
     pub missing: Vec<u64>,
-    /// The values themselves, by candidate, then by world.
+    /// Raw values, indexed by candidate and then by run.
     pub values: Vec<Vec<f64>>,
-    /// Each candidate against the baseline; the baseline's own entry is all zero.
+    /// Paired difference of each candidate from the baseline. The baseline's entry is zero.
     pub differences: Vec<Difference>,
-    /// The p-values after Holm, over all candidates and metrics of the comparison, likewise.
+    /// Holm-adjusted p-value of each candidate's difference. The adjustment covers all candidates and metrics of the
+    /// comparison.
     pub p_adjusted: Vec<f64>,
-    /// What is better.
+    /// Direction in which the metric improves.
     pub better: Better,
-    /// The best candidate: one that is clearly better than the baseline, else the baseline itself; `None` where nothing is
-    /// clear or the better way is not known.
+    /// Index of the best candidate: one that is significantly better than the baseline, or else the baseline. `None` if
+    /// no difference is significant or the metric's direction is unknown.
     pub best: Option<usize>,
-    /// The candidates that the data cannot tell from the best, the baseline among them only if it is the best. They are
-    /// held against it in all pairs that there are (Bonferroni), since it was chosen by the same worlds.
+    /// Candidates that do not differ significantly from the best. Never includes a baseline that lost to the best. The
+    /// test is Bonferroni-corrected over all pairs, because the same runs selected the best.
     pub alike: Vec<usize>,
 }
 
 impl MetricComparison {
-    /// Whether a candidate is different from the baseline.
+    /// Returns whether a candidate differs significantly from the baseline.
     #[must_use]
     pub fn is_different(&self, candidate: usize) -> bool {
         self.p_adjusted[candidate] < LEVEL
     }
 
-    /// Whether two candidates, chosen by the same worlds, are told apart among so many pairs (Bonferroni).
+    /// Returns whether candidates `a` and `b` differ significantly, after a Bonferroni correction for `pairs` tests.
     #[must_use]
     pub fn are_told_apart(&self, a: usize, b: usize, pairs: usize) -> bool {
         Difference::of(&self.values[a], &self.values[b]).p_value * (pairs as f64) < LEVEL
     }
 
-    /// A candidate's gain over the baseline by the mean: positive where it is better.
+    /// Returns a candidate's mean improvement over the baseline. Positive means better.
     #[must_use]
     pub fn gain(&self, candidate: usize) -> f64 {
         let difference = self.differences[candidate].mean;
@@ -110,27 +112,28 @@ impl MetricComparison {
 }
 
 impl Comparison {
-    /// Whether a candidate keeps its promises as well as any other: only such may be chosen.
+    /// Returns whether a candidate may be recommended: it never panicked and does as well on its checks as any other
+    /// candidate.
     #[must_use]
     pub fn is_sound(&self, candidate: usize) -> bool {
         let kept = promises(self.seeds.len() as u64, &self.unexpected, &self.failed, &self.outages);
         !self.panicked[candidate] && is_sound(&kept, kept[candidate])
     }
 
-    /// Whether there are bounds, and no candidate for whose means the data say that it keeps them all.
+    /// Returns whether no candidate's means conclusively satisfy all bounds. False if there are no bounds.
     #[must_use]
     pub fn breaks_bounds(&self) -> bool {
         let keeps = |c: usize| self.bounds.iter().all(|bound| bound.kept[c] == Some(true));
         !(0..self.labels.len()).any(keeps)
     }
 
-    /// Whether every world of every candidate went as its scenario expects.
+    /// Returns whether every run of every candidate had the verdict that its scenario expects.
     #[must_use]
     pub fn is_as_expected(&self) -> bool {
         self.unexpected.iter().all(|count| *count == 0)
     }
 
-    /// The document that `compare --json` prints.
+    /// Returns the JSON document that `compare --json` prints.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let candidates: Vec<Value> = self
@@ -184,7 +187,7 @@ impl Comparison {
                     "candidate": self.labels[c],
                     "difference": difference.mean,
                     "different": metric.is_different(c),
-                    // Of one world there is no interval.
+                    // A confidence interval needs at least two runs.
                     "ci95": (difference.worlds > 1).then_some(difference.ci95),
                     "ci95_unpaired": (difference.worlds > 1).then_some(difference.ci95_unpaired),
                     "won": wins,
@@ -212,7 +215,7 @@ impl Comparison {
     }
 }
 
-/// A summary as a document has it: of one world there is no interval.
+/// Encodes a summary as JSON. `ci95` is null with fewer than two runs.
 pub(crate) fn summary_json(summary: &Summary) -> Value {
     let mut all = json!(summary);
     if summary.runs < 2 {
@@ -221,21 +224,25 @@ pub(crate) fn summary_json(summary: &Summary) -> Value {
     all
 }
 
-/// How many pairs there are of so many candidates, by so many metrics.
+/// Returns the number of pairwise tests: candidate pairs times metrics.
 pub(super) fn pairs(candidates: usize, metrics: usize) -> usize {
     metrics * candidates * (candidates - 1) / 2
 }
 
-/// Whether a candidate keeps its promises as well as any other, by the worlds of each that surprised and those in which a check
-/// failed: none surprises less often, and none of those never fails where this one does. A scenario may expect a violation
-/// that only some of its candidates have.
+/// Returns whether a candidate does as well on its checks as any other. Each tuple counts a candidate's runs with an
+/// unexpected verdict and its runs with a failed check.
+///
+/// The candidate must have the fewest unexpected verdicts. If it has failures, no candidate tied with it may be free of
+/// failures. This matters when a scenario expects a violation that only some candidates have.
 pub(crate) fn is_sound(all: &[(u64, u64)], (surprised, failed): (u64, u64)) -> bool {
     let least = all.iter().map(|(surprised, _)| *surprised).min().unwrap_or(0);
     surprised <= least && (failed == 0 || !all.contains(&(least, 0)))
 }
 
-/// What [`is_sound`] judges by. An outage is a failure, whether a check says so or not. Who is one in most runs is worse than all
-/// who are not, however often these fail their checks.
+/// Returns each candidate's `(unexpected, failed)` counts for [`is_sound`].
+///
+/// An outage counts as a failure even if no check reports it. A candidate with an outage in most runs ranks below all
+/// others, however often those fail their checks.
 pub(super) fn promises(
     runs: u64,
     unexpected: &[u64],

@@ -1,6 +1,8 @@
-//! Whether comparisons are as sure as they say: the very code that stops and judges, over made-up worlds whose truth is
-//! known. Intervals must cover the true difference in 93% to 97%; candidates that are equal may be called different, any
-//! of them by any metric, in at most 5%.
+//! Statistical calibration tests for comparisons. They run the production stopping rule and significance tests on
+//! synthetic data with known differences.
+//!
+//! Confidence intervals must cover the true difference in 93% to 97% of trials. With equal candidates, at most 5% of
+//! trials may report any difference on any metric.
 
 use std::ops::Range;
 
@@ -17,18 +19,18 @@ use crate::campaign::part::Part;
 use crate::open::load;
 use crate::parallel::mapped;
 
-/// How values are distributed over worlds: what all candidates share, and what each has of its own.
+/// Distribution of a candidate's synthetic noise, which is added to a component that all candidates share.
 #[derive(Clone, Copy, Debug)]
 enum Shape {
-    /// Skewed noise upon a skewed load, as latencies have.
+    /// Skewed noise on top of a skewed load, typical of latencies.
     Skewed,
-    /// Nearly all worlds equal but for a rare event, as lost writes are.
+    /// Constant except for a rare event, typical of lost writes.
     Rare,
-    /// Evenly spread, with no tail at all.
+    /// Uniform, with no tail.
     Even,
-    /// Far out now and then.
+    /// Heavy-tailed, with occasional extreme outliers.
     Wild,
-    /// Skewed under the baseline's rivals alone, so that differences are skewed themselves.
+    /// Skewed for all candidates except the baseline, so that the paired differences are skewed too.
     Lopsided,
 }
 
@@ -39,7 +41,7 @@ impl Shape {
 
     fn own(self, candidate: usize, rng: &mut Rng) -> f64 {
         match self {
-            // Of mean 20 both: what is added to all is no difference.
+            // Both distributions have mean 20, so the true difference is zero.
             Shape::Lopsided if candidate == 0 => 19.5 + rng.unit(),
             Shape::Lopsided => exponential(rng, 20),
             Shape::Skewed => exponential(rng, 20),
@@ -54,7 +56,7 @@ fn exponential(rng: &mut Rng, mean_ms: u64) -> f64 {
     Distribution::Exponential { mean: Span::ms(mean_ms) }.sample(rng).as_ms_f64()
 }
 
-/// A comparison that is made again and again.
+/// Parameters of a synthetic comparison that a test repeats many times.
 #[derive(Clone, Copy, Debug)]
 struct Trial {
     shape: Shape,
@@ -62,23 +64,23 @@ struct Trial {
     metrics: usize,
     first_stage: u64,
     precision: Option<f64>,
-    /// By how much each candidate but the first is greater.
+    /// True difference from the baseline, added to every other candidate.
     gain: f64,
 }
 
-/// What came of the repetitions.
+/// Aggregate results over all repetitions of a trial.
 #[derive(Debug, Default)]
 struct Tally {
-    /// In how many the interval of the first pair covers the truth.
+    /// Repetitions in which the first pair's confidence interval covered the true difference.
     covered: u64,
-    /// In how many any pair is called different.
+    /// Repetitions that reported a significant difference for any pair.
     different: u64,
-    /// Worlds a repetition.
+    /// Mean number of seeds per repetition.
     worlds: f64,
 }
 
 impl Trial {
-    /// The scenario is never run.
+    /// Builds the plan for this trial. Its scenario is a placeholder that never runs.
     fn plan(self) -> Plan {
         let loaded = load("solo/restart", &[]).expect("in the library");
         let candidate = |i: usize| Candidate { label: i.to_string(), loaded: loaded.clone() };
@@ -153,8 +155,8 @@ fn intervals_cover_a_known_difference_with_and_without_the_stopping_rule() {
     }
 }
 
-/// The bound is 5% and two standard errors of a count of so many repetitions. What came of them on the way to this bound
-/// stands in the book, in "Comparing policies".
+/// The limit is 5% plus two standard errors of the count. The book's "Comparing policies" chapter lists the measured
+/// rates.
 #[test]
 fn equal_candidates_are_called_different_in_at_most_one_of_twenty() {
     let several = Trial { candidates: 4, metrics: 3, ..PAIR };

@@ -1,8 +1,7 @@
-//! A comparison written down: a file that names candidates, what they are judged by, and how sure it is to be. The library
-//! has some (`compare/jitter`, `cap/raft-vs-quorum`); `squall compare` takes their names, and files of one's own, where it
-//! takes a scenario.
+//! Comparison files, which list the candidates, the metrics and the required precision of a comparison.
 //!
-//! A file is a comparison if it has the field `candidates`; no scenario has.
+//! The library includes several (`compare/jitter`, `cap/raft-vs-quorum`). `squall compare` accepts their names, or a
+//! path, in place of a scenario. The `candidates` field distinguishes a comparison file from a scenario.
 
 use std::path::Path;
 
@@ -20,19 +19,19 @@ use crate::options::metric::Metric;
 use crate::options::vary::Vary;
 use crate::text::Document;
 
-/// The fields of a comparison's file.
+/// Schema of a comparison file.
 pub const SHAPE: Shape = ComparisonFile::SHAPE;
 
 /// A comparison: candidates, and the metrics that decide between them.
 #[derive(Clone, Debug, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 struct ComparisonFile {
-    /// The question, in a sentence.
+    /// One sentence that states the question the comparison answers.
     #[expect(dead_code, reason = "every file must say it; listings read it by itself")]
     #[serde(alias = "description")]
     #[describe(prefer_alias)]
     about: String,
-    /// Two or more candidates, or one whose fields `vary` changes.
+    /// Two or more candidates, or a single candidate combined with `vary`.
     candidates: Vec<CandidateLine>,
     /// Overrides for all candidates: `path=value`.
     #[serde(default)]
@@ -40,62 +39,63 @@ struct ComparisonFile {
     /// Fields to vary in all candidates: `path=v1,v2`.
     #[serde(default)]
     vary: Vec<String>,
-    /// Metrics that decide. Write `least:` or `most:` before one without a direction of its own. Default: all.
+    /// Metrics to compare. Prefix `least:` or `most:` if a metric has no built-in direction. Default: all.
     #[serde(default)]
     metrics: Vec<String>,
-    /// Bounds that the choice must keep: `availability>=99%`.
+    /// Bounds that the recommended candidate must satisfy: `availability>=99%`.
     #[serde(default)]
     require: Vec<String>,
     /// Label of the baseline. Default: the first candidate.
     #[serde(default)]
     baseline: Option<String>,
-    /// The half-width of every interval as a share of the baseline's mean; seeds are added until it is reached.
+    /// Target half-width of every confidence interval, as a fraction of the baseline's mean. Seeds are added to reach
+    /// it.
     #[serde(default)]
     precision: Option<Ratio>,
-    /// Share by which a smaller or cheaper candidate may be worse than the best. Default: 2%.
+    /// Fraction by which a smaller or cheaper candidate may trail the best and still be recommended. Default: 2%.
     #[serde(default)]
     margin: Option<Ratio>,
-    /// Number of seeds; with `precision`, those of the first stage. Default: 100.
+    /// Number of seeds. With `precision`, the number to start with. Default: 100.
     #[serde(default)]
     seeds: Option<u64>,
 }
 
-/// A candidate of a file.
+/// One candidate in a comparison file.
 #[derive(Clone, Debug, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 struct CandidateLine {
     /// Name in the results. Default: the scenario's name.
     #[serde(default)]
     label: Option<String>,
-    /// A scenario of the library, or a path relative to this file.
+    /// Name of a library scenario, or a path relative to this file.
     scenario: String,
     /// Overrides: `path=value`.
     #[serde(default)]
     set: Vec<String>,
 }
 
-/// What is asked beside the candidates.
+/// The options of a comparison file, other than its candidates.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Settings {
-    /// The metrics that matter.
+    /// Metrics to compare.
     pub metrics: Vec<Metric>,
-    /// Bounds that the choice must keep.
+    /// Bounds that the recommended candidate must satisfy.
     pub bounds: Vec<Requirement>,
-    /// The label of the baseline.
+    /// Label of the baseline candidate.
     pub baseline: Option<String>,
-    /// The precision.
+    /// Target half-width of the confidence intervals, as a fraction of the baseline's mean.
     pub precision: Option<f64>,
-    /// The margin of indifference.
+    /// Fraction by which a smaller or cheaper candidate may trail the best.
     pub margin: Option<f64>,
-    /// How many seeds.
+    /// Number of seeds.
     pub seeds: Option<u64>,
 }
 
-/// The candidates behind the names of scenarios and comparisons, and what the comparison says besides if it is the only
-/// name.
+/// Resolves names of scenarios and comparison files to candidate sources. Also returns a comparison file's settings if
+/// it is the only name.
 ///
 /// # Errors
-/// A comparison's file that cannot be read or is wrong.
+/// Fails if a comparison file is unreadable or invalid.
 pub fn sources(names: &[String]) -> Result<(Vec<Source>, Settings), ScenarioError> {
     let (mut all, mut settings) = (Vec::new(), Settings::default());
     for name in names {
@@ -112,7 +112,7 @@ pub fn sources(names: &[String]) -> Result<(Vec<Source>, Settings), ScenarioErro
     Ok((all, settings))
 }
 
-/// The text of a comparison; `None` if the name is not that of one.
+/// Returns the contents of the comparison file `name`, or `None` if `name` is not a comparison.
 fn text(name: &str) -> Result<Option<String>, ScenarioError> {
     if let Some(text) = library::comparison(name) {
         return Ok(Some(text.to_string()));
@@ -142,14 +142,14 @@ fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError
     }
     if !bounds.is_empty() && file.metrics.is_empty() {
         return Err(document
-            .wrong("require", "bounds need a metric that decides among those that keep them", &[])
+            .wrong("require", "`require` needs `metrics` to rank the candidates that meet the bounds", &[])
             .into());
     }
     if file.seeds == Some(0) {
-        return Err(document.wrong("seeds", "a comparison needs seeds", &[]).into());
+        return Err(document.wrong("seeds", "`seeds` must be at least 1", &[]).into());
     }
     if file.precision.is_some() && file.metrics.is_empty() {
-        return Err(document.wrong("precision", "a precision needs metrics that it is for", &[]).into());
+        return Err(document.wrong("precision", "`precision` requires `metrics`", &[]).into());
     }
     let mut sources = Vec::new();
     for (i, policy) in file.candidates.into_iter().enumerate() {
@@ -177,7 +177,7 @@ fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError
     Ok((sources, settings))
 }
 
-/// A scenario's path as seen from a comparison's file.
+/// Resolves a scenario path relative to the comparison file. Library names and absolute paths are unchanged.
 fn beside(comparison: &str, scenario: &str) -> String {
     let path = Path::new(scenario);
     if library::text(scenario).is_some() || library::comparison(comparison).is_some() || path.is_absolute() {
@@ -213,8 +213,8 @@ mod tests {
         assert!(read("mine", &format!("(about: \"x\", {two})")).is_ok());
         for (text, part) in [
             (format!("(about: \"x\", {two}, metircs: [])"), "did you mean `metrics`"),
-            (format!("(about: \"x\", {two}, precision: \"2%\")"), "needs metrics"),
-            (format!("(about: \"x\", {two}, seeds: 0)"), "needs seeds"),
+            (format!("(about: \"x\", {two}, precision: \"2%\")"), "requires `metrics`"),
+            (format!("(about: \"x\", {two}, seeds: 0)"), "must be at least 1"),
             (format!("(about: \"x\", {two}, vary: [\"a=1,1\"])"), "given twice"),
             ("(about: \"x\", candidates: [(scenario: \"solo/restrat\")])".into(), "solo/restart"),
         ] {

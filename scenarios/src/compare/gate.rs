@@ -1,8 +1,9 @@
-//! Gates: how much worse than the baseline a candidate may be, for scripts that decide by the exit code.
+//! Regression gates: limits on how much worse than the baseline a candidate may be, for scripts that check the exit
+//! code.
 //!
-//! A gate bounds the difference of the means over the worlds that both have. The mean decides: two candidates that behave
-//! alike differ by exactly nothing in paired worlds, so chance alone raises no alarm. Whether the 95% interval of the
-//! difference leaves the bound out is said beside it.
+//! A gate bounds the mean difference over the seeds in which both candidates have the metric. The mean alone decides.
+//! Candidates that behave identically differ by exactly zero in paired runs, so noise cannot fail a gate. The result
+//! also reports whether the 95% confidence interval excludes the bound.
 
 use std::str::FromStr;
 
@@ -15,24 +16,24 @@ pub use super::passage::Passage;
 use super::{WorldKey, Worlds};
 use crate::options::goal::Requirement;
 
-/// How much worse than the baseline a candidate may be by one metric.
+/// A limit on how much worse than the baseline a candidate may be on one metric.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Gate {
-    /// The metric.
+    /// Name of the metric.
     pub metric: String,
-    /// Whether the difference must stay below the bound, else above.
+    /// True if the bound is an upper bound, false if it is a lower bound.
     below: bool,
-    /// The bound on candidate − baseline: in the metric's unit, or as a share of the baseline's mean.
+    /// Bound on candidate − baseline, in the metric's unit or, if `relative`, as a fraction of the baseline's mean.
     bound: f64,
     relative: bool,
-    /// As it was asked for.
+    /// The gate as the user wrote it.
     pub text: String,
 }
 
 impl FromStr for Gate {
     type Err = String;
 
-    /// `latency_ms_p99<=+5%`, `latency_ms_p99<=+3ms`, `availability>=-0.001`.
+    /// Parses a gate such as `latency_ms_p99<=+5%`, `latency_ms_p99<=+3ms` or `availability>=-0.001`.
     fn from_str(text: &str) -> Result<Gate, String> {
         let wrong = || {
             format!(
@@ -45,7 +46,7 @@ impl FromStr for Gate {
         let (below, bound) = match (rest.strip_prefix("<="), rest.strip_prefix(">=")) {
             (Some(bound), _) => (true, bound.trim()),
             (_, Some(bound)) => (false, bound.trim()),
-            _ => return Err(format!("{}; a gate has <= or >=", wrong())),
+            _ => return Err(format!("{}; a gate must use <= or >=", wrong())),
         };
         if metric.is_empty() || bound.is_empty() {
             return Err(wrong());
@@ -73,7 +74,7 @@ impl FromStr for Gate {
         };
         if let Some((way, instead)) = forbids {
             return Err(format!(
-                "of {metric} {way} is better, so {text} would stop an improvement; write {metric}{instead}{size}"
+                "for {metric}, {way} is better, so {text} would reject an improvement; write {metric}{instead}{size}"
             ));
         }
         let read: Requirement = format!("{metric}<={size}")
@@ -85,7 +86,7 @@ impl FromStr for Gate {
 }
 
 impl Gate {
-    /// Every candidate but the baseline at this gate.
+    /// Evaluates this gate for every candidate except the baseline.
     #[must_use]
     pub fn judge(&self, found: &Comparison, known: &Worlds) -> Vec<Passage> {
         let others = (0..found.labels.len()).filter(|candidate| *candidate != found.baseline);
@@ -94,7 +95,7 @@ impl Gate {
 
     fn passage(&self, found: &Comparison, known: &Worlds, candidate: usize) -> Passage {
         let value = |seed: u64, candidate| {
-            // A world that a limit ended lacks what would have come later.
+            // Ignore runs that hit a limit: their metrics are incomplete.
             let whole = known.get(WorldKey { seed, candidate }).filter(|world| world.limit.is_none());
             whole.and_then(|world| world.value(&self.metric))
         };
@@ -110,14 +111,14 @@ impl Gate {
                 (None, None) => {}
             }
         }
-        // By how much each world is beyond the bound. A share is of the baseline in the same world, so that its mean's own error
-        // is in the interval.
+        // Compute how far each run exceeds the bound. A relative bound uses the baseline's value for the same seed, so
+        // the interval includes the baseline's sampling error.
         let allowed = |base: f64| base + if self.relative { self.bound * base } else { self.bound };
         let sign = if self.below { 1.0 } else { -1.0 };
         let beyond: Vec<f64> = own.iter().zip(&base).map(|(a, b)| sign * (a - allowed(*b))).collect_vec();
         let excess = Difference::of(&beyond, &vec![0.0; beyond.len()]);
         let baseline = base.iter().sum::<f64>() / (base.len() as f64).max(1.0);
-        // A sum of rounded numbers may miss the bound by a hair.
+        // Tolerate floating-point rounding error.
         let hair = 1e-9 * baseline.abs();
         Passage {
             gate: self.text.clone(),
@@ -135,7 +136,7 @@ impl Gate {
 }
 
 impl Comparison {
-    /// Holds the candidates against gates, which then decide.
+    /// Evaluates `gates` and adds their results to the comparison and its conclusions.
     #[must_use]
     pub fn gated(mut self, gates: &[Gate], known: &Worlds) -> Comparison {
         self.passages = gates.iter().flat_map(|gate| gate.judge(&self, known)).collect_vec();
@@ -166,12 +167,12 @@ mod tests {
     fn a_bad_gate_says_what_to_type() {
         for (text, says) in [
             ("latency_ms_p99", "such as latency_ms_p99<=+5%"),
-            ("latency_ms_p99<+5%", "a gate has <= or >="),
+            ("latency_ms_p99<+5%", "a gate must use <= or >="),
             ("latency_ms_p99<=5%", "latency_ms_p99<=+5%; a bound on the value itself is --require"),
             ("latency_ms_p99<=++5%", "expected how much worse"),
             ("latency_ms_p99<=+5/s", "expected how much worse"),
             ("availability<=+3ms", "write availability>=-3ms"),
-            ("availability>=-3ms", "no length of time"),
+            ("availability>=-3ms", "not a duration"),
             ("throughput_per_s<=+5%", "write throughput_per_s>=-5%"),
             ("<=+5%", "expected how much worse"),
         ] {

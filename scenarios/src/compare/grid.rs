@@ -1,4 +1,4 @@
-//! Candidates: scenarios, each under every combination of the values of `--vary path=v1,v2,…`.
+//! Expands scenarios into candidates, one for each combination of the values of `--vary path=v1,v2,…`.
 
 use sim_core::lists::CollectVec as _;
 
@@ -8,35 +8,37 @@ use crate::open::load;
 use crate::opening::Action;
 use crate::options::vary::Vary;
 
-/// The most candidates a comparison may have.
+/// Maximum number of candidates in a comparison.
 pub const CANDIDATES_MAX: usize = 1_000;
 
-/// A scenario of which candidates are made.
+/// A scenario that expands into one or more candidates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Source {
-    /// What results call it; its name if absent.
+    /// Label in the results. Defaults to the scenario's name.
     pub label: Option<String>,
-    /// Its name or path.
+    /// Name or path of the scenario.
     pub scenario: String,
-    /// Overrides in it.
+    /// Overrides for this scenario, each `path=value`.
     pub overrides: Vec<String>,
-    /// Fields to vary in it.
+    /// Fields to vary in this scenario only.
     pub vary: Vec<Vary>,
 }
 
 impl Source {
-    /// A scenario as it is.
+    /// Creates a source with no label, overrides or varied fields.
     #[must_use]
     pub fn named(name: &str) -> Source {
         Source { label: None, scenario: name.to_string(), overrides: Vec::new(), vary: Vec::new() }
     }
 }
 
-/// The candidates: each scenario under each combination of the varied values, its own and those of all. A single scenario without
-/// varied values is compared with the changes that its opening comment suggests. The first is the baseline unless another is named.
+/// Builds one candidate for each source and each combination of varied values, both the source's and those in `vary`.
+///
+/// A single scenario with nothing varied is compared with the changes that its header comment suggests. The first
+/// candidate is the default baseline.
 ///
 /// # Errors
-/// What keeps one of them from being run, or two of one name.
+/// Fails if a candidate cannot be loaded, two share a label, or there are too many.
 pub fn candidates(
     sources: &[Source],
     overrides: &[String],
@@ -50,7 +52,7 @@ pub fn candidates(
         let several = fields.iter().map(|field| field.values.len()).product::<usize>() + list.len();
         if several > CANDIDATES_MAX {
             return Err(ScenarioError::Comparison(format!(
-                "{several} candidates are more than a comparison holds ({CANDIDATES_MAX}); vary fewer fields or values"
+                "{several} candidates exceed the limit of a comparison ({CANDIDATES_MAX}); vary fewer fields or values"
             )));
         }
         for combination in combinations(&fields) {
@@ -83,7 +85,8 @@ pub fn candidates(
     Ok(list)
 }
 
-/// A scenario with each of the changes that its opening comment suggests, by the names of the fields.
+/// Builds a candidate for each distinct change that the scenario's header comment suggests, labeled with the changed
+/// fields.
 fn suggested(
     source: &Source,
     overrides: &[String],
@@ -109,10 +112,10 @@ fn suggested(
     Ok(list)
 }
 
-/// Refuses candidates that say the same under two names: their difference would be nothing, however long they ran.
+/// Rejects candidates with identical scenarios, because no number of runs could show a difference.
 ///
 /// # Errors
-/// The first two.
+/// Names the first identical pair.
 pub fn refuse_equal(list: &[Candidate]) -> Result<(), ScenarioError> {
     for (i, candidate) in list.iter().enumerate() {
         if let Some(same) = list[..i].iter().find(|other| other.loaded.hash == candidate.loaded.hash) {
@@ -143,14 +146,14 @@ pub(crate) fn validate_varied(paths: &[&str]) -> Result<(), ScenarioError> {
     Ok(())
 }
 
-/// The last part of a path, if no other varied path ends in it.
+/// Returns the last segment of `path`, or the whole path if another path in `all` ends in the same segment.
 pub(crate) fn short<'a>(path: &'a str, all: &[&str]) -> &'a str {
     let last = path.rsplit('.').next().unwrap_or(path);
     let shared = all.iter().filter(|other| other.rsplit('.').next() == Some(last)).count() > 1;
     if shared { path } else { last }
 }
 
-/// Every choice of one value a field, the last field changing fastest.
+/// Returns the Cartesian product of the fields' values. The last field varies fastest.
 fn combinations(vary: &[Vary]) -> Vec<Vec<(&str, &str)>> {
     let mut list: Vec<Vec<(&str, &str)>> = vec![Vec::new()];
     for field in vary {

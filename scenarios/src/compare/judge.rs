@@ -1,4 +1,4 @@
-//! What the finished worlds of a comparison say, in numbers. [`super::words`] says it in sentences.
+//! Statistical analysis of a comparison's finished runs. [`super::words`] turns the results into sentences.
 
 use checks::metrics::direction::Better;
 use checks::statistics::paired::{Difference, holm};
@@ -12,13 +12,14 @@ use super::{Plan, World, WorldKey, Worlds, outage, size, words};
 use crate::options::goal::Requirement;
 use crate::options::metric::Metric;
 
-/// Judges what is known of the seeds up to `until`.
+/// Analyzes the finished runs with seeds below `until`.
 pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, stopped: bool) -> Comparison {
     let count = plan.candidates.len();
     let complete =
         |seed: &u64| (0..count).all(|candidate| known.contains(WorldKey { seed: *seed, candidate }));
     let all = plan.seeds.start..until;
-    // Of a run that was stopped only the seeds without a gap: those behind it ended early because they were short.
+    // After an interrupt, use only the gap-free prefix of seeds. Later seeds that finished are biased toward short
+    // runs.
     let seeds: Vec<u64> =
         if stopped { all.take_while(complete).collect_vec() } else { all.filter(complete).collect_vec() };
     let those = |candidate: usize, is_meant: fn(&World) -> bool| {
@@ -73,7 +74,7 @@ pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, stopped: bool) -> C
 
 fn bound(asked: &Requirement, metrics: &IndexMap<String, MetricComparison>, candidates: usize) -> Bound {
     let kept = |candidate: usize| {
-        // Of one world there is no interval.
+        // A confidence interval needs at least two runs.
         let own = metrics.get(&asked.metric).map(|m| m.candidates[candidate]).filter(|own| own.runs > 1)?;
         let ends = [own.mean - own.ci95, own.mean + own.ci95].map(|end| asked.holds(end));
         (ends[0] == ends[1]).then_some(ends[0])
@@ -89,7 +90,8 @@ fn bound(asked: &Requirement, metrics: &IndexMap<String, MetricComparison>, cand
     }
 }
 
-/// The metrics asked for, those of the bounds among them, or all that the baseline's first world has.
+/// Returns the requested metrics and those with bounds. If none were requested, returns all metrics of the baseline's
+/// first run.
 fn wanted(plan: &Plan, known: &Worlds, seeds: &[u64]) -> Vec<Metric> {
     if !plan.metrics.is_empty() {
         return plan.all_metrics();
@@ -98,7 +100,7 @@ fn wanted(plan: &Plan, known: &Worlds, seeds: &[u64]) -> Vec<Metric> {
     first.map(|world| world.metrics.keys().map(|name| Metric::known(name)).collect_vec()).unwrap_or_default()
 }
 
-/// A metric over the seeds in which every candidate has it; `None` if there are none.
+/// Compares one metric over the seeds in which every candidate has it. Returns `None` if there are no such seeds.
 fn metric(plan: &Plan, known: &Worlds, seeds: &[u64], wanted: &Metric) -> Option<MetricComparison> {
     let count = plan.candidates.len();
     let has = |seed: &&u64| (0..count).all(|c| known.values(&[**seed], c, &wanted.name).is_some());
@@ -112,7 +114,7 @@ fn metric(plan: &Plan, known: &Worlds, seeds: &[u64], wanted: &Metric) -> Option
     }
     let values: Vec<Vec<f64>> =
         (0..count).filter_map(|c| known.values(&seeds, c, &wanted.name)).collect_vec();
-    // The interval of a run that stopped by its own data is made of the first stage's variance alone.
+    // With a data-dependent stopping rule, the confidence interval must use only the first stage's variance.
     let first = plan.precision.map(|_| seeds.iter().filter(|seed| **seed < plan.seeds.end).count());
     let difference = |own: &Vec<f64>, other: &Vec<f64>| difference(own, other, first);
     let base = &values[plan.baseline];
@@ -135,9 +137,9 @@ fn difference(own: &[f64], other: &[f64], first_stage: Option<usize>) -> Differe
     plain.stopped(&each, first)
 }
 
-/// Adjusts the p-values for all pairs of the comparison together, and finds the best by each metric.
+/// Applies the Holm correction across all candidates and metrics, then picks the best candidate for each metric.
 ///
-/// A pair that is equal in every world cannot be called different and is no member of the family.
+/// A pair that is equal in every run can never be significant, so it is left out of the test family.
 fn adjust(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, sound: &[bool]) {
     let differs = |d: &Difference| d.smaller + d.greater > 0;
     let family: Vec<(usize, usize)> = metrics
@@ -158,14 +160,15 @@ fn adjust(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, sou
     }
 }
 
-/// Candidates whose checks fail more often than another's are not sound and never the best, be it the baseline.
+/// Picks the best candidate for a metric. A candidate whose checks fail more often than another's is never picked, not
+/// even the baseline.
 fn best(metric: &MetricComparison, baseline: usize, sound: &[bool]) -> Option<usize> {
     let different: Vec<usize> =
         (0..metric.differences.len()).filter(|c| metric.is_different(*c)).collect_vec();
     if metric.better == Better::Unknown || different.is_empty() {
         return None;
     }
-    // Of candidates that are alike, the first: `max_by` would take the last.
+    // Iterate in reverse so that the first candidate wins a tie: `max_by` returns the last maximum.
     let by_gain = |a: &usize, b: &usize| metric.gain(*a).total_cmp(&metric.gain(*b));
     if !sound[baseline] {
         return (0..metric.differences.len()).rev().filter(|c| sound[*c]).max_by(by_gain);
@@ -183,6 +186,6 @@ fn alike(metric: &MetricComparison, best: usize, metrics: usize, baseline: usize
             metric.are_told_apart(c, best, pairs(count, metrics))
         }
     };
-    // A baseline that is not the best is worse, which is what made the best.
+    // Exclude the baseline: either it is the best, or the best was chosen for beating it.
     (0..count).filter(|c| *c != best && *c != baseline && !told(*c)).collect_vec()
 }

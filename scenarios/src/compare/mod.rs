@@ -1,9 +1,11 @@
-//! The paired comparison: the same worlds under each candidate, and what can be said of the differences.
+//! Paired comparison of candidates: runs each on the same seeds and tests the differences.
 //!
-//! Every candidate runs on the same seeds. Keyed random streams give each the same arrivals, service times, latencies
-//! and faults, so what all suffer alike cancels (common random numbers). [`mod@file`] reads a comparison that is written down,
-//! [`grid`] makes the candidates, [`available`] looks for the metrics, a campaign runs the worlds, [`judge`] says what follows,
-//! [`words`] in sentences, [`gate`] for scripts.
+//! Keyed random streams give every candidate the same arrivals, service times, latencies and faults, so shared noise
+//! cancels (common random numbers).
+//!
+//! [`mod@file`] reads comparison files, [`grid`] builds the candidates and [`available`] validates metric names. A
+//! campaign executes the runs. [`judge`] analyzes them, [`words`] summarizes the results and [`gate`] checks regression
+//! limits.
 
 pub mod available;
 pub(crate) mod comparison;
@@ -37,39 +39,39 @@ pub use crate::campaign::{Candidate, World, WorldKey, Worlds};
 pub use crate::options::metric::{self, Metric};
 pub use crate::options::vary::Vary;
 
-/// What to compare, and how thoroughly.
+/// The candidates, metrics and seeds of a comparison.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The candidates; at least two.
+    /// Candidates to compare. At least two.
     pub candidates: Vec<Candidate>,
-    /// Which of them the others are held against.
+    /// Index of the baseline, against which the other candidates are compared.
     pub baseline: usize,
-    /// The metrics that matter; all of them if empty.
+    /// Metrics to compare. Empty means all.
     pub metrics: Vec<Metric>,
-    /// Bounds that the choice must keep; with them the first metric decides among those that do.
+    /// Bounds that the recommended candidate must satisfy. The first metric ranks the candidates that satisfy them.
     pub bounds: Vec<Requirement>,
-    /// The seeds: with `precision`, those of the first stage.
+    /// Seeds to run. With `precision`, these are the first stage and more may follow.
     pub seeds: std::ops::Range<u64>,
-    /// The half-width of every interval, as a share of the baseline's mean, that is to be reached.
+    /// Target half-width of every confidence interval, as a fraction of the baseline's mean.
     pub precision: Option<f64>,
-    /// Where seeds stop being added.
+    /// Maximum number of seeds to use to reach `precision`.
     pub seeds_max: u64,
-    /// Which part of the seeds is run here.
+    /// The shard of the seeds that this process runs.
     pub part: Part,
-    /// The share by which a candidate may be worse than the best if it is smaller or costs less.
+    /// Fraction by which a smaller or cheaper candidate may trail the best and still be recommended.
     pub margin: f64,
 }
 
 impl Plan {
-    /// The seeds of a shard within a range. The first stage of a run that stops by itself belongs to every shard, since all
-    /// of it decides how many seeds there are.
+    /// Returns the seeds in `range` that a shard runs. With `precision`, every shard runs the whole first stage,
+    /// because it determines the total number of seeds.
     pub(crate) fn seeds_of(&self, part: Part, range: Range<u64>) -> Seeds {
         let is_first_stage = self.precision.is_some() && range == self.seeds;
         let part = if is_first_stage { Part::WHOLE } else { part };
         Seeds::of(part, self.seeds.start, range)
     }
 
-    /// Runs the worlds and judges them. A campaign that is stopped ends early with what is finished.
+    /// Executes the runs and analyzes them. If the campaign is interrupted, analyzes the runs finished so far.
     pub fn run(&self, campaign: &mut Campaign) -> (Comparison, Worlds) {
         let mut known = Worlds::default();
         let variants = variants(&self.candidates);
@@ -79,12 +81,12 @@ impl Plan {
             until = self.until(&known);
             known.extend(campaign.run(&variants, &self.seeds_of(self.part, self.seeds.end..until)));
         }
-        // Seeds that never ran are not looked for.
+        // Skip seeds that never ran.
         let until = until.min(known.end().max(self.seeds.start));
         (judge::judge(self, &known, until, campaign.is_stopped()), known)
     }
 
-    /// Where the seeds end: with a precision, what is known of the first stage says.
+    /// Returns the exclusive end of the seed range. With `precision`, it is computed from the first stage's results.
     #[must_use]
     pub fn until(&self, known: &Worlds) -> u64 {
         let Some(precision) = self.precision else { return self.seeds.end };
@@ -92,13 +94,13 @@ impl Plan {
         self.seeds.start.saturating_add(most).max(self.seeds.end)
     }
 
-    /// Judges what is known of the plan's own seeds.
+    /// Analyzes the finished runs within the plan's seed range.
     #[must_use]
     pub fn judge(&self, known: &Worlds) -> Comparison {
         judge::judge(self, known, self.until(known), false)
     }
 
-    /// The metrics that matter, then those of the bounds, each once.
+    /// Returns the metrics to compare, followed by those with bounds, without duplicates.
     #[must_use]
     pub fn all_metrics(&self) -> Vec<Metric> {
         let mut list = self.metrics.clone();
@@ -110,10 +112,10 @@ impl Plan {
         list
     }
 
-    /// Whether the plan's metrics are there, by one world of each candidate run for it.
+    /// Checks that the plan's metrics exist by making a few trial runs.
     ///
     /// # Errors
-    /// A metric that none of them has, with the nearest that there is.
+    /// Names a metric that no candidate has and suggests the closest match.
     pub fn check_metrics(&self) -> Result<(), ScenarioError> {
         let names: Vec<String> = self.all_metrics().into_iter().map(|metric| metric.name).collect_vec();
         if names.is_empty() {
@@ -122,7 +124,8 @@ impl Plan {
         available::check_metrics(&self.candidates, self.seeds.clone(), &names)
     }
 
-    /// How many worlds every interval of interest needs, from the variance of the first stage alone.
+    /// Returns the number of seeds needed for every interval to reach `precision`, estimated from the first stage's
+    /// variance.
     fn worlds_needed(&self, known: &Worlds, precision: f64) -> u64 {
         let first: Vec<u64> = self.seeds.clone().collect_vec();
         let mut most = first.len() as u64;
@@ -130,7 +133,7 @@ impl Plan {
             let has = |seed: &u64| {
                 (0..self.candidates.len()).all(|own| known.values(&[*seed], own, &metric.name).is_some())
             };
-            // Where some worlds lack the metric, as many more are needed as their share takes away.
+            // If some runs lack the metric, scale up the number of seeds in proportion.
             let told: Vec<u64> = first.iter().copied().filter(has).collect_vec();
             let values = |candidate: usize| known.values(&told, candidate, &metric.name);
             let Some(base) = values(self.baseline).filter(|base| base.len() > 1) else { continue };
@@ -147,10 +150,10 @@ impl Plan {
     }
 }
 
-/// So much narrower than asked for is aimed at, since all worlds may vary more than the first stage's.
+/// Safety factor on the target precision, because later runs may vary more than the first stage.
 const MARGIN: f64 = 0.95;
 
-/// The candidates as a campaign runs them: by their places.
+/// Pairs each candidate's scenario with its index, the form that a campaign takes.
 pub(crate) fn variants(candidates: &[Candidate]) -> Vec<(usize, &Loaded)> {
     candidates.iter().enumerate().map(|(place, own)| (place, &own.loaded)).collect_vec()
 }

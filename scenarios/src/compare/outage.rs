@@ -1,4 +1,5 @@
-//! Runs in which a candidate fails altogether. A mean or a median over all runs hides a rare one.
+//! Detects outages: runs in which most of a candidate's operations fail. A mean or median over all runs would hide a
+//! rare outage.
 
 use sim_core::lists::CollectVec as _;
 
@@ -6,24 +7,24 @@ use super::comparison::Comparison;
 use super::{WorldKey, Worlds};
 use crate::campaign::world::AVAILABILITY;
 
-/// A run in which a smaller share of the operations succeeds is an outage.
+/// A run whose availability is below this fraction counts as an outage.
 const ANSWERED: f64 = 0.5;
 
-/// The seeds with which a candidate is an outage.
+/// Returns the seeds for which a candidate had an outage.
 pub(super) fn seeds(known: &Worlds, seeds: &[u64], candidate: usize) -> Vec<u64> {
     let answered = |seed: u64| known.get(WorldKey { seed, candidate })?.value(AVAILABILITY);
     seeds.iter().copied().filter(|seed| answered(*seed).is_some_and(|share| share < ANSWERED)).collect_vec()
 }
 
 impl Comparison {
-    /// Whether every candidate is an outage in most runs, so that none can be recommended.
+    /// Returns whether every candidate has an outage in most runs, so that none can be recommended.
     #[must_use]
     pub fn is_outage(&self) -> bool {
         !self.seeds.is_empty() && self.outages.iter().all(|own| own.len() * 2 > self.seeds.len())
     }
 
-    /// Where one candidate is an outage and the best one is not: the command that finds the load and the fault at which the best
-    /// one is an outage too.
+    /// Returns the `metastable` command that searches for a load and fault that bring down the best candidate. Returns
+    /// `None` unless the best has no outages and another candidate has some.
     #[must_use]
     pub fn beyond(&self) -> Option<String> {
         let bests = || self.metrics.values().filter_map(|metric| Some((metric.best?, &metric.alike)));
@@ -34,7 +35,8 @@ impl Comparison {
         is_saved.then(|| crate::replay::command("metastable", scenario, overrides, None))
     }
 
-    /// In how many runs a candidate is an outage, with the command that shows the first, unless another sentence has one.
+    /// Returns a sentence that counts a candidate's outages, if any. It includes a command to replay the first, unless
+    /// the report of unexpected verdicts already gives a command.
     pub(super) fn outage(&self, candidate: usize) -> Option<String> {
         let (own, (scenario, overrides, _)) = (&self.outages[candidate], &self.scenarios[candidate]);
         let first = own.first()?;
@@ -62,7 +64,7 @@ mod tests {
     use crate::compare::{Comparison, Metric, Plan};
     use crate::load::Loaded;
 
-    /// A service of 100 requests a second for each instance, with 250 requests a second.
+    /// A service that handles 100 requests per second per instance, under a load of 250.
     const SHOP: &str = r#"(
         about: "A shop",
         model: Service(
@@ -78,7 +80,7 @@ mod tests {
         checks: [],
     )"#;
 
-    /// Shops with these numbers of instances, compared by the median latency.
+    /// Compares the shop at the given instance counts by median latency.
     fn compared(instances: &[u32]) -> Comparison {
         compared_of(SHOP, instances)
     }
@@ -108,7 +110,7 @@ mod tests {
     fn where_every_candidate_is_an_outage_none_is_recommended() {
         let found = compared(&[1, 2]);
         let said = found.conclusions.join("\n");
-        assert!(found.is_outage() && said.contains("Every candidate is an outage"), "{said}");
+        assert!(found.is_outage() && said.contains("Every candidate has an outage"), "{said}");
         assert!(!said.contains("choose") && said.contains("an outage in 12 of 12 runs"), "{said}");
     }
 
@@ -120,7 +122,7 @@ mod tests {
         let beyond = found.beyond().expect("the best one has its limits too");
         assert!(beyond.contains(" metastable shop --set ") && beyond.contains("instances="), "{beyond}");
         assert_eq!(compared(&[5, 6]).beyond(), None);
-        // Ten seconds of each instance at 36 an hour, and about 2,250 requests at 400 a million.
+        // Each instance runs for 10 s at 36 per hour, and about 2,250 requests cost 400 per million.
         let costs = found.costs.expect("prices");
         for (cost, instances) in costs.into_iter().zip([1.0, 5.0, 6.0]) {
             assert!((cost - 0.1 * instances - 0.9).abs() < 0.05, "{instances} instances cost {cost}");

@@ -1,31 +1,31 @@
-//! The outcome of one candidate at one gate.
+//! The result of evaluating one regression gate for one candidate.
 
 use checks::statistics::paired::Difference;
 use serde_json::{Value, json};
 
-/// A candidate at a gate.
+/// The result of evaluating one gate for one candidate.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Passage {
-    /// The gate, as it was asked for.
+    /// The gate as the user wrote it.
     pub gate: String,
     /// The candidate's label.
     pub candidate: String,
-    /// Whether it may pass.
+    /// True if the candidate passes the gate.
     pub passes: bool,
-    /// Whether the data leave no doubt: the 95% interval of the difference leaves the bound out.
+    /// True if the result is conclusive: the 95% confidence interval of the difference excludes the bound.
     pub is_sure: bool,
-    /// The worlds in which the candidate lacks the metric and the baseline has it.
+    /// Number of seeds for which the baseline has the metric but the candidate does not.
     pub lacks: u64,
-    /// The worlds in which the baseline lacks the metric and the candidate has it: nothing is worse there.
+    /// Number of seeds for which only the candidate has the metric. These do not count as regressions.
     pub gains: u64,
-    /// Candidate − baseline, and the baseline's mean, over the worlds in which both have the metric.
+    /// Candidate − baseline, over the seeds for which both have the metric.
     pub difference: Difference,
-    /// The baseline's mean over them.
+    /// The baseline's mean over the seeds for which both have the metric.
     pub baseline: f64,
 }
 
 impl Passage {
-    /// In a sentence.
+    /// Formats the result as a sentence.
     #[must_use]
     pub fn words(&self) -> String {
         let verdict = if self.passes { "passes" } else { "FAILS" };
@@ -54,7 +54,7 @@ impl Passage {
         )
     }
 
-    /// As a document has it.
+    /// Encodes the result as JSON.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let told = (self.difference.worlds > 0).then_some(self.difference);

@@ -1,9 +1,9 @@
-//! Candidates that are the same system in different sizes. A setting is a size if `#[describe(size)]` marks it. A larger system
-//! costs more, so a comparison recommends it only for a gain that matters.
+//! Detects candidates that are the same system in different sizes. `#[describe(size)]` marks the settings that count as
+//! sizes. A larger system costs more, so a comparison recommends it only for a meaningful gain.
 //!
-//! Scenarios are compared as they are written out, so it does not matter whether a field was varied or files were written by
-//! hand. A candidate that is larger in one field and smaller in another is neither. Where scenarios have prices, the cost decides
-//! instead.
+//! Scenarios are compared in serialized form, so varied fields and hand-written files behave alike. A candidate that is
+//! larger in one field and smaller in another is neither larger nor smaller. If the scenarios define prices, cost
+//! decides instead.
 
 use checks::metrics::cost;
 use checks::metrics::direction::Better;
@@ -18,28 +18,28 @@ use crate::frozen::sizes::implied_sizes;
 use crate::load::Loaded;
 use crate::schema::{CheckSpec, Scenario};
 
-/// The margin of indifference unless another is asked for: a gain of a smaller share does not pay for a larger system.
+/// Default indifference margin: a relative gain below this does not justify a larger system.
 pub const MARGIN: f64 = 0.02;
 
-/// Whether a mean is so near the best that a larger system is not worth the difference. `margin` is a share of the best mean; where
-/// more of a share is better, of what is missing to 100%.
+/// Returns whether `mean` is within `margin` of `best`. The margin is relative to `best`, or to `1 - best` for ratios
+/// where more is better.
 pub(crate) fn is_near(better: Better, mean: f64, best: f64, margin: f64) -> bool {
     match better {
         Better::Less => mean <= best + margin * best.abs(),
-        // From 99.9% to 99% ten times as much fails.
+        // Compare failure rates: going from 99.9% to 99% means ten times as many failures.
         Better::More if mean <= 1.0 && best <= 1.0 => 1.0 - mean <= (1.0 + margin) * (1.0 - best),
         Better::More => mean >= best - margin * best.abs(),
         Better::Unknown => false,
     }
 }
 
-/// The settings of a candidate. Its description and the checks that it only shows are no part of the system.
+/// Serializes a candidate's scenario without `about` and `shows`, which do not affect the system.
 fn settings(own: &Loaded) -> Value {
     let plain = Scenario { about: String::new(), shows: Vec::new(), ..own.scenario.clone() };
     serde_json::to_value(plain).unwrap_or_default()
 }
 
-/// Which of some candidates are the same as one, but smaller.
+/// Returns the indexes of the candidates that are a smaller size of the same system as `than`.
 pub(crate) fn smaller<'l>(candidates: impl Iterator<Item = &'l Loaded>, than: &Loaded) -> Vec<usize> {
     let implied = implied_sizes(&than.scenario.model);
     let than = settings(than);
@@ -50,7 +50,7 @@ pub(crate) fn smaller<'l>(candidates: impl Iterator<Item = &'l Loaded>, than: &L
         .collect_vec()
 }
 
-/// For each candidate, which others are the same but larger.
+/// Returns, for each candidate, the indexes of the candidates that are a larger size of the same system.
 pub(super) fn larger(candidates: &[&Loaded]) -> Vec<Vec<usize>> {
     if candidates.windows(2).all(|pair| pair[0].hash == pair[1].hash) {
         return vec![Vec::new(); candidates.len()];
@@ -68,7 +68,7 @@ fn only_larger(a: &Value, b: &Value, implied: &[&str]) -> bool {
     a != b && grows(Scenario::SHAPE, a, b, implied)
 }
 
-/// Whether two values of this shape are equal except for sizes that are greater in the second.
+/// Returns whether `a` and `b` are equal except for size fields that are larger in `b`.
 fn grows(shape: Shape, a: &Value, b: &Value, implied: &[&str]) -> bool {
     match (shape, a, b) {
         _ if a == b => true,
@@ -101,22 +101,23 @@ fn member_grows(member: &Member, a: &Value, b: &Value, implied: &[&str]) -> bool
     }
 }
 
-/// The mean cost of a candidate, if it has prices.
+/// Returns a candidate's mean cost, if its scenario defines prices.
 pub(super) fn cost(known: &Worlds, seeds: &[u64], candidate: usize) -> Option<f64> {
     let costs = known.values(seeds, candidate, cost::NAME).filter(|costs| !costs.is_empty())?;
     Some(costs.iter().sum::<f64>() / costs.len() as f64)
 }
 
-/// Costs this near to the least are equal.
+/// Relative tolerance within which two costs count as equal.
 const SAME_COST: f64 = 1e-3;
 
 impl Comparison {
-    /// What the candidates that [`Comparison::smallest`] finds are.
+    /// Returns the adjective for the result of [`Comparison::smallest`]: "cheapest" or "smallest".
     pub(super) fn smallest_word(&self) -> &'static str {
         if self.costs.is_some() { "cheapest" } else { "smallest" }
     }
 
-    /// Of some candidates the cheapest; without prices, those that are not merely a larger form of another of them.
+    /// Returns the cheapest candidates in `among`. Without prices, returns those that have no smaller version in
+    /// `among`.
     pub(super) fn smallest(&self, among: &[usize]) -> Vec<usize> {
         if let Some(costs) = &self.costs {
             let least = among.iter().map(|c| costs[*c]).fold(f64::INFINITY, f64::min);
@@ -127,8 +128,8 @@ impl Comparison {
         among.iter().copied().filter(|c| !has_smaller(c)).collect_vec()
     }
 
-    /// The cheapest candidate whose mean is nearly as good, or else the smallest form of the best: larger ones gain less than
-    /// the margin.
+    /// Returns the cheapest or smallest candidate that `may` allows and whose mean is within the margin of `best`.
+    /// Falls back to `best`.
     pub(super) fn frugal(
         &self,
         metric: &MetricComparison,
@@ -146,8 +147,8 @@ impl Comparison {
         self.smallest(&smaller).first().copied().unwrap_or(best)
     }
 
-    /// What the smallest candidate is that keeps the bounds of its own checks in every world, where candidates differ in size and
-    /// the checks have bounds.
+    /// Returns a sentence that names the smallest candidate that passes its scenario's checks in every run. Returns
+    /// `None` unless candidates differ in size or cost and all have threshold checks.
     pub(super) fn enough(&self, candidates: &[&Loaded]) -> Option<String> {
         let bounds = |own: &&Loaded| {
             own.scenario.judged().any(|check| {
@@ -211,7 +212,7 @@ mod tests {
         let slower = "network.link.latency=1ms";
         let found = sizes("service/m-m-1", &[&[], &[&two], &[&three], &[&two, slower]]);
         assert_eq!(found, [vec![1, 2], vec![2], vec![], vec![]], "another latency is another system");
-        // More instances take more nodes, which the scenario is given.
+        // The cluster grows automatically to fit the extra instances.
         let found = sizes("service/m-m-1", &[&["model.Service.services.front.instances=2"], &[]]);
         assert_eq!(found, [vec![], vec![0]]);
     }

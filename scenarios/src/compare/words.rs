@@ -1,4 +1,4 @@
-//! A comparison in sentences: what each metric says, what was not reached, and what to choose.
+//! Summarizes a comparison in sentences: the result for each metric, any caveats, and a recommendation.
 
 use checks::metrics::direction::Better;
 use checks::statistics::paired::LEVEL;
@@ -9,14 +9,14 @@ use sim_core::number::{mean_with_interval, ungrouped};
 use super::Plan;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};
 
-/// With fewer worlds no difference can be told: even where one side wins all of them, a fair coin does so too often among
-/// so many pairs.
+/// Returns the minimum number of seeds for a significant result. With fewer, even winning on every seed could be
+/// chance, given the number of pairs tested.
 fn worlds_min(found: &Comparison) -> u64 {
     let pairs = found.metrics.values().flat_map(|metric| &metric.differences);
     worlds_for(pairs.filter(|own| own.smaller + own.greater > 0).count())
 }
 
-/// How many worlds tell so many pairs apart, if one side of each always wins.
+/// Returns the number of seeds that a sign test needs across `pairs` tests, assuming one side always wins.
 fn worlds_for(pairs: usize) -> u64 {
     let mut chance = pairs.max(1) as f64 * 2.0;
     let mut worlds = 0;
@@ -27,7 +27,7 @@ fn worlds_for(pairs: usize) -> u64 {
     worlds
 }
 
-/// The sentences, the last of which says what to choose.
+/// Returns the summary sentences. The last one is the recommendation.
 pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
     let asked = !plan.metrics.is_empty();
     let missing = plan.metrics.iter().filter(|metric| !found.metrics.contains_key(&metric.name));
@@ -41,7 +41,7 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
         let metrics = found.metrics.iter().filter(|_| asked);
         said.extend(metrics.filter_map(|(name, metric)| differences(found, name, metric)));
         said.push(
-            "Every candidate is an outage in most runs: none is recommended. Add capacity, or lower the load"
+            "Every candidate has an outage in most runs: none is recommended. Add capacity, or lower the load"
                 .into(),
         );
         return said;
@@ -54,12 +54,12 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
         said.extend(partial(found, name, metric));
         said.extend(too_wide(plan, name, metric));
     }
-    // What keeps the checks is the least that will do; what to choose comes after it.
+    // Name the smallest candidate that passes its checks first, then the recommendations.
     said.extend(found.enough(&plan.candidates.iter().map(|own| &own.loaded).collect_vec()));
     said.extend(found.metrics.iter().map(|(name, metric)| conclude(found, name, metric)));
     said.extend(found.bounds.iter().map(|bound| kept(found, bound)));
     said.extend(if found.bounds.is_empty() { overall(found) } else { bounded(plan, found) });
-    // Even the best may not be good enough. Who reads only what to choose must know.
+    // Even the best candidate may be bad. Put the warning in the last sentence, which may be all the user reads.
     let is_seldom_right = |unexpected: &u64| unexpected * 2 > found.seeds.len() as u64;
     if let Some(last) = said.last_mut().filter(|_| found.unexpected.iter().all(is_seldom_right)) {
         last.push_str("; but every candidate had an unexpected result in most runs");
@@ -67,7 +67,7 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
     said
 }
 
-/// That worlds of a candidate did not go as its scenario expects, with the command that shows the first.
+/// Reports a candidate's runs with unexpected verdicts, with a command to replay the first.
 fn unsound(found: &Comparison, candidate: usize) -> Option<String> {
     let (count, seed) = (found.unexpected[candidate], found.unexpected_first[candidate]?);
     let (scenario, overrides, _) = &found.scenarios[candidate];
@@ -85,7 +85,7 @@ fn unsound(found: &Comparison, candidate: usize) -> Option<String> {
     ))
 }
 
-/// That a check fails under a candidate and under another never, though the scenario expects it.
+/// Reports a candidate that fails a check, as its scenario expects, while another candidate never fails.
 fn broken(found: &Comparison, candidate: usize) -> Option<String> {
     if found.unexpected[candidate] > 0 || found.failed[candidate] == 0 || found.is_sound(candidate) {
         return None;
@@ -100,7 +100,8 @@ fn broken(found: &Comparison, candidate: usize) -> Option<String> {
     ))
 }
 
-/// Where no metric was asked for: a sentence for each by which something is told, and one for all the others.
+/// Summarizes a comparison with no selected metrics: one sentence per metric with a significant difference, and one for
+/// the rest.
 fn unasked(found: &Comparison) -> Vec<String> {
     let (least, worlds) = (worlds_min(found), found.seeds.len() as u64);
     if worlds < least {
@@ -120,7 +121,7 @@ fn unasked(found: &Comparison) -> Vec<String> {
     said
 }
 
-/// A sentence where a metric is there in some of the worlds only.
+/// Warns if only some seeds have the metric for every candidate.
 fn partial(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<String> {
     let (runs, worlds) = (metric.candidates[found.baseline].runs, found.seeds.len() as u64);
     (runs < worlds).then(|| {
@@ -134,12 +135,12 @@ fn partial(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<
     })
 }
 
-/// Whether there are as many worlds as there may be.
+/// Returns whether the number of seeds has reached `seeds_max`.
 fn found_all(plan: &Plan, worlds: u64) -> bool {
     worlds >= plan.seeds_max
 }
 
-/// A sentence where the precision that was asked for was not reached.
+/// Warns if the requested precision was not reached.
 fn too_wide(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<String> {
     let wanted = plan.precision?;
     let base = &metric.candidates[plan.baseline];
@@ -147,7 +148,8 @@ fn too_wide(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<String
     if base.mean == 0.0 && widest > 0.0 {
         return Some(format!("{name}: the baseline's mean is 0, so --precision does not apply"));
     }
-    // The target is a share of the first stage's mean, which is not quite that of all worlds.
+    // The target was relative to the first stage's mean, which differs slightly from the overall mean, so allow some
+    // slack below.
     let reached = widest / base.mean.abs();
     let why = if found_all(plan, base.runs) {
         format!("--seeds-max {}", plan.seeds_max)
@@ -164,13 +166,14 @@ fn too_wide(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<String
     })
 }
 
-/// A candidate's difference in words: with its interval and as a share of the baseline's mean.
+/// Formats a candidate's difference from the baseline, with its confidence interval and as a percentage of the
+/// baseline's mean.
 fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -> String {
     let own = &metric.differences[candidate];
     let base = metric.candidates[found.baseline].mean;
     let sign = if own.mean > 0.0 { "+" } else { "" };
     let share = if base == 0.0 { String::new() } else { format!(", {:+.1}%", 100.0 * own.mean / base) };
-    // The sign test is sure of who wins where the mean is not sure of how much.
+    // The sign test can establish a winner even when the interval of the mean includes zero.
     let always = match (own.smaller, own.greater) {
         _ if own.mean.abs() > own.ci95 || !metric.is_different(candidate) => String::new(),
         (0, greater) => format!(", greater for all {greater} seeds that differ, by widely varying amounts"),
@@ -179,7 +182,7 @@ fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -
     format!("{sign}{}{share}{always}", mean_with_interval(own.mean, own.ci95, own.worlds, ungrouped))
 }
 
-/// One sentence: what to choose by this metric, or that the data cannot tell.
+/// Returns the recommendation for one metric, or says that the data is inconclusive.
 fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
     let (labels, base) = (&found.labels, &found.labels[found.baseline]);
     let worlds = metric.candidates[found.baseline].runs;
@@ -208,7 +211,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         let gains = if gain == 0.0 { "and gains nothing".to_string() } else { gains };
         return format!("{name}: choose {}; {} {more} {gains}", labels[frugal], labels[best]);
     }
-    // The test against the baseline is the stronger one, and has decided.
+    // Omit the baseline if the best already beat it in the more powerful direct test.
     let is_open = |c: &usize| *c != found.baseline || !metric.is_different(best);
     let alike = names(found, &metric.alike.iter().copied().filter(is_open).collect_vec());
     let but =
@@ -233,7 +236,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
     format!("{name}: choose {} ({words} against {base}, {worlds} seeds){but}{though}", labels[best])
 }
 
-/// How each candidate that is different differs from the baseline.
+/// Lists the candidates that differ significantly from the baseline, and by how much.
 fn differences(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<String> {
     let different = (0..found.labels.len()).filter(|c| metric.is_different(*c));
     let each: Vec<String> =
@@ -242,11 +245,11 @@ fn differences(found: &Comparison, name: &str, metric: &MetricComparison) -> Opt
     (!each.is_empty()).then(|| format!("{name}: differences from {base}: {}", each.join("; ")))
 }
 
-/// That no difference can be told, and how large it may still be.
+/// Reports that no difference is significant, and how large a difference the data still allows.
 fn untold(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
     let (base, worlds) = (&found.labels[found.baseline], metric.candidates[found.baseline].runs);
     if !metric.differences.iter().any(|own| own.smaller + own.greater > 0) {
-        // The rule of three: what happens in a share p of the worlds is missed by n of them with (1 − p)ⁿ, 5% at 3/n.
+        // Rule of three: n runs all miss an event of probability p with probability (1 − p)ⁿ, which is 5% at p = 3/n.
         return format!(
             "{name}: no difference in {worlds} seeds; up to {:.1}% of all seeds may still differ",
             300.0 / worlds as f64
@@ -258,7 +261,7 @@ fn untold(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
     format!("{name}: no significant difference from {base} ({worlds} seeds, ± {}){but}", ungrouped(widest))
 }
 
-/// That an interval leaves out 0 all the same, which among many is no evidence.
+/// Explains that a confidence interval that excludes 0 is not evidence when many pairs are tested.
 fn seeming(found: &Comparison, metric: &MetricComparison) -> Option<String> {
     let compared = metric.differences.len().saturating_sub(1) * found.metrics.len();
     let candidate = metric.differences.iter().position(|own| own.worlds > 1 && own.mean.abs() > own.ci95)?;
@@ -269,7 +272,7 @@ fn seeming(found: &Comparison, metric: &MetricComparison) -> Option<String> {
     ))
 }
 
-/// That a candidate wins in most worlds, by the sign test, while a few others weigh as much: a mean of the two hides both.
+/// Reports a candidate that wins on most seeds (sign test) but whose few large losses cancel the gain in the mean.
 fn mostly(found: &Comparison, metric: &MetricComparison, candidate: usize) -> Option<String> {
     let own = &metric.differences[candidate];
     let pairs = metric.differences.len().saturating_sub(1) * found.metrics.len();
@@ -284,7 +287,7 @@ fn mostly(found: &Comparison, metric: &MetricComparison, candidate: usize) -> Op
     let change = |(a, b): (&f64, &f64)| if way == "less" { a - b } else { b - a };
     let values = metric.values[candidate].iter().zip(&metric.values[found.baseline]).map(change);
     let worst = values.enumerate().max_by(|a, b| a.1.total_cmp(&b.1)).map(|(place, _)| place);
-    // Where some worlds lack the metric, places are not those of the seeds.
+    // If some runs lack the metric, value indexes do not match seed indexes.
     let seed = worst.filter(|_| own.worlds == found.seeds.len() as u64).map(|place| found.seeds[place]);
     let seed = seed.map_or(String::new(), |seed| format!(", most with seed {seed}"));
     Some(format!(
@@ -293,7 +296,7 @@ fn mostly(found: &Comparison, metric: &MetricComparison, candidate: usize) -> Op
     ))
 }
 
-/// The labels of candidates in a row.
+/// Joins candidate labels as "a, b or c".
 fn names(found: &Comparison, places: &[usize]) -> String {
     let labels: Vec<&str> = places.iter().map(|place| found.labels[*place].as_str()).collect_vec();
     match labels.as_slice() {
@@ -303,7 +306,8 @@ fn names(found: &Comparison, places: &[usize]) -> String {
     }
 }
 
-/// That a recommendation needs more seeds: it compares candidates with each other too, not with the baseline alone.
+/// Reports that there are too few seeds for an overall recommendation, which tests all pairs of candidates and not just
+/// each against the baseline.
 fn too_few(found: &Comparison, metric: &MetricComparison) -> Option<String> {
     let least = worlds_min(found).max(worlds_for(pairs(found.labels.len(), found.metrics.len())));
     (metric.candidates[found.baseline].runs < least).then(|| {
@@ -311,8 +315,8 @@ fn too_few(found: &Comparison, metric: &MetricComparison) -> Option<String> {
     })
 }
 
-/// What to choose by all metrics whose better way is known, if there are several: a candidate that is, by each, the best
-/// or not told from it.
+/// Recommends a candidate that is best, or not significantly worse, on every metric with a known direction. Returns
+/// `None` with fewer than two such metrics.
 fn overall(found: &Comparison) -> Option<String> {
     let known: Vec<(&String, &MetricComparison)> =
         found.metrics.iter().filter(|(_, metric)| metric.better != Better::Unknown).collect_vec();
@@ -351,7 +355,7 @@ fn overall(found: &Comparison) -> Option<String> {
     })
 }
 
-/// Who keeps a bound, by the mean; and in how many worlds that is not so, which a mean hides.
+/// Lists the candidates whose mean meets a bound, noting individual runs that violate it.
 fn kept(found: &Comparison, bound: &Bound) -> String {
     let label = |c: usize| match bound.broken_worlds[c] {
         broken if broken > 0 && bound.kept[c] == Some(true) => {
@@ -370,8 +374,8 @@ fn kept(found: &Comparison, bound: &Bound) -> String {
     format!("{}: {}", bound.text, words.collect_vec().join("; "))
 }
 
-/// What to choose among the candidates that keep all bounds: the best by the first metric. Where that is bounded itself, more is
-/// not asked for, and the smallest of them is enough.
+/// Recommends the best candidate by the first metric among those that meet all bounds. If that metric has a bound
+/// itself, meeting it is enough, so the smallest candidate wins.
 fn bounded(plan: &Plan, found: &Comparison) -> Option<String> {
     let keeps =
         |c: &usize| found.is_sound(*c) && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));

@@ -1,4 +1,4 @@
-//! The events of a run, and the first one in which a second run differs.
+//! Records the events of a run and finds the first event at which a second run diverges.
 
 use std::fmt;
 use std::ops::ControlFlow;
@@ -12,14 +12,14 @@ use sim_core::record::Violation;
 use sim_core::time::Time;
 use sim_core::trace::Trace;
 
-/// The first event in which two runs of one seed differ.
+/// The first event at which two runs with the same seed diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// Its position among the events that observers see, from 0.
+    /// Zero-based index of the event among those that observers see.
     pub position: usize,
-    /// What the first run had there: when, who, what kind; `None` if it had ended.
+    /// Time, node and kind of the first run's event, or `None` if that run had ended.
     pub first: Option<String>,
-    /// What the second had there, in full; `None` if it had ended.
+    /// Full description of the second run's event, or `None` if that run had ended.
     pub second: Option<String>,
 }
 
@@ -34,13 +34,13 @@ impl fmt::Display for Difference {
 
 impl std::error::Error for Difference {}
 
-/// What is kept of an event.
+/// Compact summary of one event.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Seen {
     at: Time,
     who: Option<Peer>,
     kind: &'static str,
-    /// The hash of everything up to and including it, and of what observers are shown of it.
+    /// Running hash of all events up to and including this event, as shown to observers.
     digest: [u64; 2],
 }
 
@@ -69,10 +69,10 @@ fn seen(at: Time, fingerprint: Fingerprint, happening: &Happening<'_, AnyNode>) 
             (Some(*node), kind)
         }
         Happening::Dropped { to, .. } => (Some(*to), "does not get a message"),
-        Happening::Invoked(_) => (None, "a client asks"),
+        Happening::Invoked(_) => (None, "a client issues an operation"),
         Happening::Attempt { id, .. } => (Some(id.client), "sends an attempt"),
         Happening::Completed(_) => (None, "an operation ends"),
-        Happening::Injected(_) => (None, "a fault strikes"),
+        Happening::Injected(_) => (None, "a fault is injected"),
         Happening::Ended(_) => (None, "a fault ends"),
         Happening::Life { node, .. } => (Some(*node), "goes up or down"),
     };
@@ -95,7 +95,7 @@ impl Observer<AnyNode> for Recorder {
     }
 }
 
-/// An observer that stops the second run at its first event that differs.
+/// An observer that stops the second run at the first event that differs from the first run.
 pub(super) struct Comparer<'a> {
     first: &'a [Seen],
     next: usize,
@@ -107,7 +107,7 @@ impl<'a> Comparer<'a> {
         Comparer { first: &first.0, next: 0, difference: None }
     }
 
-    /// The result, once the second run has ended.
+    /// Returns the first difference, if any. Call after the second run has ended.
     pub(super) fn difference(self) -> Option<Difference> {
         let missing =
             |seen: &Seen| Difference { position: self.next, first: Some(seen.to_string()), second: None };
@@ -135,7 +135,7 @@ impl Observer<AnyNode> for Comparer<'_> {
     }
 }
 
-/// The event's content, as a trace tells it.
+/// Formats an event as it appears in a trace.
 fn describe(at: Time, fingerprint: Fingerprint, happening: &Happening<'_, AnyNode>) -> String {
     let mut told = String::new();
     let mut trace = Trace::new(Vec::new(), Time::ZERO, |line| {
@@ -147,7 +147,7 @@ fn describe(at: Time, fingerprint: Fingerprint, happening: &Happening<'_, AnyNod
         let what = if line.text.is_empty() { line.what } else { &line.text };
         told = format!("{what}{way}{}", line.peer);
     });
-    // A trace stops no run.
+    // A trace never stops the run, so the result can be ignored.
     let _ = trace.before(at, fingerprint, happening);
     drop(trace);
     told

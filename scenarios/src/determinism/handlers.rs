@@ -1,4 +1,4 @@
-//! The effects of every handler call in a run, and the first call in which two runs differ.
+//! Records the effects of every handler call in a run and finds the first call at which two runs diverge.
 
 use std::fmt;
 use std::ops::{ControlFlow, Range};
@@ -14,7 +14,7 @@ use sim_core::time::Time;
 use crate::panics::Panic;
 use crate::plain::shortened;
 
-/// The most characters that a report shows of one input or effect.
+/// Maximum number of characters that a report shows per input or effect.
 const TEXT_MAX: usize = 300;
 
 /// An observer that logs handler calls.
@@ -22,7 +22,7 @@ pub(super) struct Handlers {
     calls: Vec<Call>,
     /// The calls that are also logged as text. Text for all calls of a long run would take too much memory.
     window: Range<usize>,
-    /// Whether the last call has not returned.
+    /// True while the last handler call has not returned.
     is_open: bool,
 }
 
@@ -30,7 +30,7 @@ struct Call {
     at: Time,
     node: Peer,
     handler: &'static str,
-    /// Hash of its effects.
+    /// Hash of the call's effects.
     digest: u64,
     text: Option<Box<Text>>,
 }
@@ -38,14 +38,14 @@ struct Call {
 #[derive(Clone, Debug)]
 struct Text {
     input: String,
-    /// Each effect with its hash.
+    /// Hash and description of each effect.
     effects: Vec<(u64, String)>,
 }
 
-/// A handler call that had equal input in two runs, and different effects.
+/// A handler call that had the same input in two runs but different effects.
 #[derive(Clone, Debug)]
 pub(super) struct Culprit {
-    /// Its position among the calls of the run, from 0.
+    /// Zero-based index among the run's handler calls.
     pub(super) position: usize,
     at: Time,
     node: String,
@@ -68,7 +68,8 @@ impl Handlers {
         }
     }
 
-    /// The first call that has other effects in `second`. That run must end at its first event that differs from this run's.
+    /// Returns the first call whose effects differ in `second`. The second run must have stopped at its first diverging
+    /// event.
     pub(super) fn culprit(&self, second: &Handlers, record: &Record) -> Option<Culprit> {
         let mut pairs = self.calls.iter().zip(&second.calls).enumerate();
         let (position, (first, second)) = pairs.find(|(_, (first, second))| first.digest != second.digest)?;
@@ -113,7 +114,7 @@ impl Observer<AnyNode> for Handlers {
     }
 }
 
-/// The method of `Node` that handles this work.
+/// Returns the name of the `Node` method that handles `work`.
 fn handler(work: &Work<AnyNode>) -> &'static str {
     match work {
         Work::Boot => "boot",
@@ -162,7 +163,7 @@ fn described(effect: &Effect<AnyMessage, AnyTimer>) -> String {
 }
 
 impl Culprit {
-    /// Whether the report shows the effects themselves.
+    /// Returns whether the call's effects were logged as text, so that the report can show them.
     pub(super) fn has_text(&self) -> bool {
         self.texts.is_some()
     }

@@ -1,7 +1,7 @@
-//! Repeats a run to find a model that is not a function of its inputs.
+//! Detects nondeterministic models by repeating a run.
 //!
-//! `events` compares what happens to the nodes, and `handlers` what they do in return. The first run leaves a few words for each
-//! event. A repetition stops at its first event that differs.
+//! `events` compares the events delivered to the nodes, and `handlers` compares the effects that they produce. The
+//! first run records a small summary of each event. A repetition stops at the first event that differs.
 
 mod events;
 mod handlers;
@@ -24,15 +24,16 @@ use crate::panics::catch;
 use crate::run::attempt;
 use crate::schema::{AnyModel, Scenario, registry};
 
-/// Events of a run that [`sample`] compares. This bounds the time and memory that it adds to a campaign.
+/// Maximum number of events that [`sample`] compares. Bounds the time and memory that the check adds to a campaign.
 const SAMPLE_EVENTS: u64 = 1_000_000;
-/// Short runs are repeated until they have this many events together: a `HashMap` of two keys has the same order every other time.
+/// Short runs are repeated until they total this many events. One repetition is not enough: a two-key `HashMap`
+/// iterates in the same order half the time.
 const REPEAT_EVENTS: u64 = 100_000;
-/// The fewest and the most repetitions.
+/// Minimum and maximum number of repetitions.
 const REPEATS: (u64, u64) = (2, 12);
 /// Number of handler calls that a run logs as text.
 const WINDOW: usize = 2_000;
-/// Stack size of the thread for repetitions: that of a main thread on Linux.
+/// Stack size of the repetition thread, equal to that of a main thread on Linux.
 const STACK_BYTES: usize = 8 << 20;
 
 const CAUSES: &str = "\
@@ -53,11 +54,11 @@ pub struct Nondeterminism {
 
 #[derive(Clone, Debug)]
 enum Evidence {
-    /// A handler had other effects.
+    /// A handler produced different effects from the same input.
     Handler(Culprit),
     /// An event differs, although all handlers before it agreed.
     Event(Difference),
-    /// A finding did not repeat, but its repetitions agree with each other.
+    /// A failure did not reproduce, but further repetitions agree with each other.
     Finding(String),
 }
 
@@ -83,18 +84,18 @@ impl fmt::Display for Nondeterminism {
 
 impl std::error::Error for Nondeterminism {}
 
-/// Runs twice.
+/// Runs a scenario twice with the same seed and compares the events.
 ///
 /// # Errors
-/// The first event that differs.
+/// Returns the first event that differs.
 pub fn check(loaded: &Loaded, seed: u64) -> Result<(), Difference> {
     twice(&loaded.scenario, loaded.scenario.model.get(), seed)
 }
 
-/// Runs a model of a known type twice, in the surroundings of a scenario; the scenario's own model is not used.
+/// Like [`check`], but runs `model` in place of the scenario's model.
 ///
 /// # Errors
-/// The first event that differs.
+/// Returns the first event that differs.
 pub fn check_model<M: Model>(loaded: &Loaded, model: &M, seed: u64) -> Result<(), Difference> {
     twice(&loaded.scenario, model, seed)
 }
@@ -111,7 +112,7 @@ pub fn verify(loaded: &Loaded, seed: u64) -> Result<(), Nondeterminism> {
     conclude(loaded, seed, evidence(&loaded.scenario, seed))
 }
 
-/// The same for the first million events, and only for a model from another crate. Squall's tests cover the built-in models.
+/// Like [`verify`], but checks only the first million events. Skips built-in models, which Squall's tests cover.
 ///
 /// # Errors
 /// The runs differ.
@@ -125,10 +126,10 @@ pub fn sample(loaded: &Loaded, seed: u64) -> Result<(), Nondeterminism> {
     conclude(loaded, seed, evidence(&scenario, seed))
 }
 
-/// Repeats a finding once. The run must have the capsule's fingerprint and fail its check.
+/// Replays a capsule once to confirm that it has the same fingerprint and fails the same check.
 ///
 /// # Errors
-/// It does not. Further runs then look for the handler at fault.
+/// The failure did not reproduce. Further runs try to identify the nondeterministic handler for the error.
 pub fn confirm(capsule: &Capsule) -> Result<(), Nondeterminism> {
     let Capsule { loaded, seed, .. } = capsule;
     let outcome = attempt(loaded, *seed);
@@ -154,10 +155,10 @@ fn conclude(loaded: &Loaded, seed: u64, evidence: Option<Evidence>) -> Result<()
     Err(Nondeterminism { scenario: loaded.name.clone(), seed, evidence: Box::new(evidence) })
 }
 
-/// The first difference between a run and its repetitions, with the effects as text if possible.
+/// Returns the first difference between a run and its repetitions, with the effects as text if possible.
 fn evidence(scenario: &Scenario, seed: u64) -> Option<Evidence> {
     let search = |window| {
-        // A panic before the first event is a result of the run itself, which reports it.
+        // Ignore a panic before the first event: the normal run reports it.
         catch(|| Baseline::new(scenario, scenario.model.get(), seed, window).search()).ok().flatten()
     };
     let found = search(0..WINDOW)?;
@@ -198,7 +199,8 @@ impl<'a> Baseline<'a> {
         (self.handlers.culprit(&handlers, &self.record), events.difference())
     }
 
-    /// Repeats until a run differs. Every other run has a new thread, with its own stack addresses and thread-locals.
+    /// Repeats the run until it diverges or the repetitions are used up. Every other repetition uses a new thread, to
+    /// vary stack addresses and thread-locals.
     fn search(&self) -> Option<Evidence> {
         let repeats = (REPEAT_EVENTS / self.record.events.max(1)).clamp(REPEATS.0, REPEATS.1);
         (0..repeats).find_map(|number| {

@@ -1,4 +1,4 @@
-//! A table of all events, one a row, for spreadsheets and notebooks.
+//! Exports a run as CSV with one row per event, for spreadsheets and notebooks.
 
 use std::io::{self, Write};
 

@@ -1,7 +1,7 @@
-//! Data about a send, stored only until the last line that the send causes.
+//! Tracks per-message data from a send until the last trace line that the send causes.
 //!
-//! A message may arrive twice or never, and its send does not say which. A first run therefore counts each line's effects, in
-//! one byte a line.
+//! A message may arrive twice or never, which is unknown at send time. A first pass over the run therefore counts each
+//! line's effects, using one byte per line.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::Run;
 
 /// A value for each send whose message has yet to arrive.
 pub(super) struct InFlight<T> {
-    /// The id of the window's first line.
+    /// Id of the first trace line in the exported window.
     first: u64,
     /// For each line of the window, the number of its effects still to come. `u8::MAX` means too many to count.
     effects: Vec<u8>,
@@ -35,14 +35,14 @@ impl<T: Clone> InFlight<T> {
         (in_flight, record)
     }
 
-    /// Stores a value for the lines that this one causes, if there are any.
+    /// Stores a value for the trace lines that `line` causes, if there are any.
     pub(super) fn send(&mut self, line: &Line, value: impl FnOnce() -> T) {
         if self.effects_of(line.id).is_some_and(|count| *count > 0) {
             self.values.insert(line.id, value());
         }
     }
 
-    /// The value stored for this line's cause. Call it once for every line.
+    /// Returns the value stored for the cause of `line`. Call exactly once for every line.
     pub(super) fn receive(&mut self, line: &Line) -> Option<T> {
         let cause = line.cause?;
         let count = self.effects_of(cause)?;

@@ -1,4 +1,5 @@
-//! The Informal Trace Format of Apalache and Quint: a state for each change of a node's role, epoch or process.
+//! Exports a run in the Informal Trace Format (ITF) of Apalache and Quint. Emits a state whenever a node's role, epoch
+//! or process state changes.
 
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -36,7 +37,7 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Record> {
     Ok(record)
 }
 
-/// The state at `from`, and the state after each later change.
+/// Returns the state at `from`, followed by the state after each later change.
 fn states(record: &Record, from: Time) -> impl Iterator<Item = Value> {
     let count = record.nodes.len();
     let (mut roles, mut epochs) = (vec![""; count], vec![0_u64; count]);

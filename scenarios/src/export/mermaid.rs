@@ -1,5 +1,7 @@
-//! Mermaid: a sequence diagram of messages, with notes for roles and faults. Mermaid reads at most 50,000 characters: of a longer
-//! run it gets the causal past of what a failed check reports, else the beginning.
+//! Exports a run as a Mermaid sequence diagram of messages, with notes for roles and faults.
+//!
+//! Mermaid accepts at most 50,000 characters. A longer run is cut to the causal past of a failed check's violation, or
+//! else to its beginning.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -12,9 +14,9 @@ use crate::label_messages;
 use crate::past::past;
 use crate::run::RunOptions;
 
-/// The most characters that Mermaid reads.
+/// Mermaid's input limit, in characters.
 const ROOM: usize = 50_000;
-/// More lines than fit: each takes over ten characters.
+/// Upper bound on the number of lines that fit, since each takes more than ten characters.
 const LINES_MAX: usize = ROOM / 10;
 
 pub(super) fn write(run: &mut Run<'_>, out: &mut dyn Write) -> io::Result<Record> {
@@ -45,7 +47,7 @@ pub(super) fn write(run: &mut Run<'_>, out: &mut dyn Write) -> io::Result<Record
     Ok(record)
 }
 
-/// The id of the line that a failed check reports, if it is in the window.
+/// Returns the id of the trace line that a failed check reports, if it is in the export window.
 fn reported(run: &Run<'_>) -> Option<u64> {
     let outcome = crate::run::run(run.loaded, run.seed, &RunOptions::default());
     if outcome.blamed().is_none() && outcome.record.violation.is_none() {
@@ -56,18 +58,18 @@ fn reported(run: &Run<'_>) -> Option<u64> {
     (run.from..=run.until).contains(&line.at).then_some(line.id)
 }
 
-/// A line of the trace, reduced to what decides whether it is in the causal past of another.
+/// A trace line, reduced to the fields needed to compute a causal past.
 struct Event {
     id: u64,
     cause: Option<u64>,
-    /// The node or client, by number.
+    /// Numeric id of the node or client.
     host: u32,
     is_fault: bool,
     is_shown: bool,
 }
 
-/// The last lines to show that may have influenced the line `last`: its causes, earlier events on the same hosts, and so on.
-/// All faults count.
+/// Returns the most recent displayable lines that happened before line `last`, following causes and per-host order
+/// transitively. Includes all faults.
 fn causal_past(run: &Run<'_>, last: u64) -> Vec<Line> {
     let (mut events, mut numbers) = (Vec::new(), BTreeMap::new());
     run.lines(|line| {
@@ -146,7 +148,7 @@ fn is_shown(line: &Line) -> bool {
     matches!(line.what, "message" | "request" | "drop" | "fault" | "heal") || is_note
 }
 
-/// A text without what ends a statement or begins a code there.
+/// Replaces characters that are special in Mermaid syntax with spaces.
 fn plain(text: &str) -> String {
     text.chars().map(|c| if matches!(c, ';' | '#' | '\n' | '\r' | '%') { ' ' } else { c }).collect()
 }

@@ -1,7 +1,7 @@
-//! A run in the formats of other tools, from its typed record and its trace with causes.
+//! Exports a run's record and causal trace in the formats of other tools.
 //!
-//! Each format is a file here, and writes to its output as it goes. No format stores the trace: one that needs it repeats the
-//! run, which gives the same events every time.
+//! Each format has a submodule and streams its output. No format buffers the trace. A format that needs it repeats the
+//! run, which is deterministic.
 
 mod csv;
 mod in_flight;
@@ -28,10 +28,10 @@ use crate::load::Loaded;
 use crate::replay::each;
 use crate::run::{named, reports_panics};
 
-/// A format that another tool reads.
+/// An export format for an external tool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Perfetto's user interface and Chrome's tracing: tracks of nodes, operations and faults, arrows of messages.
+    /// Chrome trace events for Perfetto: tracks for nodes, operations and faults, and arrows for messages.
     Perfetto,
     /// OpenTelemetry: operations, or the traces of services, as spans in OTLP/JSON.
     Otlp,
@@ -39,18 +39,18 @@ pub enum Format {
     Shiviz,
     /// Mermaid: a sequence diagram for documents.
     Mermaid,
-    /// The Informal Trace Format of Apalache and Quint: roles and epochs, state by state.
+    /// The Informal Trace Format of Apalache and Quint: a sequence of states with each node's role and epoch.
     Itf,
-    /// Prometheus' text format: metrics and a histogram of latencies.
+    /// Prometheus text format: the run's metrics and a latency histogram.
     Prometheus,
-    /// A table of all events.
+    /// CSV with one row per event.
     Csv,
     /// Jepsen's history.edn.
     Jepsen,
 }
 
 impl Format {
-    /// All of them by name.
+    /// All formats with their command-line names.
     pub const ALL: [(&'static str, Format); 8] = [
         ("perfetto", Format::Perfetto),
         ("otlp", Format::Otlp),
@@ -75,16 +75,16 @@ impl FromStr for Format {
     }
 }
 
-/// A run as another tool reads it.
+/// An exported run, held in memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exported {
-    /// The document.
+    /// The exported document.
     pub text: String,
-    /// What the format has no room for.
+    /// Notes on anything that the export omits.
     pub left_out: Option<String>,
 }
 
-/// Runs a scenario and returns the part between two instants in a format. [`write()`] needs no memory for the document.
+/// Runs a scenario and exports the events in `window` to a string. Use [`write()`] to stream the document instead.
 #[must_use]
 pub fn export(loaded: &Loaded, seed: u64, window: (Time, Time), format: Format) -> Exported {
     let mut text = Vec::new();
@@ -94,11 +94,11 @@ pub fn export(loaded: &Loaded, seed: u64, window: (Time, Time), format: Format) 
     Exported { text: String::from_utf8_lossy(&text).into_owned(), left_out }
 }
 
-/// Runs a scenario until the second instant, and writes the events, operations and traces that begin at or after the first.
-/// Returns notes for the user on what the document leaves out. `out` gets many small writes, so it should be buffered.
+/// Runs a scenario until `until` and writes the events, operations and traces that begin at or after `from`. Returns
+/// notes for the user on anything omitted. `out` gets many small writes, so it should be buffered.
 ///
 /// # Errors
-/// Those of `out`.
+/// Any I/O error from `out`.
 pub fn write(
     loaded: &Loaded,
     seed: u64,
@@ -130,7 +130,7 @@ struct Run<'r> {
     seed: u64,
     from: Time,
     until: Time,
-    /// Notes for the user on what the document leaves out.
+    /// Notes for the user on anything that the export omits.
     notes: Vec<String>,
 }
 
@@ -147,7 +147,7 @@ impl Run<'_> {
         each(self.loaded, self.seed, (self.from, self.until), visit)
     }
 
-    /// The same with a function that writes. It is not called again after an error.
+    /// Like `lines`, but with a fallible callback, which is not called again after an error.
     fn write_lines(&self, mut write: impl FnMut(Line) -> io::Result<()>) -> io::Result<Record> {
         let mut result = Ok(());
         let record = self.lines(|line| {
@@ -158,13 +158,13 @@ impl Run<'_> {
         result.map(|()| record)
     }
 
-    /// The operations that were invoked in the window.
+    /// Returns the operations invoked in the window.
     fn operations<'a>(&self, record: &'a Record) -> &'a [Entry] {
         let entries = &record.history.entries;
         &entries[entries.partition_point(|entry| entry.invoked < self.from)..]
     }
 
-    /// The scenario and the seed.
+    /// Returns a title made of the scenario's name and the seed.
     fn title(&self) -> String {
         format!("{}, seed {}", self.loaded.name, self.seed)
     }
@@ -179,7 +179,7 @@ impl<F: Fn() -> I, I: Iterator<Item: Serialize>> Serialize for Streamed<F> {
     }
 }
 
-/// Jepsen's history.edn.
+/// Writes the history in Jepsen's `history.edn` format.
 fn jepsen(run: &mut Run<'_>, mut out: &mut dyn Write) -> io::Result<Record> {
     let mut record = run.record();
     let earlier = record.history.entries.len() - run.operations(&record).len();

@@ -1,8 +1,9 @@
-//! OTLP/JSON: the model's traces if it records any, else each operation of a client as a trace of one span. Time counts from the
-//! start of the run, which is 1970 to other tools.
+//! Exports a run as OTLP/JSON. Uses the model's traces if it records any, and otherwise one single-span trace per
+//! client operation. The run starts at the Unix epoch, so other tools show dates in 1970.
 //!
-//! Fields and numbers: <https://github.com/open-telemetry/opentelemetry-proto/blob/main/opentelemetry/proto/trace/v1/trace.proto>.
-//! Resource attributes: <https://opentelemetry.io/docs/specs/semconv/resource/service>.
+//! Fields and numbers:
+//! <https://github.com/open-telemetry/opentelemetry-proto/blob/main/opentelemetry/proto/trace/v1/trace.proto>. Resource
+//! attributes: <https://opentelemetry.io/docs/specs/semconv/resource/service>.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -33,7 +34,7 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Record> {
 struct Span {
     trace: u64,
     id: u64,
-    /// 0 for the root of a trace.
+    /// Id of the parent span, or 0 for the root of a trace.
     parent: u64,
     name: String,
     kind: SpanKind,
@@ -46,11 +47,11 @@ struct Span {
 struct Resource {
     service: String,
     instance: String,
-    /// Its spans, by index.
+    /// Indexes of this instance's spans.
     spans: Vec<usize>,
 }
 
-/// The traces that begin in the window. A node is an instance of the service that its group names.
+/// Writes the traces that begin in the window. Each node becomes an instance of a service named after its node group.
 fn traces(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()> {
     let (model, cluster) = (run.loaded.scenario.model.get(), run.loaded.scenario.cluster.machines());
     let earlier: BTreeSet<u64> =
@@ -82,7 +83,8 @@ fn traces(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()>
     })
 }
 
-/// The operations that begin in the window. Each process of the history is an instance of the service `clients`.
+/// Writes the operations that begin in the window. Each process of the history becomes an instance of the service
+/// `clients`.
 fn operations(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()> {
     let entries = &record.history.entries;
     let mut by_process: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
@@ -132,14 +134,14 @@ struct ScopeSpans<S> {
     spans: S,
 }
 
-/// Writes the document. `span` returns the span of an index.
+/// Writes the OTLP document. `span` looks up a span by its index.
 fn document(
     run: &Run<'_>,
     resources: &[Resource],
     out: &mut dyn Write,
     span: &dyn Fn(usize) -> Span,
 ) -> io::Result<()> {
-    // Traces of other scenarios and seeds get other ids.
+    // Include the scenario and seed in trace ids, so that they are unique across runs.
     let run_id = content(&(&run.loaded.hash, run.seed)).max(1);
     let attribute = |key: &str, value: &str| json!({ "key": key, "value": { "stringValue": value } });
     let resource_spans = Streamed(|| {

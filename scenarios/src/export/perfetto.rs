@@ -1,5 +1,7 @@
-//! Chrome's JSON trace events, which Perfetto reads: a process for each node with its roles as slices, its events as instants
-//! and its messages as arrows; one for clients, whose operations follow each other, and one for faults.
+//! Exports a run as Chrome JSON trace events, for Perfetto.
+//!
+//! Each node is a process, with roles as slices, events as instants and messages as arrows. Two more processes show
+//! client operations and faults.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -31,7 +33,7 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Record> {
     Ok(record)
 }
 
-/// The open array `traceEvents`.
+/// Streaming writer for the `traceEvents` array.
 struct Events<'a> {
     out: &'a mut dyn Write,
     from: Time,
@@ -62,12 +64,13 @@ impl Events<'_> {
     }
 }
 
-/// Chrome counts microseconds.
+/// Converts a time to microseconds, the unit of Chrome traces.
 fn micros(at: Time) -> f64 {
     at.0 as f64 / 1e3
 }
 
-/// Each node's state from one change to the next. The slices cover the whole window, because an arrow needs one at each end.
+/// Writes a slice for each period of a node's state. The slices cover the whole window, because a message arrow must
+/// start and end in a slice.
 fn states(record: &Record, events: &mut Events<'_>) -> io::Result<()> {
     let lives = record.lives.iter().map(|change| {
         let word = match change.life {
@@ -95,7 +98,7 @@ fn states(record: &Record, events: &mut Events<'_>) -> io::Result<()> {
     Ok(())
 }
 
-/// An instant for each event at a node, and an arrow for each message between nodes.
+/// Writes an instant for each event at a node and an arrow for each message between nodes.
 fn messages(
     run: &Run<'_>,
     record: &Record,
@@ -143,7 +146,7 @@ fn operations(run: &Run<'_>, record: &Record, pid: usize, events: &mut Events<'_
     Ok(())
 }
 
-/// Faults that overlap get separate tracks.
+/// Writes a slice for each fault. Overlapping faults get separate tracks.
 fn faults(record: &Record, pid: usize, events: &mut Events<'_>) -> io::Result<()> {
     let mut tracks: Vec<Time> = Vec::new();
     for fault in &record.faults {

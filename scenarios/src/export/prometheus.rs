@@ -1,4 +1,5 @@
-//! Prometheus' text format 0.0.4: how operations ended, a histogram of their latencies in seconds, and all metrics of the run.
+//! Exports a run in Prometheus text format 0.0.4: operation counts by outcome, a latency histogram in seconds, and all
+//! metrics.
 
 use std::io::{self, Write};
 
@@ -11,7 +12,7 @@ use super::Run;
 use crate::judge::phases;
 use crate::limits::reached;
 
-/// Upper bounds of the histogram, in seconds.
+/// Upper bounds of the histogram's buckets, in seconds.
 const BOUNDS: [f64; 16] =
     [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 60.0];
 
@@ -49,7 +50,7 @@ pub(super) fn write(run: &mut Run<'_>, out: &mut dyn Write) -> io::Result<Record
         let name = "squall_metric";
         writeln!(out, "# HELP {name} Metrics of the run by the names of `squall list metrics`.")?;
         writeln!(out, "# TYPE {name} gauge")?;
-        // Clients stop with the window, so rates and outages do not count the time after it.
+        // End the load phase at the end of the window, so that rates and outages exclude the time after it.
         let mut phases = phases(&run.loaded.scenario);
         phases.stop_at = phases.stop_at.min(run.until);
         for (metric, value) in

@@ -1,4 +1,4 @@
-//! ShiViz: two lines an event, its text and its vector clock. The parser's expression is
+//! Exports a run for ShiViz, with two lines per event: the text, then the host and vector clock. Parse it with
 //! `(?<event>.*)\n(?<host>\S*) (?<clock>{.*})`.
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! What a run did, as a set of traits: how often each mark was made, and which changes of status followed each other.
+//! Coverage features of a run: how often each mark occurred, and which sequences of status changes occurred.
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
@@ -7,15 +7,16 @@ use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
 use sim_core::sorted::{SortedMap, SortedSet};
 
-/// A trait of a run, by its hash.
+/// Hash of one coverage feature of a run.
 pub(super) type Trait = u64;
 
-/// How often each mark was made, told apart by the order of magnitude.
+/// Returns a feature for each mark, with its count bucketed by power of two.
 fn of_marks(marks: &IndexMap<String, u64>) -> SortedSet<Trait> {
     marks.iter().map(|(name, count)| content(&("mark", name, count.checked_ilog2()))).collect()
 }
 
-/// How many behaviours runs with these marks showed, and the chance that the next shows a new one.
+/// Returns the number of distinct mark features in `runs`, and the estimated probability that the next run shows a new
+/// feature.
 pub fn reached<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) -> (usize, f64) {
     let mut seen = Seen::default();
     for marks in runs {
@@ -24,7 +25,8 @@ pub fn reached<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) -> (us
     (seen.count(), seen.chance_of_new())
 }
 
-/// The traits of a run. Nodes are told apart only from each other.
+/// Returns a run's features: its marks and each three consecutive status changes. Node ids are abstracted to "same node
+/// or not".
 pub(super) fn of(record: &Record) -> SortedSet<Trait> {
     let mut traits = of_marks(&record.marks);
     let changes = record.statuses.iter().filter(|change| change.at.0 > 0).collect_vec();
@@ -37,17 +39,17 @@ pub(super) fn of(record: &Record) -> SortedSet<Trait> {
     traits
 }
 
-/// All traits seen so far, each with how many runs had it.
+/// The coverage features seen so far, each with the number of runs that showed it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Seen {
     counts: SortedMap<Trait, u64>,
     runs: u64,
-    /// The traits of each run that had one that was new then.
+    /// For each run that found new features, the features that it found first.
     new: Vec<Vec<Trait>>,
 }
 
 impl Seen {
-    /// Adds a run; whether it had a trait that no other had before.
+    /// Adds a run's features. Returns true if any feature is new.
     pub(super) fn add(&mut self, traits: SortedSet<Trait>) -> bool {
         self.runs += 1;
         let mut first = Vec::new();
@@ -65,7 +67,7 @@ impl Seen {
         is_new
     }
 
-    /// Adds the runs of another hunt.
+    /// Merges in the coverage of another hunt.
     pub(super) fn add_all(&mut self, other: Seen) {
         self.runs += other.runs;
         self.new.extend(other.new);
@@ -74,13 +76,13 @@ impl Seen {
         }
     }
 
-    /// How many traits were seen.
+    /// Returns the number of distinct features seen.
     pub(super) fn count(&self) -> usize {
         self.counts.len()
     }
 
-    /// The chance that the next run shows a new trait, as Good and Turing estimate it: the share of runs with a trait that no other
-    /// run has.
+    /// Returns the Good-Turing estimate of the probability that the next run shows a new feature: the fraction of runs
+    /// with a feature unique to them.
     pub(super) fn chance_of_new(&self) -> f64 {
         let is_single = |own: &Trait| self.counts.get(own) == Some(&1);
         let alone = self.new.iter().filter(|first| first.iter().any(is_single)).count();

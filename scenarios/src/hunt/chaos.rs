@@ -1,4 +1,4 @@
-//! Random fault lines, aimed at what the system itself does: its roles, its marks, its restarts.
+//! Generates random faults that are triggered by the system's own behavior: role changes, marks, messages and restarts.
 
 use sim_core::fault::{Crash, Event, Fault, PlannedFault, Shape, Target, Trigger};
 use sim_core::lists::CollectVec as _;
@@ -9,7 +9,7 @@ use sim_core::units::Ratio;
 
 use crate::schema::Scenario;
 
-/// What a fault can be aimed at: the names that a run showed.
+/// Names observed in earlier runs, which random faults use as triggers and targets.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Aims {
     pub(super) roles: Vec<String>,
@@ -20,15 +20,16 @@ pub(super) struct Aims {
     pub(super) duration: Span,
 }
 
-/// The most lines of one plan.
+/// Maximum number of faults in a random plan.
 const LINES_MAX: u64 = 3;
 
-/// A plan of a few lines. It holds only faults that a sound system must survive: no lost disks, no flipped bits.
+/// Generates a plan of a few random faults. Uses only faults that a correct system must tolerate: no disk loss or bit
+/// flips.
 pub(super) fn plan(aims: &Aims, rng: &mut Rng) -> Vec<PlannedFault> {
     (0..=rng.below(LINES_MAX)).map(|_| line(aims, rng)).collect_vec()
 }
 
-/// Other surroundings, in which races are more frequent: links about as slow as the system's own time-outs, and fewer nodes.
+/// Randomly makes races more likely, by slowing links to about the system's timeouts and by shrinking the cluster.
 pub(super) fn surroundings(scenario: &mut Scenario, rng: &mut Rng) {
     let (slow, few) = (rng.chance(0.7), rng.chance(0.3));
     let most = span(Span::ms(1), Span::ms(100), rng);
@@ -41,7 +42,7 @@ pub(super) fn surroundings(scenario: &mut Scenario, rng: &mut Rng) {
     }
 }
 
-/// One line.
+/// Generates one random fault with its trigger, target and duration.
 pub(super) fn line(aims: &Aims, rng: &mut Rng) -> PlannedFault {
     if rng.chance(0.15) {
         return forgetful(aims, rng);
@@ -53,7 +54,8 @@ pub(super) fn line(aims: &Aims, rng: &mut Rng) -> PlannedFault {
     PlannedFault::new(when, target, fault).lasting(lasts)
 }
 
-/// What a node has just told others it may not forget: it restarts right after it.
+/// Generates a fault that restarts a node right after it sends a message or reply, to catch state that was announced
+/// but not persisted.
 fn forgetful(aims: &Aims, rng: &mut Rng) -> PlannedFault {
     let told = one_of(&aims.messages, rng).filter(|_| rng.chance(0.9));
     let event = told.map_or(Event::Answers, |kind| Event::Sends(kind.clone()));
@@ -64,7 +66,7 @@ fn forgetful(aims: &Aims, rng: &mut Rng) -> PlannedFault {
     PlannedFault::new(when, Target::Cause, fault).lasting(span(Span::ms(1), Span::ms(100), rng))
 }
 
-/// A length between two others; each order of magnitude is equally likely.
+/// Draws a duration from the log-uniform distribution between `least` and `most`.
 pub(super) fn span(least: Span, most: Span, rng: &mut Rng) -> Span {
     let (low, high) = (libm::log(least.0 as f64), libm::log(most.0 as f64));
     Span(libm::exp(low + (high - low) * rng.unit()) as u64)
@@ -76,7 +78,7 @@ fn one_of<'a, T>(all: &'a [T], rng: &mut Rng) -> Option<&'a T> {
 
 fn trigger(aims: &Aims, rng: &mut Rng) -> Trigger {
     let after = if rng.chance(0.3) { Span::ZERO } else { span(Span::ms(1), Span::ms(300), rng) };
-    // Again and again: each time is another chance.
+    // Usually fire repeatedly, since each injection is another chance to hit a bug.
     let (skip, times) = (rng.below(3) as u32, if rng.chance(0.2) { 1 } else { 1000 });
     let on = |event| Trigger::On { event, after, skip, times, from: Span::ZERO };
     let role = |role: &String| on(Event::Becomes(role.clone()));
@@ -88,7 +90,7 @@ fn trigger(aims: &Aims, rng: &mut Rng) -> Trigger {
         }
         3 | 4 => on(Event::Boots),
         5..=7 => one_of(&aims.marks, rng).map_or(on(Event::Crashes), |mark| on(Event::Mark(mark.clone()))),
-        // Right after a node has told others something, it may not forget it.
+        // Fire right after a node sends a message, to catch state that was announced but not persisted.
         8..=11 => {
             one_of(&aims.messages, rng).map_or(on(Event::Answers), |kind| on(Event::Sends(kind.clone())))
         }

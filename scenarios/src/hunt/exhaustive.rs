@@ -1,9 +1,8 @@
-//! Every run near another: all that differ from it in a few messages or crashes.
+//! Bounded exhaustive search over all runs that differ from a base run by a few message faults or restarts.
 //!
-//! A run is determined by its scenario and seed. What a network and machines could have done otherwise is a list of lines: this
-//! message is lost, late or doubled, this node restarts after this event. The search tries each line, then each pair of lines,
-//! and so on, as bounded model checkers do. A run in which every node handles the same events in the same order as in an
-//! earlier one leads to nothing else, so no further lines are added to it.
+//! A perturbation drops, delays or duplicates one message, or restarts one node after an event. Like a bounded model
+//! checker, the search tries each perturbation, then each pair, and so on. It does not extend a run in which every node
+//! handles the same events in the same order as in an earlier run.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -22,30 +21,32 @@ use crate::recording::record;
 use crate::run::Outcome;
 use crate::schema::Scenario;
 
-/// How many runs are held in memory at once.
+/// Maximum number of runs held in memory at once.
 const AT_ONCE: usize = 256;
-/// For how long a node is down that restarts.
+/// Downtime of a restarted node.
 const DOWN: Span = Span::ms(1);
 
-/// What a search came to.
+/// The result of an exhaustive search.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
-    /// Its runs and failures.
+    /// Run counts and failures found.
     pub found: Hunt,
-    /// How many of the runs with room for another line differ in the order of their events.
+    /// Number of distinct event orders among the runs that were below the depth limit.
     pub orders: usize,
-    /// Whether it tried every run.
+    /// True if the search tried every run within the depth limit.
     pub is_complete: bool,
 }
 
-/// One thing that happens otherwise, with the place of its event in the run: up to there, the run stays as it was.
+/// A single deviation from a run. The first field is the index of the affected event. The run is unchanged before that
+/// event.
 #[derive(Clone, Debug)]
 enum Line {
     Message(usize, Change),
     Restart(usize, Time, String),
 }
 
-/// Tries every run that differs from that of `seed` in at most `lines` messages or restarts, until `goes_on` says no.
+/// Tries every run that differs from the run of `seed` by at most `lines` message faults or restarts. Stops early if
+/// `goes_on` returns false.
 pub fn search(
     loaded: &Loaded,
     seed: u64,
@@ -99,7 +100,8 @@ pub fn search(
 }
 
 impl Line {
-    /// Lines are added in this order, so that each set of them is tried once. A restart comes after what its event sent.
+    /// Returns the sort key. Perturbations are added in key order, so each set is tried once. A restart sorts after the
+    /// messages of its event.
     fn order(&self) -> (usize, bool) {
         match self {
             Line::Message(place, _) => (*place, false),
@@ -108,7 +110,7 @@ impl Line {
     }
 }
 
-/// The scenario with these lines besides.
+/// Returns `base` with the given perturbations applied.
 fn with(base: &Scenario, lines: &[Line]) -> Scenario {
     let mut scenario = base.clone();
     for line in lines {
@@ -143,9 +145,9 @@ struct Event<'a> {
     word: &'a str,
     text: &'a str,
     number: u64,
-    /// The event that caused it.
+    /// Index of the event that caused this event.
     cause: Option<usize>,
-    /// After which time it reached the other party.
+    /// For a send, the delay until the message arrived. `None` if it never did.
     arrived: Option<Span>,
 }
 
@@ -169,17 +171,17 @@ fn events(run: &Recording) -> Vec<Event<'_>> {
     (0..columns.len()).map(event).collect_vec()
 }
 
-/// Whether a node does some work in an event.
+/// Returns whether the event invokes a node's handler.
 fn is_work(event: &Event<'_>) -> bool {
     matches!(event.what, "message" | "timer" | "request" | "synced" | "boot")
 }
 
-/// What each node handled, in its order: equal for runs that differ in nothing but times.
+/// Hashes the sequence of events that each node handled. Runs that differ only in timing hash equal.
 fn order(run: &Recording) -> u64 {
     let events = events(run);
     let mut nodes: Vec<u64> = vec![0; run.nodes.len()];
     for event in events.iter().filter(|event| is_work(event)) {
-        // What a message holds stands with the event that sent it.
+        // A message's content is recorded on its send event.
         let text =
             event.cause.filter(|_| event.what == "message").map_or(event.text, |cause| events[cause].text);
         let own = nodes.get_mut(event.who.unsigned_abs() as usize - 1);
@@ -188,7 +190,7 @@ fn order(run: &Recording) -> u64 {
     content(&nodes)
 }
 
-/// All that could happen otherwise in a run.
+/// Returns every possible perturbation of a run.
 fn lines_of(run: &Recording, names: &[String]) -> Vec<Line> {
     let events = events(run);
     let name = |who: i64| match who {
@@ -212,7 +214,7 @@ fn lines_of(run: &Recording, names: &[String]) -> Vec<Line> {
                 number,
                 after: Span::ZERO,
             });
-            // Late enough to come after the receiver's next event, and after its next change of role or mark.
+            // Try two delays: past the receiver's next event, and past its next role change or mark.
             let arrival = event.at + arrived;
             let later = |is_it: fn(&Event<'_>) -> bool| {
                 let next = |other: &&Event<'_>| {
@@ -229,7 +231,7 @@ fn lines_of(run: &Recording, names: &[String]) -> Vec<Line> {
                 add(Change::Delay { from: from.clone(), to: to.clone(), kind: kind.clone(), number, by });
             }
         }
-        // A restart matters after an event in which the node told others something.
+        // Only try a restart right after a node has sent a message or reply.
         let tells = matches!(event.what, "send" | "reply") && event.cause.is_some();
         if tells && let Some(node) = name(event.who) {
             let is_known = |line: &Line| matches!(line, Line::Restart(_, at, own) if *own == node && *at == event.at + Span(1));

@@ -1,7 +1,7 @@
-//! The hunt for rare failures: runs under random fault plans, guided by what earlier ones did.
+//! Coverage-guided search for rare failures, using random fault plans.
 //!
-//! A round is a set of runs that depends on the earlier rounds alone, so the result is the same for any number of threads. Each of its
-//! runs is made by a [`Strategy`]. [`exhaustive`] tries every run near another instead.
+//! A hunt proceeds in rounds. Each round depends only on earlier rounds, so the result is the same for any number of
+//! threads. A [`Strategy`] generates each run. [`exhaustive`] instead enumerates all runs close to a base run.
 
 mod behaviour;
 mod chaos;
@@ -35,45 +35,45 @@ use crate::parallel::mapped;
 use crate::run::{CheckResult, Outcome, attempt, run_watched};
 use crate::schema::{CheckSpec, Expect, Scenario};
 
-/// Runs of a round.
+/// Number of runs per round.
 pub const ROUND: u64 = 48;
-/// The most runs that others are made from.
+/// Maximum number of runs kept in the corpus for mutation.
 const CORPUS_MAX: usize = 512;
 
-/// A failure, found once or often.
+/// A distinct failure that a hunt found in one or more runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Bug {
     /// The check that fails, or [`panics::CHECK`].
     pub check: String,
     /// The kind of violation, or the source line of the panic.
     pub anomaly: String,
-    /// What was found in the shortest run.
+    /// Failure message of the shortest run.
     pub detail: String,
-    /// How many runs failed so.
+    /// Number of runs with this failure.
     pub count: u64,
-    /// The number of the first of them, from 1.
+    /// One-based number of the first run with this failure.
     pub first: u64,
-    /// The run with the fewest events.
+    /// Capsule that replays the failing run with the fewest events.
     #[serde(with = "part::as_text")]
     pub capsule: Capsule,
     events: u64,
 }
 
-/// What a hunt found.
+/// The results of a hunt: failures, run counts and coverage.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Hunt {
     /// The seed of the first run.
     #[serde(rename = "from")]
     pub seed: u64,
-    /// The failures, in the order in which they were found.
+    /// Distinct failures, in order of discovery.
     pub bugs: Vec<Bug>,
-    /// How many runs there were.
+    /// Total number of runs.
     pub runs: u64,
-    /// How many different things runs did.
+    /// Number of distinct coverage features seen.
     pub behaviours: usize,
-    /// The chance that the next run does something new.
+    /// Estimated probability that the next run shows a new coverage feature.
     pub chance_of_new: f64,
-    /// For each setting that the hunt changed, the number of runs with another value.
+    /// For each setting that the hunt changed, the number of runs in which it differed from the scenario.
     #[serde(default)]
     pub changed: BTreeMap<String, u64>,
     /// The runs that neither passed nor failed, by cause.
@@ -91,31 +91,33 @@ pub enum Cause {
     Invalid,
     /// The run stopped at a limit.
     Limit,
-    /// No check could decide.
+    /// All checks were inconclusive.
     Undecided,
 }
 
-/// The runs that have no verdict for one cause.
+/// A group of runs that have no verdict for the same reason.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Unjudged {
-    /// Their number.
+    /// Number of runs in the group.
     pub runs: u64,
-    /// The number of the first of them, from 1.
+    /// One-based number of the group's first run.
     pub first: u64,
-    /// The message of the first.
+    /// Message that explains why the first run has no verdict.
     pub detail: String,
 }
 
-/// A run to be tried.
+/// A scenario and seed to run.
 #[derive(Clone, Debug)]
 struct Trial {
     scenario: Scenario,
     seed: u64,
 }
 
-/// Hunts in whole rounds until `goes_on` says no. The scenario's own faults stay in every run; only checks that hold under any faults
-/// are judged. Runs are made by this strategy, or by all of them in turn.
+/// Hunts for failures in whole rounds until `goes_on` returns false. Uses the strategy `by`, or a mix of all strategies
+/// if `None`.
+///
+/// The scenario's faults stay in every run. Only checks that must hold under any faults are evaluated.
 pub fn hunt(
     loaded: &Loaded,
     by: Option<Strategy>,
@@ -134,11 +136,11 @@ pub fn hunt(
     Ok(hunter.found)
 }
 
-/// The first failing run that `accept` accepts, among the first `runs` runs of [`hunt`] with all strategies. The runs take turns on
-/// this thread.
+/// Returns the first failure for which `accept` returns true, within the first `runs` runs of a [`hunt`] with all
+/// strategies. Runs sequentially on this thread.
 ///
 /// # Errors
-/// The scenario has no check that a hunt judges.
+/// The scenario has no check that must hold under any faults.
 pub fn find(
     loaded: &Loaded,
     seed: u64,
@@ -166,7 +168,7 @@ struct Hunter<'a> {
     by: Option<Strategy>,
     base: Scenario,
     aims: Aims,
-    /// The runs that showed a new behaviour, oldest first.
+    /// Runs that added new coverage, oldest first.
     corpus: Vec<Trial>,
     found: Hunt,
 }
@@ -176,7 +178,7 @@ impl<'a> Hunter<'a> {
         let mut base = under_any_faults(loaded)?;
         let mut states = States::default();
         let first = run_watched(&Loaded::bare(base.clone()), seed, &mut states);
-        // A run that panics says nothing about the length of a whole run.
+        // Derive the event limit from the first run, unless a panic cut that run short.
         if !first.checks.iter().any(|check| check.name == panics::CHECK) {
             base.run.limits.events.get_or_insert(first.record.events.saturating_mul(4).max(50_000));
         }
@@ -185,7 +187,7 @@ impl<'a> Hunter<'a> {
         Ok(Hunter { loaded, by, base, aims, corpus: Vec::new(), found: Hunt { seed, ..Hunt::default() } })
     }
 
-    /// The runs of the next round.
+    /// Generates the trials of the next round.
     fn round(&mut self) -> Vec<Trial> {
         self.corpus.drain(..self.corpus.len().saturating_sub(CORPUS_MAX));
         let trial = |place| {
@@ -211,7 +213,7 @@ impl<'a> Hunter<'a> {
     }
 }
 
-/// The scenario with the checks that hold under any faults.
+/// Returns the scenario with only its safety checks, which must hold under any faults. Fails if there are none.
 fn under_any_faults(loaded: &Loaded) -> Result<Scenario, String> {
     let mut base = loaded.scenario.clone();
     base.checks.retain(holds_under_any_faults);
@@ -219,13 +221,14 @@ fn under_any_faults(loaded: &Loaded) -> Result<Scenario, String> {
     base.expect = Expect::Holds;
     if base.checks.is_empty() {
         return Err("this scenario has no check that must hold under any faults: add Linearizable, Invariants or another \
-                    check of what clients are told"
+                    consistency check"
             .into());
     }
     Ok(base)
 }
 
-/// Whether a hunt judges this check of a scenario: it must hold under any faults.
+/// Returns whether a hunt evaluates the named check. It evaluates only panics and checks that must hold under any
+/// faults.
 #[must_use]
 pub fn judges(loaded: &Loaded, check: &str) -> bool {
     let is_safety = |own: &CheckSpec| own.name() == check && holds_under_any_faults(own);
@@ -233,12 +236,12 @@ pub fn judges(loaded: &Loaded, check: &str) -> bool {
 }
 
 impl Trial {
-    /// The outcome, or the reason why the scenario cannot run.
+    /// Runs the trial. Returns an error if its scenario is invalid.
     fn run(&self) -> Result<Outcome, String> {
         Ok(attempt(&self.loaded()?, self.seed))
     }
 
-    /// The same with the states that the run went through.
+    /// Like `run`, but also collects the abstract states that the run visited.
     fn run_watched(&self) -> Result<(Outcome, States), String> {
         let mut states = States::default();
         Ok((run_watched(&self.loaded()?, self.seed, &mut states), states))
@@ -248,11 +251,11 @@ impl Trial {
         invalid(&self.scenario).map_or_else(|| Ok(Loaded::bare(self.scenario.clone())), Err)
     }
 
-    /// The run as a capsule that shows a failed check.
+    /// Builds a capsule that reproduces the failure of `check`.
     fn capsule(&self, loaded: &Loaded, outcome: &Outcome, check: &CheckResult) -> Capsule {
         let mut scenario = self.scenario.clone();
         scenario.run.limits = loaded.scenario.run.limits.clone();
-        // With other faults, the scenario's own title may be wrong.
+        // The original description may be wrong now that the faults differ.
         scenario.about = told(check);
         if check.name != panics::CHECK {
             scenario.expect =
@@ -269,7 +272,7 @@ impl Trial {
 }
 
 impl Aims {
-    /// Remembers the names that a run showed.
+    /// Records the roles, marks, message kinds and node names that appeared in a run.
     fn see(&mut self, outcome: &Outcome, states: &States) {
         for kind in &states.kinds {
             if !self.messages.iter().any(|known| known == kind) {
@@ -293,13 +296,13 @@ impl Aims {
 }
 
 impl Bug {
-    /// The events of the shortest run.
+    /// Returns the event count of the shortest failing run.
     #[must_use]
     pub fn events(&self) -> u64 {
         self.events
     }
 
-    /// The settings in which the shortest run differs from the scenario that was hunted.
+    /// Returns the settings in which the shortest failing run differs from the original scenario.
     #[must_use]
     pub fn changed(&self, hunted: &Scenario) -> Vec<Changed> {
         settings::changed(hunted, &self.capsule.loaded.scenario)
@@ -307,7 +310,7 @@ impl Bug {
 }
 
 impl Hunt {
-    /// Counts a run: its changed settings, and its failures or the reason why it has no verdict.
+    /// Records a run: its changed settings, and either its failures or the reason that it has no verdict.
     fn count(&mut self, loaded: &Loaded, trial: &Trial, result: Result<&Outcome, &String>) {
         self.runs += 1;
         let mut changed = settings::changed(&loaded.scenario, &trial.scenario);
@@ -318,7 +321,7 @@ impl Hunt {
             Err(why) => return self.count_unjudged(Cause::Invalid, why),
         };
         let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
-        // A limit comes after the scenario's checks.
+        // If the run hit a limit, that result follows the scenario's checks.
         if let Some(last) = outcome.checks.last().filter(|_| outcome.checks.iter().all(is_unknown)) {
             match last.name.as_str() {
                 limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),
@@ -333,7 +336,7 @@ impl Hunt {
         self.unjudged.entry(cause).or_insert_with(first).runs += 1;
     }
 
-    /// Adds a check to the failures of its kind, if it failed.
+    /// Records `check` if it failed, merging it with earlier failures of the same kind.
     fn keep(&mut self, loaded: &Loaded, trial: &Trial, outcome: &Outcome, check: &CheckResult) {
         let Verdict::Fail(witness) = &check.verdict else { return };
         let events = outcome.record.events;
@@ -356,7 +359,8 @@ impl Hunt {
     }
 }
 
-/// Whether a check must hold whatever faults strike, unlike one of availability or speed.
+/// Returns whether a check is a safety property, which must hold under any faults. Availability and latency checks are
+/// not.
 pub(crate) fn holds_under_any_faults(check: &CheckSpec) -> bool {
     if let CheckSpec::Own(own) = check {
         return own.is_safety();

@@ -1,9 +1,9 @@
-//! Random orders of messages and timers, after PCT: "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs"
-//! (Burckhardt et al., ASPLOS 2010).
+//! Randomizes the order of messages and timers, after PCT: "A Randomized Scheduler with Probabilistic Guarantees of
+//! Finding Bugs" (Burckhardt et al., ASPLOS 2010).
 //!
-//! PCT gives each thread a random priority, lowers one at each of a few random points, and always runs the thread with the
-//! highest. Here time decides what is next, so a priority is a delay: of two nodes' messages, those of the node with the
-//! lower one come later. A node whose priority falls pauses too, so that its timers are late.
+//! PCT gives each thread a random priority, lowers a priority at each of a few random points, and always runs the
+//! highest-priority thread. In a simulation, time orders events, so a lower priority becomes a longer message delay. A
+//! node whose priority drops is also paused, so that its timers fire late.
 
 use sim_core::fault::{Fault, PlannedFault, Target, Trigger};
 use sim_core::lists::CollectVec as _;
@@ -13,12 +13,12 @@ use sim_core::time::Span;
 
 use super::chaos::{Aims, span};
 
-/// The most nodes that get a priority.
+/// Maximum number of nodes that get a priority.
 const NODES_MAX: usize = 7;
-/// The most points at which one falls.
+/// Maximum number of priority change points.
 const POINTS_MAX: u64 = 3;
 
-/// Fault lines that give each node its priority, and lower some of them on the way.
+/// Generates delay faults that give each node a random priority and lower some priorities during the run.
 pub(super) fn plan(aims: &Aims, rng: &mut Rng) -> Vec<PlannedFault> {
     let step = span(Span::us(100), Span::ms(50), rng);
     let mut nodes: Vec<&String> = aims.nodes.iter().collect_vec();
@@ -30,7 +30,7 @@ pub(super) fn plan(aims: &Aims, rng: &mut Rng) -> Vec<PlannedFault> {
         PlannedFault::new(Trigger::At(at), Target::Nodes(vec![node.to_string()]), fault)
     };
     let later = |rank: usize| Fault::Delay(Distribution::Fixed(Span(step.0 * rank as u64)));
-    // The node with the highest priority has no delay of its own.
+    // The highest-priority node gets no extra delay.
     let ranked = nodes.iter().enumerate().skip(1);
     let mut plan = ranked.map(|(rank, node)| line(Span::ZERO, node, later(rank))).collect_vec();
     if nodes.is_empty() {

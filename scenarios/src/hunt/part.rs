@@ -1,5 +1,7 @@
-//! A hunt in parts. What a hunt tries next depends on its own earlier runs, so each part is a hunt by itself, with seeds of its
-//! own. The whole is the same wherever and in whichever order the parts ran.
+//! Splits a hunt into shards and merges their results.
+//!
+//! A hunt's next trial depends on its earlier runs, so each shard is an independent hunt with a separate seed range.
+//! The merged result does not depend on where or in which order the shards ran.
 
 use std::ops::Range;
 
@@ -8,10 +10,10 @@ use sim_core::lists::Order as _;
 use super::{Bug, Hunt, ROUND, Unjudged};
 use crate::campaign::part::Part;
 
-/// The log of hunts in a folder.
+/// File name of the hunt log in an output directory.
 pub const HUNTS: &str = "hunts.jsonl";
 
-/// The seeds of a part: as many whole rounds as every other part has.
+/// Returns a shard's seed range. Every shard gets the same number of whole rounds.
 #[must_use]
 pub fn seeds_of(part: Part, seeds: &Range<u64>) -> Range<u64> {
     let runs = seeds.end.saturating_sub(seeds.start).div_ceil(part.of);
@@ -21,7 +23,7 @@ pub fn seeds_of(part: Part, seeds: &Range<u64>) -> Range<u64> {
 }
 
 impl Hunt {
-    /// The whole, made of its parts. The first of them began with this seed.
+    /// Merges the results of a hunt's shards. `seed` is the first seed of the first shard.
     #[must_use]
     pub fn of_parts(seed: u64, parts: impl IntoIterator<Item = Hunt>) -> Hunt {
         let mut whole = Hunt { seed, ..Hunt::default() };
@@ -48,7 +50,7 @@ impl Hunt {
         whole
     }
 
-    /// Adds a failure that may be known: the run with the fewest events stays.
+    /// Adds a failure, or merges it with a known failure of the same kind, keeping the run with the fewest events.
     pub(super) fn add(&mut self, bug: Bug) {
         let known = self.bugs.iter_mut().find(|own| (&own.check, &own.anomaly) == (&bug.check, &bug.anomaly));
         let Some(known) = known else { return self.bugs.push(bug) };
@@ -60,7 +62,7 @@ impl Hunt {
     }
 }
 
-/// A capsule among the fields of a failure, as the text of its file.
+/// Serde adapter that stores a capsule as the text of its file.
 pub(super) mod as_text {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
@@ -92,7 +94,7 @@ mod tests {
         assert_eq!(seeds_of(Part::WHOLE, &(1..49)), 1..1 + ROUND);
     }
 
-    /// What is read back from a log and put together is what the parts found.
+    /// Merging shards read back from a log gives exactly the failures that the shards found.
     #[test]
     fn the_whole_has_every_failure_once() {
         let loaded = crate::load("quorum/r1w1-stale", &["run.duration=2s".into()]).expect("a scenario");

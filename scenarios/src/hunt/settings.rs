@@ -1,4 +1,4 @@
-//! The settings in which a run of a hunt differs from the scenario.
+//! Lists the settings in which a hunt's run differs from the original scenario.
 
 use serde::Serialize;
 use sim_core::describe::Describe;
@@ -10,15 +10,16 @@ use crate::text::standard_text;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Changed {
-    /// Its path, as `--set` takes it: `cluster.nodes`, `faults`.
+    /// Path of the setting, as `--set` takes it: `cluster.nodes`, `faults`.
     pub setting: &'static str,
-    /// The scenario's value, as files write it; `None` if the hunt added `to` to a list.
+    /// The original value in RON syntax, or `None` if the hunt appended `to` to a list.
     pub from: Option<String>,
     /// The run's value, or the added item.
     pub to: String,
 }
 
-/// The settings that strategies change. They only append to the two lists.
+/// Returns the settings that differ between `base` and `run`. Assumes that strategies only append to `faults` and
+/// `changes`.
 pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     let mut all = Vec::new();
     let mut value = |setting, from: String, to: String| {

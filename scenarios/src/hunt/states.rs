@@ -1,8 +1,9 @@
-//! The states that a run went through, made abstract: who has which role, and whose term and log are ahead.
+//! Collects the abstract cluster states that a run visits: each node's role, and the relative order of their terms and
+//! logs.
 //!
-//! ModelFuzz (Gulcan et al., 2024) guides random tests by the states of a TLA+ specification that they reach. Here the protocol's
-//! nodes say enough of themselves: their status and how far their data is. Only ranks count, and nodes have no names, so runs that
-//! differ in nothing but numbers reach the same states.
+//! ModelFuzz (Gulcan et al., 2024) guides random tests by the TLA+ states that they reach. Here each node's status and
+//! progress serve instead. States use ranks and omit node ids, so runs that differ only in absolute numbers reach the
+//! same states.
 
 use std::ops::ControlFlow;
 
@@ -17,13 +18,13 @@ use sim_core::sorted::SortedSet;
 
 use super::behaviour::Trait;
 
-/// Nodes beyond this number are not looked at: each look costs as much as there are nodes.
+/// States with more live nodes than this are skipped, because each snapshot takes time linear in the node count.
 const NODES_MAX: usize = 15;
 
-/// An observer that collects them.
+/// An observer that collects a run's abstract states, for coverage.
 #[derive(Debug, Default)]
 pub(super) struct States {
-    /// The status of each node.
+    /// Role and epoch of each node.
     statuses: Vec<(&'static str, u64)>,
     pub(super) seen: SortedSet<Trait>,
     /// The kinds of messages that nodes sent.
@@ -31,7 +32,8 @@ pub(super) struct States {
 }
 
 impl Observer<AnyNode> for States {
-    /// A state counts when a node takes a role or marks something: that is when protocols do what matters.
+    /// Records a state only when a node changes status or emits a mark, which is when protocols take their important
+    /// steps.
     fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let mut mark = None;
         for effect in step.effects {
@@ -66,7 +68,7 @@ impl Observer<AnyNode> for States {
     }
 }
 
-/// Role, rank of the epoch and rank of the data, of each node, in an order that forgets who is who.
+/// Returns each node's role, epoch rank and progress rank, sorted so that node identity does not matter.
 fn abstracted<'a>(nodes: &[(&'a str, u64, u64)]) -> Vec<(&'a str, usize, usize)> {
     let ranks = |of: fn(&(&str, u64, u64)) -> u64| {
         let all: SortedSet<u64> = nodes.iter().map(of).collect();

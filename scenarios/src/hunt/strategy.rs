@@ -1,4 +1,4 @@
-//! The ways in which a hunt makes the next run.
+//! Strategies that generate the next run of a hunt.
 
 use sim_core::change::{Change, Entity};
 use sim_core::random::Rng;
@@ -8,24 +8,23 @@ use super::chaos::{self, Aims};
 use super::{ROUND, Trial, order};
 use crate::schema::Scenario;
 
-/// How the next run of a hunt is made.
+/// A way to generate the next run of a hunt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strategy {
-    /// The scenario as it is, with another seed.
+    /// The unmodified scenario with a different seed.
     Seeds,
-    /// Random faults, aimed at what the system does.
+    /// Random faults, triggered by the system's own events.
     Chaos,
-    /// Random priorities of nodes: the messages of some are later than those of others (PCT).
+    /// Random node priorities, which delay some nodes' messages more than others (PCT).
     Order,
-    /// A run that did something new, with one fault or the luck from some instant on changed.
+    /// Mutation of a run that added coverage: changes one fault, or reseeds from a random instant.
     Guided,
 }
 
 impl Strategy {
-    /// All of them.
     pub const ALL: [Strategy; 4] = [Strategy::Seeds, Strategy::Chaos, Strategy::Order, Strategy::Guided];
 
-    /// Its name on the command line, and what it does.
+    /// Returns the strategy's command-line name and description.
     #[must_use]
     pub const fn told(self) -> (&'static str, &'static str) {
         match self {
@@ -38,13 +37,13 @@ impl Strategy {
         }
     }
 
-    /// The strategy that made a run of a hunt in which all take part, by the run's number from 1.
+    /// Returns the strategy that generated run `number` (one-based) in a hunt that mixes all strategies.
     #[must_use]
     pub fn of_run(number: u64) -> Strategy {
         Strategy::of(number.saturating_sub(1) % ROUND)
     }
 
-    /// The strategy of a run by its place in a round, where all take part.
+    /// Returns the strategy for an index within a round, in a hunt that mixes all strategies.
     pub(super) fn of(place: u64) -> Strategy {
         match place % 16 {
             0 => Strategy::Seeds,
@@ -54,7 +53,7 @@ impl Strategy {
         }
     }
 
-    /// The next run. All it depends on is here.
+    /// Generates a trial. The result depends only on the arguments.
     pub(super) fn trial(self, base: &Scenario, aims: &Aims, corpus: &[Trial], seed: u64) -> Trial {
         let mut rng = Rng::from_key(seed);
         let plain = Trial { scenario: base.clone(), seed };
@@ -62,7 +61,7 @@ impl Strategy {
             Strategy::Seeds => plain,
             Strategy::Order => with_order(plain, aims, &mut rng),
             Strategy::Guided if !corpus.is_empty() => {
-                // The latest are those that went furthest.
+                // Favor the newest corpus entries, which explored furthest.
                 let latest = corpus.len().saturating_sub(if rng.chance(0.5) { 32 } else { corpus.len() });
                 let place = latest as u64 + rng.below((corpus.len() - latest) as u64);
                 varied(&corpus[place as usize], base, aims, &mut rng)
@@ -83,7 +82,7 @@ fn with_order(mut trial: Trial, aims: &Aims, rng: &mut Rng) -> Trial {
     trial
 }
 
-/// A run like another, but for one thing.
+/// Returns a copy of `trial` with one random mutation.
 fn varied(trial: &Trial, base: &Scenario, aims: &Aims, rng: &mut Rng) -> Trial {
     let mut trial = trial.clone();
     let own = base.faults.len();
@@ -96,7 +95,7 @@ fn varied(trial: &Trial, base: &Scenario, aims: &Aims, rng: &mut Rng) -> Trial {
         }
         2 if added < 6 => trial.scenario.faults.push(chaos::line(aims, rng)),
         _ => {
-            // What led to something new stays; what came of it may be another thing.
+            // Keep the prefix of the run and reseed from a random instant, to explore a different continuation.
             let from = Span(rng.below(aims.duration.0.max(1)));
             trial.scenario.changes = base.changes.clone();
             trial.scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: rng.bits() >> 32 });

@@ -1,8 +1,9 @@
-//! Every fault on every model changes the run, is marked as without effect, or is refused. None panics. A fault that is
-//! marked changed nothing. The one exception is a wrong clock that a node uses without consequence: it stays unmarked.
+//! Property tests for fault injection. On every model, each fault must change the run, be marked as having no effect,
+//! or be rejected at load time. No fault may cause a panic, and a marked fault must change nothing. The exception is a
+//! clock fault that a node reads without consequence, which stays unmarked.
 //!
-//! The faults come from the description of the type [`Fault`], so a new fault or variant is covered too. The long versions:
-//! `cargo test -p squall-scenarios --lib laws -- --ignored`.
+//! The faults are generated from the description of [`Fault`], so new variants are covered automatically. Run the long
+//! versions with `cargo test -p squall-scenarios --lib laws -- --ignored`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -24,8 +25,8 @@ use crate::load::Loaded;
 use crate::run::{RunOptions, run, run_watched};
 use crate::schema::Scenario;
 
-/// A hash of everything that nodes and clients receive and do, with the times, and of the disks that nodes boot from. It
-/// leaves out the events of the faults themselves, and the order of simultaneous events.
+/// An observer that hashes all inputs and effects of nodes and clients, with their times, and the disks that nodes boot
+/// from. Ignores the fault events themselves and the order of simultaneous events.
 #[derive(Default)]
 struct Behaviour {
     hash: u64,
@@ -86,7 +87,7 @@ fn is_of_clock(fault: &Fault) -> bool {
     matches!(fault, Fault::ClockForward(_) | Fault::ClockBack(_) | Fault::ClockDrift { .. })
 }
 
-/// Texts of values of a type: one for each variant of an enum. Times scale with `span`.
+/// Returns sample values of a type in RON syntax, covering every enum variant. Durations equal `span`.
 fn samples(shape: Shape, span: Span) -> Vec<String> {
     let joined = |parts: Vec<Vec<String>>| {
         let count = parts.iter().map(Vec::len).max().unwrap_or(1);
@@ -125,12 +126,12 @@ fn samples(shape: Shape, span: Span) -> Vec<String> {
     }
 }
 
-/// All faults, and variations that the samples lack.
+/// Returns a sample of every fault, plus a few hand-written variations.
 fn faults(span: Span) -> Vec<Fault> {
     let more = [format!("Slow(extra: \"{}ns\")", span.0), "Unusual(0)".into(), "Loss(\"0.1%\")".into()];
     let texts = samples(Fault::SHAPE, span).into_iter().chain(more);
     let all = texts.map(|text| ron::from_str(&text).unwrap_or_else(|why| panic!("{text}: {why}")));
-    // So small a drift moves a short timer by less than a nanosecond.
+    // A drift this small shifts a short timer by less than a nanosecond.
     all.filter(|fault| !matches!(fault, Fault::ClockDrift { ppm } if *ppm < 1000.0)).collect()
 }
 
@@ -138,25 +139,26 @@ fn with_lines(scenario: &Scenario, lines: &[PlannedFault]) -> Option<Loaded> {
     valid(Scenario { faults: lines.to_vec(), ..scenario.clone() })
 }
 
-/// How often each fault was effective and how often it was marked, and the breaches of the law.
+/// Counts, by fault name, the injections that changed the run or were marked as ineffective, and collects property
+/// violations.
 #[derive(Default)]
 struct Tally {
     effective: BTreeMap<&'static str, u32>,
     marked: BTreeMap<&'static str, u32>,
     breaches: Vec<String>,
-    /// Clock faults that reached a node but left no trace, as when a lease gets another expiry and is renewed before it.
-    /// The engine sees that a node uses its clock, but not what becomes of the value.
+    /// Clock faults that a node read but that changed nothing, such as a lease that is renewed before its shifted
+    /// expiry. The engine sees that a node reads its clock, but not how it uses the value.
     ignored_clocks: Vec<String>,
 }
 
 impl Tally {
-    /// Adds each fault in turn to the lines of `others`.
+    /// Runs the scenario once for each fault, added to the faults in `others`, and records the results.
     fn try_all(&mut self, (name, scenario): &(&str, Scenario), seed: u64, others: &[PlannedFault]) {
         let duration = scenario.run.duration.0;
         let without = with_lines(scenario, others).expect(name);
         let (before, _) = behaviour(&without, seed);
         for (index, fault) in faults(Span(duration / 20)).into_iter().enumerate() {
-            // Damage shows only at the next boot, and the other lines crash nodes.
+            // `others` crashes nodes, which matters only for disk faults: corruption shows at the next boot.
             let concerns_disk = fault.destroys_data() || matches!(fault, Fault::SyncLies(_));
             if !others.is_empty() && (!concerns_disk || matches!(fault, Fault::Crash(_))) {
                 continue;
@@ -228,7 +230,8 @@ fn a_fault_changes_the_run_or_is_marked_in_all_small_scenarios() {
     check_law(usize::MAX, 2);
 }
 
-/// Runs each scenario with nodes that lie in each way, always or sometimes, alone or on links that damage messages.
+/// Runs each scenario with every kind of Byzantine fault, at several rates and with or without message corruption.
+/// Asserts that no model panics.
 fn check_lies(per_model: usize, seeds: u64) {
     let mut panics = BTreeSet::new();
     for (name, scenario) in scenarios(per_model) {

@@ -1,5 +1,5 @@
-//! Seeded tests of laws that hold for every model in the registry. Each model runs in short versions of its library
-//! scenarios, or with its default settings if it has none.
+//! Seeded property tests that must hold for every registered model. Each model runs shortened versions of its library
+//! scenarios, or its default settings if it has none.
 
 mod faults;
 mod workloads;
@@ -15,7 +15,7 @@ use crate::{assemble, library};
 /// The maximum number of events in a shortened scenario without faults.
 const EVENTS_MAX: u64 = 1500;
 
-/// Up to `per_model` small library scenarios of each model, without faults and shortened.
+/// Returns up to `per_model` small library scenarios for each model, shortened and with their faults removed.
 fn scenarios(per_model: usize) -> Vec<(&'static str, Scenario)> {
     let mut all: Vec<(&str, Scenario)> =
         library::names().into_iter().map(|name| (name, load(name, &[]).expect(name).scenario)).collect();
@@ -41,7 +41,7 @@ fn scenarios(per_model: usize) -> Vec<(&'static str, Scenario)> {
     chosen
 }
 
-/// The scenario without its faults and checks, cut to [`EVENTS_MAX`] events.
+/// Returns the scenario without its faults and checks, shortened to [`EVENTS_MAX`] events.
 fn shortened(mut scenario: Scenario) -> Option<Scenario> {
     if scenario.cluster.nodes > 1000 {
         return None;
@@ -53,13 +53,13 @@ fn shortened(mut scenario: Scenario) -> Option<Scenario> {
     let mut probe = scenario.clone();
     probe.run.limits.events = Some(EVENTS_MAX);
     let record = run(&valid(probe)?, 1, &RunOptions { unchecked: true }).record;
-    // The last part of the run has no faults, so that their ends have consequences too.
+    // Keep the last quarter of the run free of faults, so that the end of a fault has effects too.
     let whole = record.ended.0.max(1000);
     (scenario.run.duration, scenario.run.settle) = (Span(whole / 4 * 3), Span(whole / 4));
     valid(scenario).map(|loaded| loaded.scenario)
 }
 
-/// `None` if the loader refuses the scenario.
+/// Validates a scenario. Returns `None` if it is invalid.
 fn valid(scenario: Scenario) -> Option<Loaded> {
     assemble::validate(&scenario).is_ok().then(|| Loaded::bare(scenario))
 }

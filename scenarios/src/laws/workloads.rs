@@ -1,4 +1,5 @@
-//! A model carries out an operation, or the run does not pass: the loader refuses it, or the check `workload` is unknown.
+//! Tests that no model passes a run while silently ignoring an operation. Either the operation succeeds, loading
+//! rejects the scenario, or the `workload` check is inconclusive.
 
 use sim_core::client::workload::Ask;
 use sim_core::client::{ClientConfig, Routing};
@@ -28,7 +29,7 @@ fn a_model_carries_out_an_operation_or_the_run_does_not_pass() {
                 group.mix.operations = first.into_iter().chain([(*ask, 1.0)]).collect();
                 group.mix.keys = group.mix.keys.max(u64::from(others[..2].contains(ask)));
             }
-            // A fixed node may serve only the scenario's own operations, so clients follow redirects where they may.
+            // A fixed target node may not serve other operations, so prefer routing that follows redirects.
             let mut following = scenario.clone();
             following.clients.iter_mut().for_each(|group| group.routing = Routing::Sticky);
             let Some(loaded) = valid(following).or_else(|| valid(scenario)) else { continue };

@@ -1,12 +1,15 @@
-//! The smallest trigger after which a system does not recover once the trigger is gone, and at which loads there is one.
+//! Searches for metastable failures: at each load, the smallest trigger after which the system stays down even though
+//! the trigger has ended.
 //!
-//! The words are those of Bronson et al., *Metastable failures in distributed systems* (HotOS 2021), and Huang et al.,
-//! *Metastable failures in the wild* (OSDI 2022): at a stable load it comes back from every trigger; at a vulnerable one it
-//! is well until a trigger large enough; what it is in then is a metastable failure, which outlasts its cause. A load
-//! that it cannot bear without any trigger is overload, and no case for this. [`setup`] reads what is to be searched;
-//! here is the search: per load and size a bisection of the trigger's duration, then per load a bisection of the size of
-//! the longest ([`size`]). A longer trigger may be the easier one to recover from, as it opens a breaker; where the system comes
-//! back from the longest, shorter ones are tried too.
+//! The terms follow Bronson et al., *Metastable failures in distributed systems* (HotOS 2021), and Huang et al.,
+//! *Metastable failures in the wild* (OSDI 2022). At a stable load, the system recovers from every trigger. At a
+//! vulnerable load, it is healthy until a large enough trigger causes a metastable failure, which outlasts its cause. A
+//! load that fails without any trigger is plain overload and is not searched.
+//!
+//! [`setup`] resolves the search parameters. This module bisects the trigger's duration for each load and size.
+//! [`size`] then bisects the size of the longest trigger for each load. A longer trigger can be easier to recover from,
+//! because it opens a circuit breaker. If the system recovers from the longest trigger, the search therefore tries
+//! shorter ones too.
 
 pub mod setup;
 pub mod size;
@@ -26,66 +29,66 @@ use crate::replay::command;
 
 pub use self::verdict::{Column, Map, Region, Threshold};
 
-/// A value of a parameter, as a number and as a file has it.
+/// A parameter value, as a number and as text in scenario syntax.
 pub type Value = (f64, String);
 
-/// A place on the map: load and size, none where the scenario's own is kept.
+/// A combination of load and trigger size to search. `None` keeps the scenario's value.
 #[derive(Clone, Debug, PartialEq)]
 struct Site {
     load: Option<Value>,
     size: Option<Value>,
 }
 
-/// A bisection under way.
+/// The state of the bisection over trigger duration for one load and trigger size.
 #[derive(Clone, Debug)]
 struct Bracket {
     site: Site,
-    /// The longest duration from which it recovered, with the share of worlds that did not.
+    /// Longest duration known to recover, with the fraction of runs that did not recover.
     recovers: Option<(f64, f64)>,
-    /// The shortest from which it did not.
+    /// Shortest duration known not to recover, with the fraction of runs that did not recover.
     stuck: Option<(f64, f64)>,
-    /// The share of worlds that are not well without the trigger.
+    /// Fraction of runs that are unhealthy even without the trigger.
     unwell: f64,
-    /// From which share on a trigger tips the system here: half of the worlds; where none does so much, any world that is well
-    /// without the trigger.
+    /// Fraction of unrecovered runs at which a trigger counts as tipping the system. Normally one half. If the longest
+    /// trigger stays below that, any fraction above `unwell` counts.
     tips: f64,
 }
 
-/// The search.
+/// A search for the smallest triggers that cause a metastable failure.
 pub struct Search<'a, 'b> {
     setup: &'a Setup,
     campaign: &'a mut Campaign<'b>,
-    /// The worlds by scenario hash and seed.
+    /// Cached run results, by scenario hash and seed.
     known: SortedMap<(String, u64), World>,
-    /// The worlds that panicked.
+    /// Scenario, seed and message of each run that panicked.
     panics: Vec<(Loaded, u64, String)>,
 }
 
-/// A share of worlds from which on a trigger counts as one that tips the system. Where even the longest tips fewer, it is asked
-/// which tips any: an outage without end in one world of twenty is none the smaller.
+/// Fraction of unrecovered runs at which a trigger counts as tipping the system. If even the longest trigger stays
+/// below this, any unrecovered run counts: a permanent outage in one run of twenty still matters.
 const MAJORITY: f64 = 0.5;
 
 impl<'a, 'b> Search<'a, 'b> {
-    /// A search whose worlds are those of a campaign.
+    /// Creates a search that executes its runs through `campaign`.
     #[must_use]
     pub fn new(setup: &'a Setup, campaign: &'a mut Campaign<'b>) -> Search<'a, 'b> {
         Search { setup, campaign, known: SortedMap::new(), panics: Vec::new() }
     }
 
-    /// The worlds that panicked, each with its message.
+    /// Returns the scenario, seed and message of each run that panicked.
     pub fn panics(&self) -> impl Iterator<Item = (&Loaded, u64, &str)> {
         self.panics.iter().map(|(loaded, seed, why)| (loaded, *seed, why.as_str()))
     }
 
-    /// Searches. A campaign that is stopped ends early with what is finished.
+    /// Runs the search. If the campaign is interrupted, returns the results so far.
     ///
     /// # Errors
-    /// A point of the map that is no valid scenario; a metric that is not there; a world that a limit ended, of which nobody knows
-    /// whether it recovers.
+    /// A parameter combination is not a valid scenario, the recovery metric does not exist, or a run hit a limit so
+    /// that its recovery is unknown.
     pub fn run(&mut self) -> Result<Map, ScenarioError> {
         let mut brackets: Vec<Bracket> = self.sites().into_iter().map(Bracket::at).collect_vec();
         let range = &self.setup.duration;
-        // First without the trigger, then its extremes, then ever closer.
+        // Probe without the trigger first, then with the longest and shortest durations, then bisect.
         let all: Vec<(usize, Option<f64>)> = (0..brackets.len()).map(|i| (i, None)).collect_vec();
         for (i, share) in self.probe(&brackets, &all)? {
             brackets[i].unwell = share;
@@ -127,7 +130,8 @@ impl<'a, 'b> Search<'a, 'b> {
         Ok(verdict::map(self.setup, &brackets, least, self.campaign.is_stopped()))
     }
 
-    /// Where the longest trigger is recovered from: whether a shorter one is not.
+    /// Tries shorter triggers wherever the system recovers from the longest, since recovery need not be monotonic in
+    /// duration.
     fn try_shorter(&mut self, brackets: &mut [Bracket]) -> Result<(), ScenarioError> {
         let range = &self.setup.duration;
         let step = |i: i32| three_digits(range.low * libm::pow(range.high / range.low, f64::from(i) / 4.0));
@@ -164,7 +168,7 @@ impl<'a, 'b> Search<'a, 'b> {
             .collect_vec()
     }
 
-    /// The scenario at a site with a trigger this long, or without it.
+    /// Loads the scenario for `site` with a trigger of the given duration, or without the trigger if `None`.
     fn scenario(&self, site: &Site, duration: Option<f64>) -> Result<Loaded, ScenarioError> {
         let mut overrides = self.setup.overrides.clone();
         for (parameter, value) in [(&self.setup.load, &site.load), (&self.setup.size, &site.size)] {
@@ -185,12 +189,13 @@ impl<'a, 'b> Search<'a, 'b> {
         }
         let mut others = loaded.scenario.faults;
         others.remove(self.setup.fault);
-        // Faults were read from such a text.
+        // Serialization cannot fail: the faults were parsed from RON.
         overrides.push(format!("faults={}", ron::ser::to_string(erased(&others)).unwrap_or_default()));
         load(&self.setup.scenario, &overrides)
     }
 
-    /// The share of worlds that are not well in the end, for each bracket asked about. Short if it was stopped.
+    /// Runs each `(bracket index, duration)` in `wanted` and returns the fraction of runs that did not recover. Returns
+    /// fewer results if interrupted.
     fn probe(
         &mut self,
         brackets: &[Bracket],
@@ -233,7 +238,7 @@ impl Bracket {
         Bracket { site, recovers: None, stuck: None, unwell: 1.0, tips: MAJORITY }
     }
 
-    /// The share that is reached by one world more than those that are not well anyway.
+    /// Returns a threshold just above the fraction of runs that are unhealthy without the trigger.
     fn any(&self) -> f64 {
         self.unwell + 1e-9
     }
@@ -246,7 +251,7 @@ impl Bracket {
         }
     }
 
-    /// Where to look next; `None` where the bracket is narrow enough, or there is none.
+    /// Returns the next duration to probe, or `None` if the bracket is narrow enough or lacks an end.
     fn middle(&self, setup: &Setup) -> Option<f64> {
         let ((recovers, _), (stuck, _)) = (self.recovers?, self.stuck?);
         if stuck / recovers <= 1.0 + setup.tolerance {

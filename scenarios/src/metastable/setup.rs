@@ -1,5 +1,5 @@
-//! What is searched: which fault is the trigger, how long and how large it may be, over which loads, and what counts as
-//! recovered.
+//! Parameters of a metastability search: the trigger fault, its ranges of duration and size, the loads, and the
+//! recovery criterion.
 
 use std::ops::Range as Seeds;
 
@@ -19,7 +19,7 @@ use crate::options::parameter::{Parameter, Range, Unit, Values};
 use crate::schema::Scenario;
 use crate::text::nearest;
 
-/// What is asked for; what is left out is taken from the scenario.
+/// User options for a metastability search. Omitted options are derived from the scenario.
 #[derive(Clone, Debug, Default)]
 pub struct Wanted {
     /// The trigger's duration: `faults[0].lasts.Fixed=1s..30s`.
@@ -28,38 +28,38 @@ pub struct Wanted {
     pub size: Option<Parameter>,
     /// The load: `clients[0].load.Open.rate=50/s..400/s`.
     pub load: Option<Parameter>,
-    /// What holds in a world that has recovered.
+    /// Condition that a run must meet to count as recovered.
     pub recovered: Option<Requirement>,
 }
 
-/// A search that can be run.
+/// Fully resolved parameters of a metastability search.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// The scenario as it was named.
+    /// Name or path of the scenario.
     pub scenario: String,
-    /// Overrides everywhere.
+    /// Overrides applied to every run.
     pub overrides: Vec<String>,
-    /// The trigger's place among the faults.
+    /// Index of the trigger in the scenario's `faults`.
     pub fault: usize,
-    /// The path of its duration.
+    /// Path of the setting for the trigger's duration.
     pub duration_path: String,
-    /// The durations.
+    /// Range of trigger durations to search.
     pub duration: Range,
-    /// The path and the values of its size.
+    /// Path of the setting for the trigger's size, and the values to try.
     pub size: Option<(String, Vec<Value>)>,
-    /// The range of the size, where it is one.
+    /// Range of trigger sizes, if given as a range and not as a list.
     pub size_range: Option<Range>,
-    /// The path and the values of the load.
+    /// Path of the load setting, and the values to try.
     pub load: Option<(String, Vec<Value>)>,
-    /// What holds in a world that has recovered.
+    /// Condition that a run must meet to count as recovered.
     pub recovered: Requirement,
-    /// How narrow a bracket ends the bisection: 0.05 for 5%.
+    /// Relative bracket width at which bisection stops: 0.05 means 5%.
     pub tolerance: f64,
-    /// The seeds of every point.
+    /// Seeds to run for each parameter combination.
     pub seeds: Seeds<u64>,
 }
 
-/// How many loads a map has where nobody says.
+/// Default number of load levels.
 const LOADS: usize = 8;
 
 fn refuse<T>(message: impl Into<String>) -> Result<T, ScenarioError> {
@@ -67,10 +67,10 @@ fn refuse<T>(message: impl Into<String>) -> Result<T, ScenarioError> {
 }
 
 impl Setup {
-    /// Puts together what is asked for and what the scenario says.
+    /// Combines the user's options with defaults derived from the scenario.
     ///
     /// # Errors
-    /// No trigger, no load, or a range that does not fit the run.
+    /// The scenario has no usable trigger or no time to recover, or a range is invalid or does not fit the run.
     pub fn new(
         scenario: &str,
         overrides: &[String],
@@ -139,17 +139,17 @@ impl Setup {
         })
     }
 
-    /// The share of worlds that have not recovered.
+    /// Returns the fraction of runs that did not recover.
     pub(super) fn stuck_share(&self, scenario: &Loaded, worlds: &[&World]) -> Result<f64, ScenarioError> {
         let metric = self.recovered.metric.as_str();
         let mut stuck = 0;
         for world in worlds {
-            // Without any fault there is no time after the faults; then the whole run stands for it.
+            // Without faults there is no "after the faults", so use the availability of the whole run.
             let whole = metric == "availability_after" && scenario.scenario.faults.is_empty();
             let metric = if whole { "availability" } else { metric };
             match world.value(metric) {
                 Some(value) => stuck += u32::from(!self.recovered.holds(value)),
-                // A world that panicked, or in which nobody asked anything afterwards, has not shown that it is well.
+                // A run that panicked, or had no requests after the faults, has not shown that it recovered.
                 None if world.metrics.is_empty() || metric.starts_with("availability") => stuck += 1,
                 None => {
                     let near = nearest(metric, world.metrics.keys().map(String::as_str))
@@ -165,7 +165,7 @@ impl Setup {
     }
 }
 
-/// Refuses sizes and loads between which nothing lies.
+/// Rejects a list of non-numeric sizes or loads, which cannot be ordered.
 fn is_numbers(asked: &Parameter) -> Result<(), ScenarioError> {
     match &asked.values {
         Values::List(list) if crate::sweep::design::numbers(list).is_none() => {
@@ -187,7 +187,7 @@ fn values(parameter: Parameter) -> (String, Vec<Value>) {
     (parameter.path, all)
 }
 
-/// The place of the fault in a path such as `faults[0].lasts.Fixed`.
+/// Parses the fault index from a path such as `faults[0].lasts.Fixed`.
 fn fault_of(path: &str) -> Option<usize> {
     path.strip_prefix("faults[")?.split_once(']')?.0.parse().ok()
 }
@@ -201,7 +201,8 @@ fn parameter(path: String, low: f64, high: f64, unit: Unit, levels: usize) -> Pa
     }
 }
 
-/// From a hundredth of the only fault's duration to four times it, or to where the run heals all.
+/// Returns the default range of trigger durations: from 1/100 to 4 times that of the only fixed-duration fault, capped
+/// at the time when all faults heal.
 fn duration_of(own: &Scenario) -> Result<Parameter, ScenarioError> {
     let lasting: Vec<(usize, Span)> = own
         .faults
@@ -214,7 +215,7 @@ fn duration_of(own: &Scenario) -> Result<Parameter, ScenarioError> {
         .collect_vec();
     let [(i, span)] = lasting.as_slice() else {
         if own.faults.is_empty() {
-            return refuse("it has no fault that could trigger a lasting failure; add one to `faults`");
+            return refuse("the scenario has no fault that could trigger a lasting failure; add one to `faults`");
         }
         return refuse(format!(
             "{} faults last a fixed time; select the trigger with --duration faults[0].duration.Fixed=1s..30s",
@@ -229,7 +230,7 @@ fn duration_of(own: &Scenario) -> Result<Parameter, ScenarioError> {
     Ok(parameter(format!("faults[{i}].lasts.Fixed"), low, high, Unit::Time, 2))
 }
 
-/// From a quarter of the first clients' rate to a quarter more than it, if they have one.
+/// Returns the default load range: 25% to 125% of the first client group's rate, if it is open-loop.
 fn load_of(own: &Scenario) -> Option<Parameter> {
     let Load::Open { rate, .. } = &own.clients.first()?.load else { return None };
     let unit = Unit::Suffix("/s".into());
@@ -237,7 +238,8 @@ fn load_of(own: &Scenario) -> Option<Parameter> {
     Some(parameter("clients[0].load.Open.rate".into(), low, high, unit, LOADS))
 }
 
-/// Nearly all is answered in the calm part, or, without one, after all faults.
+/// Returns the default recovery condition: at least 95% availability in the quiet period, or after all faults if there
+/// is no quiet period.
 fn recovered_of(own: &Scenario) -> Result<Requirement, ScenarioError> {
     let metric = if own.run.calm > Span::ZERO { "availability_calm" } else { "availability_after" };
     format!("{metric}>=0.95").parse().or_else(refuse)

@@ -1,7 +1,8 @@
-//! The smallest size of a trigger: below it even the longest is recovered from.
+//! Finds the smallest trigger size that causes a metastable failure. Below it, the system recovers even from the
+//! longest trigger.
 //!
-//! For each load the sizes of the map say between which two it lies; a bisection with the longest duration narrows that.
-//! Not covered: sizes that are a list of values, between which nothing lies.
+//! For each load, the grid of sizes brackets the threshold, and bisection with the longest duration narrows it. Sizes
+//! given as a list of values are not bisected.
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -11,19 +12,19 @@ use super::{Bracket, MAJORITY, Search, Site, Value};
 use crate::error::ScenarioError;
 use crate::options::parameter::{Range, three_digits};
 
-/// The smallest size that tips the system at a load, if it lasts as long as any that was tried.
+/// Bounds on the smallest trigger size that prevents recovery at one load, using the longest duration tried.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct LeastSize {
-    /// The load; absent where the scenario's own is kept.
+    /// The load, or `None` if the scenario's load was not varied.
     pub load: Option<Value>,
-    /// The largest size from which it recovers.
+    /// Largest trigger size from which the system recovers.
     pub recovers: Value,
-    /// The smallest from which it does not.
+    /// Smallest trigger size from which the system does not recover.
     pub stuck: Value,
 }
 
 impl Search<'_, '_> {
-    /// The smallest size for each load at which some sizes tip the system and smaller ones do not.
+    /// Bisects the trigger size for each load at which the system recovers from small sizes but not from larger ones.
     pub(super) fn least_sizes(&mut self, brackets: &[Bracket]) -> Result<Vec<LeastSize>, ScenarioError> {
         let setup: &Setup = self.setup;
         let Some(range) = &setup.size_range else { return Ok(Vec::new()) };
@@ -59,8 +60,8 @@ impl Search<'_, '_> {
     }
 }
 
-/// Where the map says that the smallest size lies: by load, the smallest that tips and the next below it, if that does not; each
-/// with the share of worlds that counts as tipping.
+/// Returns the initial size bracket for each load: the smallest grid size that prevents recovery and the next smaller
+/// size. Each comes with its tipping threshold, a fraction of runs.
 fn around(brackets: &[Bracket]) -> Vec<(LeastSize, f64)> {
     let mut sorted: Vec<&Bracket> = brackets
         .iter()
@@ -91,7 +92,7 @@ fn around(brackets: &[Bracket]) -> Vec<(LeastSize, f64)> {
 }
 
 impl LeastSize {
-    /// Where to look next; `None` where the bracket is narrow enough.
+    /// Returns the next size to probe, or `None` if the bracket is narrow enough.
     fn middle(&self, range: &Range, tolerance: f64) -> Option<Value> {
         let (recovers, stuck) = (self.recovers.0, self.stuck.0);
         if recovers > 0.0 && stuck / recovers <= 1.0 + tolerance {

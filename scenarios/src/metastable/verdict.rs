@@ -1,4 +1,5 @@
-//! The map that a search leaves: thresholds by load and size, regions of the load, and the smallest trigger.
+//! Results of a metastability search: trigger thresholds by load and size, the classification of each load, and summary
+//! sentences.
 
 use serde::Serialize;
 use serde_json::{Value as Json, json};
@@ -9,76 +10,76 @@ use super::size::LeastSize;
 use super::{Bracket, MAJORITY, Value};
 use crate::version::VERSION;
 
-/// What a load is.
+/// Classification of a load level by how the system responds to triggers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Region {
-    /// In every world it comes back from every trigger that was tried.
+    /// Every run recovers from every trigger tried.
     Stable,
-    /// It is well, but a trigger large enough leaves it in a metastable failure, in some worlds at least.
+    /// Healthy without a trigger, but a large enough trigger causes a metastable failure in at least some runs.
     Vulnerable,
-    /// It is not well without any trigger, in some worlds at least.
+    /// Unhealthy even without a trigger, in at least some runs.
     Overloaded,
 }
 
-/// How long a trigger of one size must last at one load.
+/// How long a trigger must last to cause a metastable failure, at one load and trigger size.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Threshold {
-    /// No trigger is needed.
+    /// The system is unhealthy even without a trigger.
     Overloaded,
-    /// Even the longest is recovered from.
+    /// The system recovers even from the longest trigger.
     Never,
-    /// Even the shortest is not.
+    /// The system does not recover even from the shortest trigger.
     Shortest {
-        /// The shortest, in nanoseconds.
+        /// Shortest duration tried, in nanoseconds.
         stuck_ns: f64,
-        /// The share of worlds that did not recover.
+        /// Fraction of runs that did not recover.
         stuck_share: f64,
     },
-    /// It lies between two.
+    /// The threshold lies between two durations.
     Between {
-        /// The longest from which it recovers, in nanoseconds.
+        /// Longest duration from which the system recovers, in nanoseconds.
         recovers_ns: f64,
-        /// The share of worlds that did not, there.
+        /// Fraction of runs that did not recover at `recovers_ns`.
         recovers_share: f64,
-        /// The shortest from which it does not.
+        /// Shortest duration from which the system does not recover, in nanoseconds.
         stuck_ns: f64,
-        /// The share of worlds that did not, there.
+        /// Fraction of runs that did not recover at `stuck_ns`.
         stuck_share: f64,
     },
 }
 
-/// A load and a size with their threshold.
+/// The search result for one combination of load and trigger size.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Column {
-    /// The load; absent where the scenario's own is kept.
+    /// The load, or `None` if the scenario's load was not varied.
     pub load: Option<Value>,
-    /// The trigger's size, likewise.
+    /// The trigger's size, or `None` if it was not varied.
     pub size: Option<Value>,
-    /// How long it must last.
+    /// Trigger duration needed to cause a metastable failure.
     pub threshold: Threshold,
-    /// The share of worlds that are not well without any trigger.
+    /// Fraction of runs that are unhealthy without any trigger.
     pub unwell_share: f64,
 }
 
-/// A finished search.
+/// The results of a metastability search.
 #[derive(Clone, Debug)]
 pub struct Map {
-    /// By load, then size.
+    /// Duration thresholds, ordered by load and then by trigger size.
     pub columns: Vec<Column>,
-    /// Each load with what it is.
+    /// Each load with its classification: stable, vulnerable or overloaded.
     pub regions: Vec<(Option<Value>, Region)>,
-    /// The smallest sizes that tip it, by load.
+    /// Smallest trigger size that prevents recovery, by load.
     pub least_sizes: Vec<LeastSize>,
-    /// What follows, in sentences.
+    /// Summary sentences.
     pub conclusions: Vec<String>,
-    /// Whether it was stopped before it was done.
+    /// True if the search was interrupted.
     pub stopped: bool,
 }
 
 impl Threshold {
-    /// The shortest duration seen from which it does not recover.
+    /// Returns the shortest trigger duration from which the system did not recover, if any.
     #[must_use]
     pub fn stuck_ns(&self) -> Option<f64> {
         match self {
@@ -88,9 +89,9 @@ impl Threshold {
     }
 }
 
-/// What a search says that was stopped before every load had been tried with all seeds: nothing.
+/// Returns the empty result of a search that was interrupted before every load had run with all seeds.
 pub(super) fn stopped() -> Map {
-    let why = "stopped before every load was tried: no result. The same command goes on from there if it has --out DIR";
+    let why = "stopped before every load was tried: no result. With --out DIR, rerun the same command to resume";
     Map {
         columns: Vec::new(),
         regions: Vec::new(),
@@ -144,13 +145,13 @@ fn threshold(bracket: &Bracket) -> Threshold {
     }
 }
 
-/// How many worlds a share stands for, in words.
+/// Formats a fraction of the seeds as "n of m runs".
 pub(super) fn worlds(setup: &Setup, share: f64) -> String {
     let all = setup.seeds.end - setup.seeds.start;
     format!("{} of {all} runs", libm::round(share * all as f64))
 }
 
-/// Loads at which a few worlds are not well without any trigger.
+/// Returns a sentence for each load at which a minority of runs is unhealthy without any trigger.
 fn unwell(setup: &Setup, columns: &[Column]) -> Vec<String> {
     let mut said: Vec<String> = Vec::new();
     for column in columns.iter().filter(|own| own.unwell_share > 0.0 && own.unwell_share < MAJORITY) {
@@ -164,7 +165,7 @@ fn unwell(setup: &Setup, columns: &[Column]) -> Vec<String> {
     said
 }
 
-/// The smallest size in words.
+/// Formats the smallest trigger size for one load as a sentence.
 fn least_words(setup: &Setup, own: &LeastSize) -> String {
     let load = own.load.as_ref().map_or("the scenario's own load", |(_, text)| text);
     let longest = setup.duration.text(setup.duration.high);
@@ -226,7 +227,7 @@ fn conclude(setup: &Setup, columns: &[Column], regions: &[(Option<Value>, Region
 }
 
 impl Map {
-    /// The document that `metastable --json` prints.
+    /// Returns the JSON document that `metastable --json` prints.
     #[must_use]
     pub fn to_json(&self, setup: &Setup) -> Json {
         let regions: Vec<Json> = self
@@ -274,7 +275,8 @@ mod tests {
         Wanted { duration: None, size: None, load: None, recovered: None }
     }
 
-    /// A search over twenty worlds, with the share that is stuck after the longest trigger, and without any.
+    /// Builds the result of a 20-run search. `stuck` is the share of runs that never recover from the longest trigger,
+    /// and `unwell` the share overloaded without a trigger.
     fn found(stuck: f64, unwell: f64) -> (Region, Threshold, String) {
         let setup = Setup::new("service/metastable", &[], wanted(), 1..21).expect("a search");
         let mut bracket = Bracket::at(Site { load: None, size: None });
@@ -301,7 +303,7 @@ mod tests {
         );
         assert_eq!(found(0.0, 0.0).0, Region::Stable);
         assert_eq!(found(1.0, 0.0).0, Region::Vulnerable);
-        // Those that are not well anyway are no fault of the trigger, and no stable system.
+        // Runs that are overloaded without a trigger count as neither metastable nor stable.
         let (region, threshold, words) = found(0.1, 0.1);
         assert_eq!((region, threshold), (Region::Overloaded, Threshold::Never));
         assert!(words.contains("2 of 20 runs are overloaded without a trigger"), "{words}");

@@ -1,4 +1,4 @@
-//! What a sweep looks for: a metric to make small or great, and bounds that others must keep.
+//! Goals of a sweep: a metric to minimize or maximize, and bounds that other metrics must satisfy.
 
 use std::str::FromStr;
 
@@ -7,20 +7,21 @@ use serde::{Deserialize, Serialize};
 
 use super::parameter::{Unit, quantity};
 
-/// A metric and which way it is to go.
+/// A metric to minimize or maximize.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Objective {
-    /// The metric.
+    /// Name of the metric.
     pub metric: String,
-    /// Whether less is better.
+    /// True to minimize the metric, false to maximize it.
     pub minimize: bool,
 }
 
 impl Objective {
-    /// A metric in the direction that is known to be better.
+    /// Parses a metric name with an optional `least:` or `most:` prefix. Without a prefix, uses the metric's built-in
+    /// direction.
     ///
     /// # Errors
-    /// That the direction is not known.
+    /// There is no prefix and the metric has no built-in direction.
     pub fn of(metric: &str) -> Result<Objective, String> {
         let (name, minimize) = match (metric.strip_prefix("least:"), metric.strip_prefix("most:")) {
             (Some(name), _) => (name, true),
@@ -30,7 +31,7 @@ impl Objective {
                 Better::More => (metric, false),
                 Better::Unknown => {
                     return Err(format!(
-                        "whether more or less of {metric} is better is not known; write least:{metric} or most:{metric}"
+                        "{metric} has no default direction; write least:{metric} or most:{metric}"
                     ));
                 }
             },
@@ -38,42 +39,42 @@ impl Objective {
         Ok(Objective { metric: name.to_string(), minimize })
     }
 
-    /// A value turned so that less is better.
+    /// Converts a metric value to a cost, negating it if necessary so that lower is better.
     #[must_use]
     pub fn cost(&self, value: f64) -> f64 {
         if self.minimize { value } else { -value }
     }
 
-    /// The objective in words: `least latency_ms_p99`.
+    /// Formats the objective, as in `least latency_ms_p99`.
     #[must_use]
     pub fn words(&self) -> String {
         format!("{} {}", if self.minimize { "least" } else { "most" }, self.metric)
     }
 }
 
-/// A bound that the mean of a metric must keep.
+/// A bound that a metric's mean must satisfy.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Requirement {
-    /// The metric.
+    /// Name of the metric.
     pub metric: String,
-    /// Whether the mean must stay below (else above) the bound.
+    /// True for an upper bound, false for a lower bound.
     pub below: bool,
-    /// Whether the bound itself is allowed.
+    /// True if the bound is inclusive.
     pub or_equal: bool,
-    /// The bound.
+    /// The threshold, in the metric's unit.
     pub bound: f64,
-    /// As it was asked for.
+    /// The bound as the user wrote it.
     pub text: String,
 }
 
 impl Requirement {
-    /// Whether a mean keeps the bound.
+    /// Returns whether `mean` satisfies the bound.
     #[must_use]
     pub fn holds(&self, mean: f64) -> bool {
         mean == self.bound && self.or_equal || if self.below { mean < self.bound } else { mean > self.bound }
     }
 
-    /// How far a mean is beyond the bound, as a share of it; 0 if it keeps it.
+    /// Returns how far `mean` violates the bound, as a fraction of the bound, or 0 if it satisfies it.
     #[must_use]
     pub fn excess(&self, mean: f64) -> f64 {
         if self.holds(mean) { 0.0 } else { (mean - self.bound).abs() / self.bound.abs().max(1e-9) + 1e-12 }
@@ -83,8 +84,8 @@ impl Requirement {
 impl FromStr for Requirement {
     type Err = String;
 
-    /// `metric<bound`, `metric<=bound`, `metric>bound` or `metric>=bound`. The bound is in the unit that the metric's
-    /// name ends in, or carries its own (`200ms`, `0.1%`).
+    /// Parses `metric<bound`, `metric<=bound`, `metric>bound` or `metric>=bound`. The bound uses the unit in the
+    /// metric's name unless it has an explicit unit (`200ms`, `0.1%`).
     fn from_str(text: &str) -> Result<Requirement, String> {
         let wrong = || {
             format!("expected a bound such as latency_ms_p99<200 or availability>=0.999, found \"{text}\"")
@@ -102,12 +103,12 @@ impl FromStr for Requirement {
         }
         let bound = match quantity(bound).map_err(|_| wrong())? {
             (number, Unit::Suffix(suffix)) if suffix.is_empty() => number,
-            // Through the decimal form: 99.9 / 100 is not 0.999.
+            // Parse as a decimal, because 99.9 / 100 is not exactly 0.999 in floating point.
             (number, Unit::Suffix(suffix)) if suffix == "%" => {
                 format!("{number}e-2").parse().map_err(|_| wrong())?
             }
             (ns, Unit::Time) => {
-                ns / unit_ns(metric).ok_or_else(|| format!("{metric} is no length of time"))?
+                ns / unit_ns(metric).ok_or_else(|| format!("{metric} is not a duration; give the bound without a time unit"))?
             }
             _ => return Err(wrong()),
         };
@@ -115,7 +116,7 @@ impl FromStr for Requirement {
     }
 }
 
-/// The nanoseconds of the unit in a metric's name.
+/// Returns the length in nanoseconds of the time unit in a metric's name, if it has any.
 fn unit_ns(metric: &str) -> Option<f64> {
     let has = |unit: &str| metric.split('_').any(|part| part == unit);
     [("ns", 1.0), ("us", 1e3), ("ms", 1e6), ("s", 1e9)]

@@ -1,26 +1,26 @@
-//! A metric that a comparison is about, and which way it is better.
+//! A metric selected for a comparison, with the direction in which it improves.
 
 use std::convert::Infallible;
 use std::str::FromStr;
 
 use checks::metrics::direction::{Better, better};
 
-/// What the names of marks begin with where they are counted as metrics.
+/// Prefix of the metrics that count marks.
 pub const MARK: &str = "mark_";
 
-/// A metric and its better way: the known one, unless the name says `least:` or `most:`.
+/// A metric and the direction in which it improves. A `least:` or `most:` prefix overrides the built-in direction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metric {
-    /// Its name in results.
+    /// Name of the metric, without any prefix.
     pub name: String,
-    /// Which way is better.
+    /// Direction in which the metric improves.
     pub better: Better,
-    /// As it was asked for.
+    /// The metric as the user wrote it.
     pub text: String,
 }
 
 impl Metric {
-    /// A metric in the way that is known to be better.
+    /// Creates a metric with its built-in direction.
     #[must_use]
     pub fn known(name: &str) -> Metric {
         Metric { name: name.to_string(), better: better(name), text: name.to_string() }
@@ -30,7 +30,7 @@ impl Metric {
 impl FromStr for Metric {
     type Err = Infallible;
 
-    /// `name`, `least:name` or `most:name`.
+    /// Parses `name`, `least:name` or `most:name`.
     fn from_str(text: &str) -> Result<Metric, Infallible> {
         let text = text.trim();
         let of = |name: &str, better| Metric { name: name.to_string(), better, text: text.to_string() };
@@ -42,7 +42,7 @@ impl FromStr for Metric {
     }
 }
 
-/// The word for a better way in documents.
+/// Returns the name of a direction, as used in JSON output.
 #[must_use]
 pub fn word(better: Better) -> &'static str {
     match better {

@@ -1,5 +1,5 @@
-//! What commands and comparison files ask for, read from their words: fields to vary ([`vary`]), ranges of them
-//! ([`parameter`]), metrics ([`metric`]), objectives and bounds ([`goal`]).
+//! Parsers for the options of commands and comparison files: fields to vary ([`vary`]), parameter ranges
+//! ([`parameter`]), metrics ([`metric`]), and objectives and bounds ([`goal`]).
 
 pub mod goal;
 pub mod metric;

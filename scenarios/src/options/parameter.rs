@@ -1,4 +1,4 @@
-//! What a sweep varies: a field with a range of numbers, or with a list of values.
+//! Sweep parameters: a scenario field with a numeric range or a list of values.
 
 use std::str::FromStr;
 
@@ -8,59 +8,58 @@ use sim_core::time::Span;
 
 use super::vary::Vary;
 
-/// A field and what it may be.
+/// A scenario field and the values that a sweep may give it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Parameter {
     /// The field's path.
     pub path: String,
-    /// What it may be.
+    /// The range or list of values.
     pub values: Values,
-    /// As it was asked for.
+    /// The parameter as the user wrote it.
     pub text: String,
 }
 
-/// What a parameter may be.
+/// The values that a sweep parameter may take.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Values {
-    /// Any number between two.
+    /// Any number within a range.
     Range(Range),
-    /// One of a list.
+    /// Any value from an explicit list.
     List(Vec<String>),
 }
 
-/// Numbers of one unit from `low` to `high`.
+/// A numeric range from `low` to `high`, with a unit.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Range {
-    /// The least: nanoseconds for lengths of time, else the number as it stands before its unit.
+    /// Lower bound. Durations are in nanoseconds, and other values are in the unit as written.
     pub low: f64,
-    /// The greatest.
+    /// Upper bound, in the same unit as `low`.
     pub high: f64,
-    /// The unit.
     pub unit: Unit,
-    /// Whether only whole numbers count.
+    /// True if values are restricted to integers.
     pub whole: bool,
-    /// Whether steps multiply rather than add.
+    /// True if values are spaced logarithmically.
     pub log: bool,
-    /// How many values a grid takes of it.
+    /// Number of grid points in the range.
     pub levels: usize,
 }
 
-/// What stands behind a number.
+/// The unit of a parameter's value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// A length of time, kept in nanoseconds.
+    /// A duration, stored in nanoseconds.
     Time,
-    /// Anything else, as it is written: `/s`, `%`, nothing.
+    /// Any other suffix, as written: `/s`, `%` or empty.
     Suffix(String),
 }
 
-/// How many values a grid takes of a range that does not say.
+/// Default number of grid points in a range.
 const LEVELS: usize = 5;
 
 impl FromStr for Parameter {
     type Err = String;
 
-    /// `path=low..high`, with `:levels` and `:log` behind it where wanted; or `path=v1,v2,…`.
+    /// Parses `path=low..high`, optionally followed by `:levels` and `:log`, or `path=v1,v2,…`.
     fn from_str(text: &str) -> Result<Parameter, String> {
         let (path, rest) = text.split_once('=').ok_or_else(|| {
             format!("expected a field with a range or values, as in clients[0].count=5..50, found \"{text}\"")
@@ -84,14 +83,14 @@ fn range(text: &str) -> Result<Range, String> {
         return Err(format!("\"{low_text}\" and \"{high_text}\" have different units"));
     }
     if low >= high {
-        return Err(format!("the range {bounds} is empty; the lesser bound stands first"));
+        return Err(format!("the range {bounds} is empty; write the lower bound first"));
     }
     let plain = |text: &str| text.trim().chars().all(|c| c.is_ascii_digit() || c == '_' || c == '-');
     let whole = plain(low_text) && plain(high_text);
     let mut range = Range { low, high, unit, whole, log: false, levels: LEVELS };
     for part in parts {
         match (part, part.parse::<usize>()) {
-            ("log", _) if low <= 0.0 => return Err("a logarithmic range begins above 0".into()),
+            ("log", _) if low <= 0.0 => return Err("a logarithmic range must start above 0".into()),
             ("log", _) => range.log = true,
             (_, Ok(levels)) if (2..=1_000).contains(&levels) => range.levels = levels,
             _ => return Err(format!("expected \"log\" or a number of levels (2 to 1000), found \"{part}\"")),
@@ -100,10 +99,10 @@ fn range(text: &str) -> Result<Range, String> {
     Ok(range)
 }
 
-/// A number and its unit. Lengths of time become nanoseconds.
+/// Parses a number with an optional unit. Durations are converted to nanoseconds.
 ///
 /// # Errors
-/// What was expected, in words.
+/// Describes the expected format.
 pub fn quantity(text: &str) -> Result<(f64, Unit), String> {
     let text = text.trim();
     let wrong = || {
@@ -123,7 +122,8 @@ pub fn quantity(text: &str) -> Result<(f64, Unit), String> {
 }
 
 impl Range {
-    /// The value at a share of the way, from 0 to 1, to three significant digits: as a number, and as a file has it.
+    /// Returns the value at fraction `share` (0 to 1) of the range, as a number and as scenario text. Rounds to an
+    /// integer if `whole`, else to three significant digits.
     #[must_use]
     pub fn at(&self, share: f64) -> (f64, String) {
         let raw = if self.log {
@@ -136,7 +136,7 @@ impl Range {
         (value, self.text(value))
     }
 
-    /// A value as a file has it.
+    /// Formats a value with its unit, in scenario syntax.
     #[must_use]
     pub fn text(&self, value: f64) -> String {
         match &self.unit {
@@ -145,7 +145,7 @@ impl Range {
         }
     }
 
-    /// The values of a grid, each once.
+    /// Returns the range's grid points, without duplicates.
     #[must_use]
     pub fn grid(&self) -> Vec<(f64, String)> {
         let last = (self.levels - 1) as f64;
@@ -155,9 +155,9 @@ impl Range {
     }
 }
 
-/// Rounded to three significant digits.
+/// Rounds to three significant digits.
 pub(crate) fn three_digits(value: f64) -> f64 {
-    // The decimal form rounds exactly, where a product of powers of ten would not.
+    // Round via decimal formatting, which is exact. Scaling by powers of ten is not.
     format!("{value:.2e}").parse().unwrap_or(value)
 }
 

@@ -1,18 +1,18 @@
-//! A field and the values that candidates take of it: `path=v1,v2,…`.
+//! Parses `--vary path=v1,v2,…`: a scenario field and the value it takes in each candidate.
 
-/// A field and the values it is to take.
+/// A scenario field and the values to try for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vary {
     /// The field's path.
     pub path: String,
-    /// The values, as overrides take them.
+    /// The values, in override syntax.
     pub values: Vec<String>,
 }
 
 impl std::str::FromStr for Vary {
     type Err = String;
 
-    /// `path=v1,v2,…`; commas inside brackets and quotes belong to a value.
+    /// Parses `path=v1,v2,…`. Commas inside brackets or quotes are part of a value.
     fn from_str(text: &str) -> Result<Vary, String> {
         let wrong = || {
             format!(

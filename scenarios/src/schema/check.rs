@@ -1,4 +1,4 @@
-//! A check that another crate adds, whatever its type, and the names of the built-in checks.
+//! Type-erased wrapper for checks defined in other crates, and the list of built-in check names.
 
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -10,18 +10,18 @@ use checks::verdict::Judged;
 use super::CheckSpec;
 use crate::text::variants;
 
-/// A check of another crate, with its settings.
+/// A custom check defined in another crate, with its settings.
 #[derive(Clone)]
 pub struct OwnCheck {
     pub(super) name: &'static str,
     pub(super) check: Arc<dyn AnyCheck>,
 }
 
-// Settings are plain data that nothing changes, so a panic leaves none half-changed.
+// Settings are immutable data, so a panic cannot leave them inconsistent.
 impl UnwindSafe for OwnCheck {}
 impl RefUnwindSafe for OwnCheck {}
 
-/// What can be done with a check whose type is not known.
+/// Object-safe version of `Check`.
 pub(super) trait AnyCheck: fmt::Debug + Send + Sync + erased_serde::Serialize {
     fn validate(&self) -> Result<(), String>;
     fn is_safety(&self) -> bool;
@@ -45,12 +45,12 @@ impl<C: Check> AnyCheck for C {
 }
 
 impl OwnCheck {
-    /// A check with its settings. To read it from files too, a program adds it to the [`registry`](super::registry).
+    /// Wraps a check. To use it in scenario files, also add it to the [`registry`](super::registry).
     pub fn new<C: Check>(check: C) -> OwnCheck {
         OwnCheck { name: C::NAME, check: Arc::new(check) }
     }
 
-    /// The name in results, in words: `EveryVote` is "every vote".
+    /// Returns the check's name as shown in results: `EveryVote` becomes "every vote".
     pub(super) fn words(&self) -> String {
         let mut words = String::new();
         for letter in self.name.chars() {
@@ -76,7 +76,7 @@ impl OwnCheck {
         self.check.judge(run)
     }
 
-    /// Its settings as files write them; `()` without any.
+    /// Serializes the check's settings as RON, which gives `()` if there are none.
     pub(super) fn settings(&self) -> Option<String> {
         ron::ser::to_string(&*self.check).ok()
     }
@@ -88,7 +88,7 @@ impl fmt::Debug for OwnCheck {
     }
 }
 
-/// Two checks are equal if files say the same of them.
+/// Two checks are equal if their names and serialized settings are equal.
 impl PartialEq for OwnCheck {
     fn eq(&self, other: &OwnCheck) -> bool {
         self.name == other.name && self.settings() == other.settings()
@@ -96,7 +96,7 @@ impl PartialEq for OwnCheck {
 }
 
 impl CheckSpec {
-    /// The names of the built-in checks in scenario files.
+    /// Returns the names of the built-in checks, as written in scenario files.
     pub(super) fn variants() -> &'static [&'static str] {
         variants(|probe| CheckSpec::deserialize(probe))
     }

@@ -1,4 +1,4 @@
-//! Checks in scenario files: the built-in ones, and those that other crates add to the registry.
+//! Serialization of checks in scenario files, both built-in checks and those that other crates register.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sim_core::describe::{Describe, Shape};
@@ -7,7 +7,7 @@ use super::registry::Entry;
 use super::{CheckSpec, registry};
 use crate::text::{Node, Problem, raise, read_by, tree_of};
 
-/// As enums with a variant for each check.
+/// Name of the enum as which checks are serialized, with one variant per check.
 const ENUM: &str = "CheckSpec";
 
 impl CheckSpec {
@@ -16,13 +16,13 @@ impl CheckSpec {
             return own.map(CheckSpec::Own);
         }
         let known = [CheckSpec::variants(), registry::own_checks().names()].concat();
-        let own = "a check of your own is known once its model's `extend` has `squall::add!(MyCheck)`";
+        let own = "to register a custom check, call `squall::add!(MyCheck)` in its model's `extend`";
         registry::named(node, ENUM, &known, own)?;
         read_by(node, |text| CheckSpec::deserialize(text))
     }
 }
 
-// serde derives functions of the same names for the built-in checks (`remote = "Self"`), and these call them.
+// `remote = "Self"` makes serde derive inherent functions for the built-in checks. These trait impls delegate to them.
 impl Serialize for CheckSpec {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {

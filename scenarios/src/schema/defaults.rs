@@ -1,5 +1,5 @@
-//! Constructors of a scenario's parts, for scenarios built in code: they take what must be chosen, and set the rest to its
-//! default in files.
+//! Constructors for building scenarios in code. They take the required settings and use the file format's defaults for
+//! the rest.
 
 use models::model::Model;
 use models::service::bill::check_prices;
@@ -14,7 +14,7 @@ use sim_core::world::ClockConfig;
 use super::{ClusterSpec, Expect, LimitsSpec, ModelSpec, NetworkSpec, Prices, RunSpec, Scenario};
 
 impl Scenario {
-    /// A model on this many nodes, with this latency between them, for this long. Clients, faults and checks come later.
+    /// Creates a scenario that runs `model` on `nodes` nodes for `duration`, with no clients, faults or checks.
     pub fn new<M: Model>(
         about: &str,
         model: M,
@@ -42,7 +42,7 @@ impl Scenario {
 }
 
 impl ClusterSpec {
-    /// This many machines without processing costs, with instant disks and perfect clocks.
+    /// Creates a cluster of `nodes` machines with no processing cost, instant disks and perfect clocks.
     #[must_use]
     pub fn new(nodes: u32) -> ClusterSpec {
         ClusterSpec {
@@ -56,7 +56,8 @@ impl ClusterSpec {
         }
     }
 
-    /// The price of these machines until an instant, with so many bytes sent between regions; `None` without prices.
+    /// Returns the cost of the nodes up to `until` plus the cost of cross-region traffic, or `None` if no prices are
+    /// set.
     pub(crate) fn cost(&self, until: Time, bytes_between_regions: u64) -> Option<f64> {
         let hours = until.as_secs_f64() / 3_600.0 * f64::from(self.nodes);
         let gigabytes = bytes_between_regions as f64 / 1e9;
@@ -65,14 +66,14 @@ impl ClusterSpec {
 }
 
 impl Prices {
-    /// Checks every field.
+    /// Validates the prices.
     pub(crate) fn check(&self) -> Result<(), (&'static str, String)> {
         check_prices(&[("node_hour", self.node_hour), ("region_gigabyte", self.region_gigabyte)])
     }
 }
 
 impl NetworkSpec {
-    /// Equal links that only add this latency.
+    /// Creates a network in which every link has the given latency and no other impairment.
     #[must_use]
     pub fn new(latency: Distribution) -> NetworkSpec {
         NetworkSpec { link: LinkConfig::with_latency(latency), topology: None, draws: Draws::default() }
@@ -80,7 +81,7 @@ impl NetworkSpec {
 }
 
 impl RunSpec {
-    /// A run of this length, without time for recovery.
+    /// Creates a run of the given length with no recovery, quiet or drain phase.
     #[must_use]
     pub fn new(duration: Span) -> RunSpec {
         let none = Span::ZERO;

@@ -1,6 +1,6 @@
-//! The model of a scenario, whatever its type: an object that answers what scenarios ask of a model.
+//! Type-erased interface to a scenario's model.
 //!
-//! `crate::erased` implements the object for every [`Model`].
+//! `crate::erased` implements it for every [`Model`].
 
 use std::any::Any;
 use std::fmt;
@@ -26,20 +26,21 @@ use sim_core::world::{ConfigError, NodeGroup, States};
 
 use super::Scenario;
 
-/// The model and its settings.
+/// A model of any type, with its settings.
 #[derive(Clone)]
 pub struct ModelSpec {
     name: &'static str,
     model: Arc<dyn AnyModel>,
 }
 
-// Settings are plain data that nothing changes, so a panic leaves none half-changed.
+// Settings are immutable data, so a panic cannot leave them inconsistent.
 impl UnwindSafe for ModelSpec {}
 impl RefUnwindSafe for ModelSpec {}
 
-/// What scenarios ask of a model. Its nodes are of any type, so that what drives, traces and records a run is compiled once.
+/// Object-safe version of `Model`. Nodes are type-erased, so the code that drives, traces and records runs is compiled
+/// only once.
 pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
-    /// The model's constants.
+    /// Returns the model's associated constants.
     fn facts(&self) -> Facts;
     /// See [`Model::validate`].
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)>;
@@ -81,11 +82,12 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>);
     /// [`Model::inspect`] for a node that is down.
     fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>);
-    /// Runs the scenario in a world that is compiled for the model's nodes; `None` where the model does not promise speed.
+    /// Runs the scenario in a `World` monomorphized for the model's nodes. Returns `None` if the model does not opt in
+    /// to that fast path.
     fn run_fast(&self, scenario: &Scenario, seed: u64, pulse: Option<&Arc<Pulse>>) -> Option<Record>;
 }
 
-/// The constants of a [`Model`].
+/// The associated constants of a [`Model`].
 pub(crate) struct Facts {
     pub(crate) name: &'static str,
     pub(crate) levels: bool,
@@ -93,11 +95,12 @@ pub(crate) struct Facts {
     pub(crate) replicated: bool,
     pub(crate) has_invariants: bool,
     pub(crate) message_kinds: &'static [&'static str],
-    /// The model's words, and those by which the world judges faults.
+    /// The vocabulary that the model declares, and the node type's vocabulary, which the engine uses to validate
+    /// faults.
     pub(crate) words: [Option<Words>; 2],
 }
 
-/// What the nodes of a world hold together.
+/// A sample of the data stored across all live nodes.
 #[derive(Default)]
 pub(crate) struct Holdings {
     /// See [`Model::replicas`].
@@ -108,36 +111,36 @@ pub(crate) struct Holdings {
     pub(crate) backlog: Option<Vec<(Peer, i64)>>,
 }
 
-/// The part of [`Holdings`] that a look at the nodes is for.
+/// Selects which part of [`Holdings`] to sample.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Look {
     Replicas,
     Held,
-    /// All of it, at the end of a run.
+    /// All parts, sampled at the end of a run.
     Final,
 }
 
 erased_serde::serialize_trait_object!(AnyModel);
 
-/// What is wrong in a scenario, and the names that could have been meant.
+/// A scenario validation error, with valid names for "did you mean" suggestions.
 pub(crate) struct Wrong {
     pub(crate) error: ConfigError,
     pub(crate) names: Vec<String>,
 }
 
 impl ModelSpec {
-    /// A model with its settings. To read it from files too, a program adds it to [`registry`](super::registry).
+    /// Wraps a model. To use it in scenario files, also add it to the [`registry`](super::registry).
     pub fn new<M: Model>(model: M) -> ModelSpec {
         ModelSpec { name: M::NAME, model: Arc::new(model) }
     }
 
-    /// The model's name in scenario files.
+    /// Returns the model's name, as written in scenario files.
     #[must_use]
     pub fn name(&self) -> &'static str {
         self.name
     }
 
-    /// The settings, if they are those of this model.
+    /// Downcasts to the settings of model `M`, or returns `None` for another model.
     #[must_use]
     pub fn settings<M: Model>(&self) -> Option<&M> {
         let any: &dyn Any = &*self.model;
@@ -155,5 +158,5 @@ impl fmt::Debug for ModelSpec {
     }
 }
 
-/// As an enum with a variant for each model.
+/// Name of the enum as which models are serialized, with one variant per model.
 pub(super) const ENUM: &str = "ModelSpec";

@@ -1,4 +1,4 @@
-//! Models in scenario files: the registry supplies their names and readers.
+//! Serialization of models in scenario files, using the names and parsers in the registry.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sim_core::describe::{Describe, Description, Shape};
@@ -8,19 +8,20 @@ use super::registry::{self, Entry};
 use crate::text::{raise, tree_of};
 
 impl ModelSpec {
-    /// The type of the settings, as a test names it: `squall::models::raft::Raft`, `store::Store`.
+    /// Returns the Rust path by which a test can name the settings type, such as `squall::models::raft::Raft` or
+    /// `store::Store`.
     #[must_use]
     pub fn type_path(&self) -> String {
         let path = registry::models().find(self.name()).map_or("", |entry| entry.settings);
         match path.strip_prefix("models::") {
-            // Where settings have a module of their own, the model's module has their type too.
+            // The model's module re-exports settings that are defined in a `config` submodule.
             Some(rest) => format!("squall::models::{}", rest.replace("::config::", "::")),
             None => path.to_string(),
         }
     }
 }
 
-/// Two models are equal if files say the same of them.
+/// Two models are equal if their names and serialized settings are equal.
 impl PartialEq for ModelSpec {
     fn eq(&self, other: &ModelSpec) -> bool {
         let text = |own: &ModelSpec| ron::ser::to_string(own).ok();
@@ -43,7 +44,8 @@ impl Describe for ModelSpec {
 }
 
 impl<'de> Deserialize<'de> for ModelSpec {
-    /// Only scenario text holds models: each reads its own settings from the tree, so that no reader is compiled for others.
+    /// Deserializes via the scenario syntax tree, the only format that contains models. This avoids compiling each
+    /// model's parser for other deserializers.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ModelSpec, D::Error> {
         registry::read_model(&tree_of(deserializer)?).map_err(raise)
     }

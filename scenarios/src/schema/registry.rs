@@ -1,7 +1,8 @@
-//! The models, checks and metrics of other crates. `model: Raft(…)` and `checks: [Linearizable]` find built-in things and
-//! those of other crates alike.
+//! Registry of models and checks, both built-in and from other crates. Scenario files name them in the same way:
+//! `model: Raft(…)`, `checks: [Linearizable]`.
 //!
-//! [`register`] takes a thing of any kind; [`Part`] finds out which. Metrics have their register in [`checks::metrics`].
+//! [`register`] accepts a model, a check or a metric set, and dispatches through [`Part`]. Metrics are stored in
+//! [`checks::metrics`].
 
 use std::any::type_name;
 use std::sync::{LazyLock, PoisonError, RwLock};
@@ -40,7 +41,7 @@ use super::check::OwnCheck;
 use super::model::{ENUM, ModelSpec};
 use crate::text::{Node, Problem, read_variant, variant_name};
 
-/// All models.
+/// All registered models, starting with the built-in models.
 static MODELS: Register<ModelSpec> = Register::new(|| {
     Registry::of(vec![
         built_in::<Contention>(),
@@ -68,38 +69,38 @@ static MODELS: Register<ModelSpec> = Register::new(|| {
     ])
 });
 
-/// The checks of other crates; the built-in ones are variants of [`CheckSpec`].
+/// Checks registered by other crates. Built-in checks are variants of [`CheckSpec`].
 static CHECKS: Register<OwnCheck> = Register::new(|| Registry::of(Vec::new()));
 
-/// Things of one kind, in the order of listings.
+/// An immutable list of registered models or checks, in listing order.
 pub(crate) struct Registry<T> {
     pub(crate) entries: Vec<Entry>,
-    /// Their names, for readers that want a list.
+    /// The entries' names, stored separately for callers that need a slice.
     names: Vec<&'static str>,
     readers: Vec<Reader<T>>,
 }
 
-/// Reads the settings that stand here.
+/// A function that parses a model's or check's settings from a syntax node.
 type Reader<T> = fn(&Node) -> Result<T, Problem>;
 
-/// Something that scenario files can name.
+/// Metadata of a registered model or check.
 #[derive(Clone, Copy)]
 pub(crate) struct Entry {
-    /// Its name in scenario files.
+    /// Name used in scenario files.
     pub(crate) name: &'static str,
     pub(crate) summary: &'static str,
-    /// How files write its settings.
+    /// Schema of the settings.
     pub(crate) shape: Shape,
-    /// Name of the settings' type, with its path.
+    /// Fully qualified name of the settings type.
     pub(crate) settings: &'static str,
-    /// The words of a model's nodes, if they are known beforehand.
+    /// The model's vocabulary of roles, marks and message kinds, if it declares any.
     pub(crate) words: Option<Words>,
     /// See [`Model::terminology`].
     pub(crate) terminology: fn() -> Terminology,
 }
 
 impl Entry {
-    /// The entry as files write it: a variant that holds the settings.
+    /// Describes the entry as an enum variant that contains its settings, as scenario files write it.
     pub(crate) fn variant(&self) -> Member {
         Member { name: self.name, text: self.summary, shape: self.shape, has_default: false }
     }
@@ -117,23 +118,24 @@ impl<T> Registry<T> {
         Registry::of(known.chain([(entry, reader)]).collect_vec())
     }
 
-    /// The names in scenario files.
+    /// Returns the entries' names, as used in scenario files.
     pub(super) fn names(&self) -> &[&'static str] {
         &self.names
     }
 
-    /// The entry of this name.
+    /// Looks up an entry by name.
     pub(crate) fn find(&self, name: &str) -> Option<&Entry> {
         self.entries.iter().find(|entry| entry.name == name)
     }
 
-    /// Reads the settings that stand here for the entry of this name.
+    /// Parses `node` as the settings of the entry `name`. Returns `None` if there is no such entry.
     fn read(&self, name: &str, node: &Node) -> Option<Result<T, Problem>> {
         self.names.iter().position(|own| *own == name).map(|place| self.readers[place](node))
     }
 }
 
-/// The things of one kind in this program. Each addition leaves one registry behind, for those who read it.
+/// A process-wide, extensible registry. Each addition leaks a new copy, so that existing `'static` references stay
+/// valid.
 struct Register<T: 'static> {
     built_in: LazyLock<Registry<T>>,
     extended: RwLock<Option<&'static Registry<T>>>,
@@ -152,7 +154,8 @@ impl<T> Register<T> {
         self.extended.read().unwrap_or_else(PoisonError::into_inner).is_some()
     }
 
-    /// Adds a thing, unless it is there. `kind` is the word for several of them.
+    /// Adds an entry unless it is already present. Panics if another type has its name. `kind` is the plural noun for
+    /// that message.
     fn add(&'static self, kind: &str, (entry, reader): (Entry, Reader<T>)) {
         let mut extended = self.extended.write().unwrap_or_else(PoisonError::into_inner);
         let known = extended.unwrap_or(&self.built_in);
@@ -165,7 +168,7 @@ impl<T> Register<T> {
     }
 }
 
-/// Worlds of every built-in model can move to another thread, while they run.
+/// Returns the entry of a built-in model. The bound asserts that its running `World` can move between threads.
 fn built_in<M: Model>() -> (Entry, Reader<ModelSpec>)
 where
     World<M::Node>: Send,
@@ -199,41 +202,42 @@ fn check<C: Check>() -> (Entry, Reader<OwnCheck>) {
     (entry, |text| read_variant::<C>(&text.with_brackets(), C::NAME).map(OwnCheck::new))
 }
 
-/// All models that this program knows.
+/// Returns all registered models.
 pub(crate) fn models() -> &'static Registry<ModelSpec> {
     MODELS.all()
 }
 
-/// The checks of other crates.
+/// Returns the checks registered by other crates.
 pub(crate) fn own_checks() -> &'static Registry<OwnCheck> {
     CHECKS.all()
 }
 
-/// Whether the program has models, checks or metrics besides the built-in ones.
+/// Returns whether any custom models, checks or metrics are registered.
 #[must_use]
 pub fn is_extended() -> bool {
     MODELS.is_extended() || CHECKS.is_extended() || metrics::is_extended()
 }
 
-/// Whether a model is one of Squall's own.
+/// Returns whether the model is built into Squall.
 #[must_use]
 pub fn is_built_in(model: &ModelSpec) -> bool {
     MODELS.built_in.find(model.name()).is_some()
 }
 
-/// Something that a crate adds to Squall: a [`Model`], a [`Check`] or a [`MetricSet`]. `Kind` follows from the type.
+/// An extension that a crate can register: a [`Model`], a [`Check`] or a [`MetricSet`]. `Kind` is inferred from the
+/// type.
 pub trait Part<Kind> {
-    /// Makes it known.
+    /// Adds the type to the registry for its kind.
     fn register();
 }
 
-/// The kind of a [`Model`].
+/// Marker type for registering a [`Model`].
 #[derive(Debug)]
 pub struct OfModels;
-/// The kind of a [`Check`].
+/// Marker type for registering a [`Check`].
 #[derive(Debug)]
 pub struct OfChecks;
-/// The kind of a [`MetricSet`].
+/// Marker type for registering a [`MetricSet`].
 #[derive(Debug)]
 pub struct OfMetrics;
 
@@ -258,24 +262,24 @@ impl<S: MetricSet> Part<OfMetrics> for S {
     }
 }
 
-/// Makes a model, a check or metrics of another crate known, as the built-in ones are: `register::<MyModel, _>()`. Repeating it
-/// changes nothing.
+/// Registers a custom model, check or metric set, so that it works like a built-in: `register::<MyModel, _>()`.
+/// Idempotent.
 ///
 /// # Panics
-/// Another thing of its kind has its name.
+/// A different type of the same kind already has its name.
 pub fn register<P: Part<Kind>, Kind>() {
     P::register();
 }
 
-/// The same for a model.
+/// Registers a custom model.
 ///
 /// # Panics
-/// Another model has this name.
+/// A different model already has its name.
 pub fn add<M: Model>() {
     register::<M, OfModels>();
 }
 
-/// Reads the model that stands here, with its settings.
+/// Parses a model and its settings from a syntax node.
 pub(crate) fn read_model(model: &Node) -> Result<ModelSpec, Problem> {
     let all = models();
     let own = "a model of your own crate is known to `cargo run --` in that crate";
@@ -283,13 +287,14 @@ pub(crate) fn read_model(model: &Node) -> Result<ModelSpec, Problem> {
     all.read(name, model).unwrap_or_else(|| Err(Problem::unknown("model", name, all.names())))
 }
 
-/// The name that stands here, one of those known. Where another one stands and none is near, `own` says how to add one's own.
+/// Returns the variant name at `node`, which must be in `known`. For an unknown name with no close match, the error
+/// uses `own` as a hint on registering custom types.
 pub(super) fn named<'a>(node: &'a Node, kind: &str, known: &[&str], own: &str) -> Result<&'a str, Problem> {
     let is_other = node.name().is_some_and(|name| !known.contains(&name));
     variant_name(node, kind, known).map_err(|problem| if is_other { problem.or_help(own) } else { problem })
 }
 
-/// Reads the check of another crate that stands here, if it is one.
+/// Parses a custom check from a syntax node. Returns `None` if the node does not name a registered custom check.
 pub(super) fn read_own_check(check: &Node) -> Option<Result<OwnCheck, Problem>> {
     own_checks().read(check.name()?, check)
 }

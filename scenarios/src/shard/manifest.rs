@@ -1,4 +1,4 @@
-//! The manifest of a shard: which part of which job it did.
+//! The manifest that records which shard of which job an output directory contains.
 
 use std::ops::Range;
 
@@ -14,67 +14,67 @@ use crate::plain::{file_argument, quoted};
 use crate::sweep;
 use crate::version::{build, program};
 
-/// The manifest's file in a shard's folder.
+/// File name of the manifest in a shard's directory.
 pub const MANIFEST: &str = "shard.json";
 
-/// What a shard did.
+/// Identifies a shard and the job that it belongs to.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// The form of this file.
+    /// Version of the manifest format.
     pub schema: u32,
-    /// The build of the program: its version and a hash of its sources.
+    /// Build id of the program: its version and a hash of its sources.
     pub version: String,
-    /// Which part.
+    /// This shard's index and the total number of shards.
     pub part: Part,
-    /// The job of which it is a part.
+    /// The job that this shard belongs to.
     pub job: Job,
 }
 
-/// A job that can be done in parts.
+/// An exploration, comparison, sweep or hunt that can be split into shards.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Job {
-    /// The scenarios as they were named.
+    /// Scenario names or paths, as the user gave them.
     pub scenarios: Vec<String>,
-    /// The hash of each candidate: a merge on another machine must find the same scenarios.
+    /// Hash of each candidate, so that a merge on another machine can verify that it has the same scenarios.
     pub hashes: Vec<String>,
-    /// Overrides in all of them.
+    /// Overrides applied to all scenarios.
     pub overrides: Vec<String>,
-    /// All seeds of the job, those of the other parts included.
+    /// Seed range of the whole job, across all shards.
     pub seeds: Range<u64>,
-    /// What makes it a comparison; absent for an exploration.
+    /// Comparison settings, if the job is a comparison.
     pub comparison: Option<ComparisonJob>,
-    /// What makes it a sweep; absent for anything else.
+    /// Sweep settings, if the job is a sweep.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sweep: Option<sweep::Spec>,
-    /// Whether it is a hunt.
+    /// True if the job is a hunt.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hunt: bool,
 }
 
-/// What a comparison is besides.
+/// The settings specific to a comparison job.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ComparisonJob {
     /// The fields that are varied, with their values.
     pub vary: Vec<(String, Vec<String>)>,
-    /// The metrics that matter.
+    /// Metrics to compare.
     pub metrics: Vec<String>,
-    /// Bounds that the choice must keep.
+    /// Bounds that the recommended candidate must satisfy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bounds: Vec<String>,
-    /// The baseline's place.
+    /// Index of the baseline candidate.
     pub baseline: usize,
-    /// The precision at which it stops by itself; the seeds are those of the first stage then.
+    /// Target precision, if seeds are added adaptively. The job's seeds are then only the first stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub precision: Option<f64>,
-    /// Where seeds stop being added.
+    /// Maximum number of seeds to use to reach `precision`.
     pub seeds_max: u64,
-    /// The margin of indifference, if it is not the usual one.
+    /// Indifference margin, if different from the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub margin: Option<f64>,
 }
 
 impl Job {
-    /// What is varied, in words, with the candidates' hashes.
+    /// Describes the varied fields and the first candidates' hashes, for messages.
     pub(super) fn varied(&self) -> String {
         let of_comparison = self.comparison.iter().flat_map(|own| &own.vary);
         let compared = of_comparison.map(|(path, values)| format!("{path}={}", values.join(",")));
@@ -84,7 +84,7 @@ impl Job {
         if words.is_empty() { hashes } else { format!("{} ({hashes}, …)", words.join(" ")) }
     }
 
-    /// What a comparison is called: by the only name that was given, else by its scenarios.
+    /// Returns a comparison's title: the name given, if there is only one, or else the names of its scenarios.
     fn title(&self, plan: &Plan) -> String {
         if let [only] = self.scenarios.as_slice() {
             return only.clone();
@@ -94,7 +94,8 @@ impl Job {
         names.join(" and ")
     }
 
-    /// The command that does a comparison again on one machine. What its file says stands there only.
+    /// Returns the command line that reruns the comparison on one machine. Omits options that the comparison file
+    /// already sets.
     fn command(&self, comparison: &ComparisonJob, plan: &Plan) -> String {
         let own = sources(&self.scenarios).map(|(_, settings)| settings).unwrap_or_default();
         let files = self.scenarios.iter().map(|name| format!(" {}", file_argument(name)));
@@ -131,14 +132,14 @@ impl Job {
 }
 
 impl Manifest {
-    /// A finished comparison with its name and the command that does it again.
+    /// Fills in a finished comparison's title and the command line that reproduces it.
     #[must_use]
     pub fn named(&self, plan: &Plan, found: Comparison) -> Comparison {
         let command = self.job.comparison.as_ref().map(|own| self.job.command(own, plan));
         Comparison { title: self.job.title(plan), command: command.unwrap_or_default(), ..found }
     }
 
-    /// The manifest of an exploration's part.
+    /// Creates the manifest for a shard of an exploration.
     #[must_use]
     pub fn explore(scenario: &str, loaded: &Loaded, seeds: Range<u64>, part: Part) -> Manifest {
         let job = Job {
@@ -153,14 +154,14 @@ impl Manifest {
         Manifest { schema: 1, version: build().into(), part, job }
     }
 
-    /// The manifest of a hunt's part.
+    /// Creates the manifest for a shard of a hunt.
     #[must_use]
     pub fn hunt(scenario: &str, loaded: &Loaded, seeds: Range<u64>, part: Part) -> Manifest {
         let explored = Manifest::explore(scenario, loaded, seeds, part);
         Manifest { job: Job { hunt: true, ..explored.job }, ..explored }
     }
 
-    /// The manifest of a comparison's part.
+    /// Creates the manifest for a shard of a comparison.
     #[must_use]
     pub fn compare(scenarios: &[String], overrides: &[String], vary: &[Vary], plan: &Plan) -> Manifest {
         let comparison = ComparisonJob {
@@ -184,7 +185,7 @@ impl Manifest {
         Manifest { schema: 1, version: build().into(), part: plan.part, job }
     }
 
-    /// The manifest of a sweep's part.
+    /// Creates the manifest for a shard of a sweep.
     #[must_use]
     pub fn sweep(overrides: &[String], plan: &sweep::Plan) -> Manifest {
         let job = Job {
@@ -199,10 +200,10 @@ impl Manifest {
         Manifest { schema: 1, version: build().into(), part: plan.part, job }
     }
 
-    /// The manifest as a file's text.
+    /// Serializes the manifest as JSON.
     #[must_use]
     pub fn to_text(&self) -> String {
-        // Strings and numbers can always be written.
+        // Serialization cannot fail: the manifest has only strings and numbers.
         format!("{}\n", serde_json::to_string_pretty(self).unwrap_or_default())
     }
 }

@@ -1,4 +1,4 @@
-//! The whole made of its parts.
+//! Merges the output directories of a job's shards into one result.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -26,41 +26,36 @@ use crate::open::load;
 use crate::sweep;
 use crate::version::build;
 
-/// What the parts make together.
+/// The combined result and run log of a job's shards.
 pub struct Merged {
-    /// The result.
     pub found: Found,
-    /// The name of the log that the runs belong in.
+    /// File name of the log to write `lines` to.
     pub log: &'static str,
-    /// The runs as lines.
+    /// The combined log lines of all shards.
     pub lines: Vec<u8>,
-    /// The scenarios of the runs.
+    /// The scenarios that the logged runs used.
     pub recipe: Recipe,
 }
 
-/// A result.
+/// The merged result, by kind of job.
 pub enum Found {
-    /// An exploration.
     Exploration(Box<Loaded>, Box<Exploration>),
-    /// A comparison.
     Comparison(Box<Plan>, Box<Comparison>, Worlds),
-    /// A sweep.
     Sweep(Box<sweep::Plan>, Box<sweep::Sweep>, Worlds),
-    /// A hunt.
     Hunt(Box<Loaded>, Box<Hunt>),
 }
 
-/// A part: what it did, and its runs.
+/// One shard's directory, manifest and run log.
 struct Shard {
     dir: PathBuf,
     manifest: Manifest,
     lines: Lines,
 }
 
-/// Puts together what there is of an exploration that was ended early. `whole` says what it was.
+/// Merges the runs that an interrupted exploration completed. `whole` is the manifest of the entire job.
 ///
 /// # Errors
-/// A log that cannot be read, a scenario that is not the same here.
+/// A log is unreadable, or the local scenario differs from the one that the shards ran.
 pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
     let (mut parts, mut recipe): (SortedMap<Part, Shard>, Recipe) = (SortedMap::new(), Recipe::default());
     for (dir, index) in dirs.iter().zip(0..) {
@@ -74,11 +69,11 @@ pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, Scena
     Ok(Merged { found, log: RUNS, lines: gathered.lines, recipe })
 }
 
-/// Puts parts together.
+/// Merges the shards in `dirs`.
 ///
 /// # Errors
-/// A directory without a manifest, parts of different jobs or versions, parts missing, given twice or unfinished, a
-/// scenario that is not the same here.
+/// A directory has no manifest. Shards belong to different jobs or builds. A shard is missing, duplicated or
+/// unfinished. The local scenario differs from the one that the shards ran.
 pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
     let (mut parts, mut recipe): (SortedMap<Part, Shard>, Recipe) = (SortedMap::new(), Recipe::default());
     for dir in dirs {
@@ -149,7 +144,7 @@ fn manifest(dir: &Path, folder: &Folder) -> Result<Manifest, ScenarioError> {
             return refuse(format!("{}: there is no such folder", dir.display()));
         }
         return refuse(format!(
-            "{} is no finished part: it has no {MANIFEST}. A command with --shard and --out writes it at its end",
+            "{} is not a finished shard: it has no {MANIFEST}. A command with --shard and --out writes it at its end",
             dir.display()
         ));
     };
@@ -158,7 +153,7 @@ fn manifest(dir: &Path, folder: &Folder) -> Result<Manifest, ScenarioError> {
     })
 }
 
-/// Whether two parts are of one job.
+/// Checks that two shards belong to the same job, and reports the first difference.
 fn agree(a_dir: &Path, a: &Manifest, b_dir: &Path, b: &Manifest) -> Result<(), ScenarioError> {
     let (a_name, b_name) = (a_dir.display(), b_dir.display());
     let differ = |what: &str, x: String, y: String| {
@@ -181,7 +176,7 @@ fn agree(a_dir: &Path, a: &Manifest, b_dir: &Path, b: &Manifest) -> Result<(), S
         return differ("--set", a.job.overrides.join(" "), b.job.overrides.join(" "));
     }
     if a.job.hashes != b.job.hashes {
-        return differ("scenario (what it says, or what is varied)", a.job.varied(), b.job.varied());
+        return differ("scenario (its contents or varied fields)", a.job.varied(), b.job.varied());
     }
     if a.job != b.job {
         return refuse(format!("{a_name} and {b_name} differ in metrics, baseline, precision or design"));
@@ -193,19 +188,20 @@ fn same_here(names: &[String], here: &[&str], there: &[String]) -> Result<(), Sc
     if here.len() == there.len() && here.iter().zip(there).all(|(here, there)| here == there) {
         return Ok(());
     }
-    refuse(format!("{}: the scenario here is not the one that the parts were made of", names.join(" ")))
+    refuse(format!("{}: the local scenario differs from the one that the shards ran", names.join(" ")))
 }
 
-/// The runs of all parts.
+/// Collects runs from the logs of all shards.
 struct Gathered<'a> {
     parts: &'a SortedMap<Part, Shard>,
     lines: Vec<u8>,
-    /// Whether none may be missing.
+    /// True if a missing run is an error.
     are_all: bool,
 }
 
 impl Gathered<'_> {
-    /// The runs of these scenarios with the seeds that each part should have, none of them missing.
+    /// Returns the runs of the given scenarios for the seeds that each shard should have. Fails on a missing run if
+    /// `are_all` is set.
     fn runs<T: DeserializeOwned>(
         &mut self,
         hashes: &[String],
@@ -235,7 +231,8 @@ impl Gathered<'_> {
     }
 }
 
-/// The scenario of an exploration or a hunt. The parts have it as it ran, wherever its file is.
+/// Loads the single scenario of an exploration or hunt. Prefers the copy saved with the shards, since the original file
+/// may have moved.
 fn only(job: &Job, recipe: &Recipe) -> Result<Loaded, ScenarioError> {
     let kept = recipe.load(job.hashes.first().map_or("", String::as_str));
     let name = job.scenarios.first().cloned().unwrap_or_default();
@@ -256,7 +253,7 @@ fn merge_exploration(job: &Job, recipe: &Recipe, gathered: &mut Gathered) -> Res
 
 fn merge_hunt(job: &Job, recipe: &Recipe, gathered: &mut Gathered) -> Result<Found, ScenarioError> {
     let loaded = only(job, recipe)?;
-    // The log has one line for each hunt, by its first seed.
+    // The log has one line per hunt, keyed by its first seed.
     let seeds = |part| {
         let first = seeds_of(part, &job.seeds).start;
         Seeds::all(first..first.saturating_add(1))

@@ -1,8 +1,8 @@
-//! Parts of a campaign, done on several machines, and the whole made of them.
+//! Splits a campaign into shards that run on different machines, and merges their results.
 //!
-//! A shard takes every n-th seed. What it did is in its manifest; what came of it in the log of its folder. The merged result
-//! is computed from the lines exactly as one machine computes it, so its bytes are the same. Shards that are missing,
-//! unfinished, or of something else are refused.
+//! A shard runs every n-th seed. Its manifest identifies the job, and its log contains the results. Merging computes
+//! the result from the log lines exactly as a single machine would, so the output is byte-identical. Missing,
+//! unfinished or mismatched shards are rejected.
 
 pub mod manifest;
 pub mod merge;

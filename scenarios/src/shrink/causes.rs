@@ -1,4 +1,5 @@
-//! Fault lines that wait for what a node does instead of an instant: their story outlasts another network.
+//! Replaces the fixed times of faults with event triggers, so that a shrunk failure still reproduces when network
+//! latencies change.
 
 use std::ops::ControlFlow;
 
@@ -18,10 +19,10 @@ use crate::load::Loaded;
 use crate::run::run_watched;
 use crate::schema::Scenario;
 
-/// How many of a node's latest events before a strike are tried as its cause.
+/// Number of the target node's most recent events to try as a fault's trigger.
 const CAUSES_MAX: usize = 8;
 
-/// What nodes do that a fault line can wait for.
+/// An observer that logs the node events that can trigger a fault.
 #[derive(Default)]
 struct Doings(Vec<(Time, Peer, Event)>);
 
@@ -53,7 +54,7 @@ impl Observer<AnyNode> for Doings {
     }
 }
 
-/// The scenario with causes for the times of its faults, where the failure survives more latencies with them.
+/// Replaces each timed fault with an event-triggered fault, if the failure then survives more latency changes.
 pub(super) fn caused(judge: &Judge<'_>, scenario: &Scenario) -> Scenario {
     if judge.is_long() {
         return scenario.clone();
@@ -75,7 +76,7 @@ pub(super) fn caused(judge: &Judge<'_>, scenario: &Scenario) -> Scenario {
     found
 }
 
-/// A line that strikes one node at an instant, after each of the latest things that this node did before.
+/// Returns variants of a timed fault, each triggered by one of the most recent events on its target nodes.
 fn candidates<'a>(
     doings: &[(Time, Peer, Event)],
     name: impl Fn(&Peer) -> Option<&'a str>,

@@ -1,5 +1,5 @@
-//! A run's luck written down: what its clients asked, which faults struck whom, and which messages were lost, each as a line of
-//! the scenario that can be taken away by itself.
+//! Materializes a run's random choices as explicit scenario entries: client operations, injected faults and lost
+//! messages. The shrinker can then remove each entry separately.
 
 use sim_core::client::ClientConfig;
 use sim_core::client::load::Load;
@@ -16,12 +16,12 @@ use sim_core::value::{Call, Operation, Value};
 
 use crate::schema::Scenario;
 
-/// The operations of a run, with the group that each belongs to.
+/// Converts a run's operations to script steps, each with the index of its client group.
 pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Scripted)> {
     let all: u32 = scenario.clients.iter().map(|group| group.count).sum();
     let mut asked = vec![0; all as usize];
     let entry = |entry: &sim_core::history::Entry| {
-        // Processes are numbered so that their client can be told.
+        // A process id modulo the number of clients gives its client.
         let client = entry.process % all;
         let (mut group, mut place) = (0, client);
         while place >= scenario.clients[group].count {
@@ -35,7 +35,8 @@ pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Sc
     record.history.entries.iter().map(entry).collect_vec()
 }
 
-/// An operation as a line of a script. What a line cannot state comes from the same draws as before.
+/// Converts an operation to a script step. Anything that the step cannot express comes from the same random draws as
+/// before.
 fn scripted(operation: &Operation, client: u32, number: u64, at: Span) -> Scripted {
     let (ask, value) = match &operation.call {
         Call::Read => (Some(Ask::Read), None),
@@ -62,19 +63,19 @@ fn scripted(operation: &Operation, client: u32, number: u64, at: Span) -> Script
     Scripted { at, client, ask, key, value, draws: Some(number) }
 }
 
-/// A scenario whose clients ask just this.
+/// Returns the scenario with its clients scripted to issue exactly `operations`.
 pub(super) fn asking(scenario: &Scenario, operations: &[(usize, Scripted)]) -> Scenario {
     let mut scenario = scenario.clone();
     for (group, clients) in scenario.clients.iter_mut().enumerate() {
         let own = operations.iter().filter(|(of, _)| *of == group);
         clients.load = Load::Script(own.map(|(_, step)| step.clone()).collect_vec());
-        // Steps at the times of the run are easier to read.
+        // Start at time zero, so that step times are absolute and easier to read.
         clients.start = Default::default();
     }
     scenario
 }
 
-/// The operations of a scenario whose clients are all scripted.
+/// Returns all scripted operations sorted by time, or `None` if any client group is not scripted.
 pub(super) fn script(clients: &[ClientConfig]) -> Option<Vec<(usize, Scripted)>> {
     let mut all = Vec::new();
     for (group, clients) in clients.iter().enumerate() {
@@ -86,7 +87,7 @@ pub(super) fn script(clients: &[ClientConfig]) -> Option<Vec<(usize, Scripted)>>
     Some(all)
 }
 
-/// The strikes of a run, each a fault line at its time, on its targets.
+/// Converts each effective fault injection of a run to a fault with a fixed time and named targets.
 pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault> {
     let name = |peer: &Peer| record.nodes.get(peer.index()).map(|node| node.name.clone());
     let named = |peers: &[Peer]| peers.iter().filter(|peer| !peer.is_client()).filter_map(name).collect_vec();
@@ -105,7 +106,7 @@ pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault>
         if let Fault::Partition { shape: shape @ (Shape::Halves | Shape::Minority), .. } = &mut fault
             && let Some(parted) = record.parted.iter().find(|parted| parted.fault == place)
         {
-            // The clients of the smaller side are cut off: those of the first group.
+            // Put the smaller side first, because the clients of the first group are the ones cut off.
             let mut groups: Vec<Vec<String>> = parted.groups.iter().map(|group| named(group)).collect_vec();
             groups.order_by_key(Vec::len);
             *shape = Shape::Groups(groups);
@@ -121,10 +122,10 @@ pub(super) fn strikes(scenario: &Scenario, record: &Record) -> Vec<PlannedFault>
     record.faults.iter().enumerate().filter_map(strike).collect_vec()
 }
 
-/// Ways to make a group of scripted clients simpler.
+/// Simplifications to try on a group of scripted clients.
 pub(super) const SIMPLER: [fn(&mut ClientConfig); 3] = [only_active, only_needed_mix, single_attempt];
 
-/// Clients that ask something, numbered without gaps.
+/// Removes clients that issue no operations and renumbers the rest.
 fn only_active(group: &mut ClientConfig) {
     let Load::Script(steps) = &mut group.load else { return };
     let mut active: Vec<u32> = steps.iter().map(|step| step.client).collect_vec();
@@ -136,7 +137,7 @@ fn only_active(group: &mut ClientConfig) {
     group.count = active.len() as u32;
 }
 
-/// A workload of the operations that the script states, on as many keys as it names.
+/// Reduces the workload to the operation kinds and the key range that the script uses.
 fn only_needed_mix(group: &mut ClientConfig) {
     let Load::Script(steps) = &group.load else { return };
     let mut asks: Vec<(Ask, f64)> = Vec::new();
@@ -159,14 +160,14 @@ fn single_attempt(group: &mut ClientConfig) {
     }
 }
 
-/// Links that neither lose nor duplicate messages.
+/// Returns the scenario with links that never drop, duplicate or corrupt messages.
 pub(super) fn reliable(scenario: &Scenario) -> Scenario {
     with_links(scenario, |link| {
         (link.loss, link.duplicate, link.corrupt, link.burst) = (Ratio::ZERO, Ratio::ZERO, Ratio::ZERO, None);
     })
 }
 
-/// A network in which all messages take `factor` times as long.
+/// Returns the scenario with all network latencies multiplied by `factor`.
 pub(super) fn with_latency(scenario: &Scenario, factor: f64) -> Scenario {
     let mut scenario = with_links(scenario, |link| link.latency = link.latency.times(factor));
     if let Some(topology) = &mut scenario.network.topology {

@@ -1,13 +1,13 @@
-//! The fewest items that still fail.
+//! Delta debugging: minimizes a list of items while a failure still reproduces.
 
 use rayon::iter::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
 use sim_core::lists::CollectVec as _;
 
-/// How many stretches are tried at most before the rest is taken as needed, if runs are short.
+/// Maximum number of chunks to split the items into, for short runs. Items that remain at that granularity are kept.
 pub(super) const STRETCHES_MAX: u64 = 64;
 
-/// Removes items for as long as the rest still fails: large stretches first, single items last. No more than so many `stretches` are
-/// tried in a row. The result does not depend on the number of threads.
+/// Removes chunks of `items` while `fails` still holds, halving the chunk size when no chunk can go. Stops at single
+/// items or at `stretches` chunks. The result does not depend on the number of threads.
 pub(super) fn fewer<T: Clone + Send + Sync>(
     mut items: Vec<T>,
     stretches: u64,
@@ -16,11 +16,11 @@ pub(super) fn fewer<T: Clone + Send + Sync>(
     if items.is_empty() || fails(&[]) {
         return Vec::new();
     }
-    // Of many that are needed, single ones would cost more runs than they are worth.
+    // Minimum chunk size: when many items remain, testing each alone takes too many runs.
     let least = |items: &[T]| items.len().div_ceil(stretches.max(1) as usize);
     let mut size = items.len().div_ceil(2);
     loop {
-        // What comes late hangs on what came before it, so the last stretch goes first.
+        // Later items depend on earlier items, so try removing the last chunk first.
         let ends: Vec<usize> = (1..=items.len()).rev().step_by(size).collect_vec();
         let found = ends.into_par_iter().by_exponential_blocks().find_map_first(|end| {
             let start = end.saturating_sub(size);

@@ -1,4 +1,5 @@
-//! The ways to a smaller scenario that need other luck: each tries many seeds, and answers the one with which the rest fails.
+//! Shrinking steps that change the seed. Each tries many seeds and returns a seed with which a smaller scenario still
+//! fails.
 
 use std::sync::atomic::Ordering;
 
@@ -13,10 +14,10 @@ use crate::load::Loaded;
 use crate::parallel::{first, mapped};
 use crate::schema::Scenario;
 
-/// How many seeds are tried for each smaller cluster: with other nodes, luck is another one anyway.
+/// Number of seeds to try per smaller cluster size. Changing the node count changes the random draws anyway.
 const SEEDS: u64 = 24;
 
-/// A smaller cluster that fails too, with its seed.
+/// Searches for a smaller cluster that still fails, and returns it with its seed.
 pub(super) fn fewer_nodes(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenario, u64)> {
     let sizes = 1..scenario.cluster.nodes.min(12);
     let sized = |nodes| {
@@ -31,13 +32,13 @@ pub(super) fn fewer_nodes(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Sce
     found.map(|(nodes, seed)| (sized(nodes), seed))
 }
 
-/// How many seeds are tried for an earlier failure.
+/// Number of seeds to try when searching for an earlier failure.
 const EARLIER: u64 = 96;
 
-/// The seed with which the scenario fails earliest, if that is less than half as late: what came long before a failure may all
-/// seem needed.
+/// Returns the seed that fails earliest, if it fails in under half the time of the current seed. A late failure is hard
+/// to shrink, because every earlier event may seem necessary.
 pub(super) fn earliest(judge: &Judge<'_>, scenario: &Scenario) -> Option<u64> {
-    // A figure is no single event.
+    // An aggregate check does not fail at a single point in time.
     if judge.is_figure {
         return None;
     }
@@ -49,19 +50,19 @@ pub(super) fn earliest(judge: &Judge<'_>, scenario: &Scenario) -> Option<u64> {
     (at.0 * 2 < judge.proven(scenario)?.0).then_some(seed)
 }
 
-/// How many operations and faults a story may have for each to be looked at by itself.
+/// Maximum number of operations and faults for which the shrinker examines each individually.
 pub(super) const STORY_MAX: usize = 60;
 
-/// The operations that are written down, and the fault lines.
+/// Returns the number of scripted operations plus the number of faults.
 pub(super) fn length(scenario: &Scenario) -> usize {
     scenario.faults.len() + explicit::script(&scenario.clients).unwrap_or_default().len()
 }
 
-/// How many seeds are tried for each line that may go.
+/// Number of seeds to try for each operation or fault that might be removed.
 const SEEDS_OF_LINE: u64 = 240;
 
-/// Operations and faults go one by one, with other numbers of lost messages and other seeds too: what was needed may only have moved
-/// the count or the luck of others.
+/// Removes operations and faults one at a time, retrying with earlier message numbers and with other seeds. An entry
+/// may seem necessary only because it shifts message counts or random draws.
 pub(super) fn luckier(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenario, u64)> {
     let steps = |scenario: &Scenario| explicit::script(&scenario.clients).unwrap_or_default();
     let all = length(scenario);
@@ -96,7 +97,8 @@ pub(super) fn luckier(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenari
     (smaller != *scenario).then_some((smaller, seed))
 }
 
-/// Of a long story only the latest operations or faults, with other seeds: the earlier ones may only have moved the luck of these.
+/// For a long scenario, keeps only the last operations or faults and tries other seeds. The earlier entries may only
+/// have shifted the random draws.
 pub(super) fn latest(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenario, u64)> {
     let operations = explicit::script(&scenario.clients).unwrap_or_default();
     let (asked, struck) = (operations.len(), scenario.faults.len());
@@ -118,7 +120,8 @@ pub(super) fn latest(judge: &Judge<'_>, scenario: &Scenario) -> Option<(Scenario
     found.map(|(shorter, seed)| (shorter.clone(), seed))
 }
 
-/// The same with an earlier message of its kind lost, delayed or doubled, in this many ways at most.
+/// Returns up to `most` variants of the scenario in which one message change targets an earlier message of the same
+/// kind.
 fn recounted(scenario: &Scenario, most: usize) -> Vec<Scenario> {
     let mut all = Vec::new();
     for place in 0..scenario.changes.len() {
@@ -133,7 +136,7 @@ fn recounted(scenario: &Scenario, most: usize) -> Vec<Scenario> {
     all
 }
 
-/// Which message of its kind a change is about.
+/// Returns the ordinal of the message that a change targets, if it targets a message.
 fn number(change: &mut Change) -> Option<&mut u64> {
     match change {
         Change::Drop { number, .. }
@@ -144,15 +147,16 @@ fn number(change: &mut Change) -> Option<&mut u64> {
     }
 }
 
-/// How many operations and faults make a story long.
+/// Number of operations and faults from which a shrunk scenario is still long enough to hunt for a shorter one.
 const LONG: usize = 12;
-/// Parts of the time to the failure in which it is looked for again, and how many runs and events that may take.
+/// Divisors of the time to failure that give the run lengths for the new hunt, and that hunt's budget in runs and
+/// events.
 const PARTS: [u64; 3] = [8, 4, 2];
 const AGAIN_MAX: u64 = 6_000;
 const AGAIN_EVENTS: u64 = 4_000_000;
 
-/// The same failure in a short run with a few random faults, where the story found is long. Of many faults that follow each other, the
-/// early ones may only move the luck of the late ones, so that none can go.
+/// Hunts for the same failure in a shorter run with a few random faults, if `found` is still long. In a long series of
+/// faults, early faults may only shift the random draws of later faults, so that none can be removed.
 pub(super) fn again(judge: &Judge<'_>, start: &Scenario, found: &Scenario) -> Option<(Scenario, u64)> {
     if length(found) < LONG || !judges(&Loaded::bare(start.clone()), &judge.wanted.check) {
         return None;

@@ -1,9 +1,9 @@
-//! From a run that fails to the smallest scenario that still fails the same check: fewer nodes, clients, operations, faults and lost
-//! messages, weaker faults, shorter times, plainer settings.
+//! Shrinks a failing run to the smallest scenario that still fails the same check: fewer nodes, clients, operations,
+//! faults and lost messages, weaker faults, shorter times and simpler settings.
 //!
-//! Every step is a scenario that was run and failed, so the result needs no trust. `passes` has the ways to a smaller one, `luck`
-//! those that need another seed. `causes` and `sturdy` look for a story that outlasts changes, `explicit` writes a run's luck down,
-//! and `fewer` takes lines away.
+//! Every step is verified by running it. `passes` has the reductions that keep the seed, and `luck` has those that
+//! change it. `causes` and `sturdy` make the result robust to latency changes. `explicit` turns random choices into
+//! scenario entries, and `fewer` removes entries by delta debugging.
 
 mod causes;
 mod explicit;
@@ -26,18 +26,16 @@ use crate::load::Loaded;
 use crate::run::{Outcome, attempt};
 use crate::schema::Scenario;
 
-/// How large a failing run is, in what a person has to read.
+/// The size of a failing run, in terms of what a person must read to understand it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
-    /// Nodes of the cluster.
     pub nodes: u32,
-    /// Operations of clients.
+    /// Number of client operations.
     pub operations: usize,
-    /// Faults that struck.
+    /// Number of injected faults that had an effect.
     pub faults: usize,
-    /// Messages that links lost or duplicated.
+    /// Number of messages that the network dropped, duplicated or corrupted.
     pub messages: u64,
-    /// Events.
     pub events: u64,
 }
 
@@ -55,50 +53,50 @@ impl Size {
     }
 }
 
-/// What shrinking came to.
+/// The result of shrinking a failing run.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
-    /// The smallest run found.
+    /// The smallest failing run found.
     pub capsule: Capsule,
-    /// Its outcome.
+    /// Outcome of the shrunk run.
     pub outcome: Outcome,
-    /// The check that fails in both.
+    /// Name of the check that fails in both the original and the shrunk run.
     pub check: String,
-    /// The run as it was.
+    /// Size of the original run.
     pub before: Size,
-    /// The run as it is.
+    /// Size of the shrunk run.
     pub after: Size,
-    /// How many of [`LATENCIES`] the failure survives.
+    /// Number of latency factors in [`LATENCIES`] under which the shrunk run still fails.
     pub survived: usize,
-    /// How many runs were tried.
+    /// Number of runs that shrinking took.
     pub runs: u64,
-    /// Whether it was stopped before nothing more could go.
+    /// True if shrinking was interrupted before it finished.
     pub is_stopped: bool,
 }
 
-/// What is heard of a run on its way to a small one.
+/// A progress notification from the shrinker.
 #[derive(Clone, Copy, Debug)]
 pub enum News<'a> {
-    /// A step of [`STEPS`] begins, counted from 0.
+    /// The step with this index in [`STEPS`] has begun.
     Step(usize),
     /// A smaller scenario was found.
     Smaller(&'a Scenario),
 }
 
-/// The steps of shrinking.
+/// Descriptions of the shrinker's steps, for progress output.
 pub const STEPS: [&str; 5] = [
     "a shorter run",
     "a smaller cluster",
     "fewer operations, faults and lost messages",
-    "the same failure in a shorter story",
-    "luck that survives another network",
+    "the same failure with fewer steps",
+    "a failure that survives other latencies",
 ];
 
-/// Makes a failing run small. `check` names the check that must go on failing; without it, the first that fails. `told` hears of each
-/// step and smaller scenario. Set `stop` from elsewhere to end with the smallest so far.
+/// Shrinks a run that fails `check`, or its first failing check if `check` is `None`. Reports progress to `told`. Set
+/// `stop` from another thread to end early with the smallest run so far.
 ///
 /// # Errors
-/// No check fails, or not that one.
+/// No check fails, or the named check does not fail.
 pub fn shrink(
     loaded: &Loaded,
     seed: u64,
@@ -114,11 +112,11 @@ pub fn shrink(
         start = smaller;
     }
     let whole = start.clone();
-    // All further runs take less time.
+    // Shorten the run first, so that all later runs are faster.
     apply(&mut judge, FIRST, &mut start, told);
     told(News::Step(1));
     let mut smaller_cluster = fewer_nodes(&judge, &start);
-    // Only short runs are worth two ways.
+    // For long runs, commit to the smaller cluster now. Shrinking both sizes is only affordable for short runs.
     if let Some((smaller, seed)) = smaller_cluster.take_if(|_| judge.is_long()) {
         (start, judge.seed) = (smaller, seed);
         told(News::Smaller(&start));
@@ -138,7 +136,7 @@ pub fn shrink(
     found = settled(&judge, found);
     let survived = survived(&judge, &found, judge.seed);
     let failed = attempt(&Loaded::bare(found.clone()), judge.seed).checks;
-    // What is left may contradict the title of the whole.
+    // The original description may no longer match the shrunk scenario.
     if let Some(check) = failed.iter().find(|check| check.name == judge.wanted.check) {
         found.about = told_of(check);
     }
@@ -159,7 +157,7 @@ pub fn shrink(
     })
 }
 
-/// Takes another run that fails, made small, if its story is shorter: with another seed it may be longer.
+/// Shrinks an alternative failing run and replaces `found` with it if the result is smaller.
 fn prefer(
     judge: &mut Judge<'_>,
     found: &mut Scenario,
@@ -178,17 +176,18 @@ fn prefer(
     judge.size = weight(found, judge.seed).1;
 }
 
-/// Takes away what it can until nothing more can go. The judge keeps the seed with which the rest fails.
+/// Applies reductions until none succeeds. Updates the seed in `judge` to the seed with which the result fails.
 fn smallest(judge: &mut Judge<'_>, mut scenario: Scenario, told: &dyn Fn(News<'_>)) -> Scenario {
     judge.seed = earliest(judge, &scenario).unwrap_or(judge.seed);
-    // The length of a story that no other luck made shorter.
+    // Entry count at which reseeding last failed to shrink the scenario.
     let mut least = usize::MAX;
     loop {
         let start = (scenario.clone(), judge.seed);
-        // Simpler lines are worth the search only once no whole one can go.
+        // Remove whole entries first. Only then is it worth simplifying the remaining entries.
         while apply(judge, COARSE, &mut scenario, told) && !judge.is_long() {}
         if !judge.is_long() {
-            // Nobody reads each line of a long story, but fewer entries before a snapshot can make it short.
+            // Skip per-entry passes on a long scenario, but lower numeric settings: a smaller snapshot threshold, for
+            // example, can make it short.
             let passes = if length(&scenario) > STORY_MAX { SETTINGS } else { FINE };
             apply(judge, passes, &mut scenario, told);
         }
@@ -206,7 +205,7 @@ fn smallest(judge: &mut Judge<'_>, mut scenario: Scenario, told: &dyn Fn(News<'_
     }
 }
 
-/// Tries each pass once; whether one found a smaller scenario.
+/// Tries each pass once. Returns true if any pass found a smaller scenario.
 fn apply(judge: &mut Judge<'_>, passes: &[Pass], scenario: &mut Scenario, told: &dyn Fn(News<'_>)) -> bool {
     let mut is_smaller = false;
     for pass in passes {
@@ -220,7 +219,8 @@ fn apply(judge: &mut Judge<'_>, passes: &[Pass], scenario: &mut Scenario, told: 
     is_smaller
 }
 
-/// How much a person has to read of a run; of equal ones, the machine.
+/// Runs the scenario and returns its size for ranking: first the number of nodes, operations, faults and lost messages,
+/// then the event count.
 fn weight(scenario: &Scenario, seed: u64) -> (u64, u64) {
     let outcome = attempt(&Loaded::bare(scenario.clone()), seed);
     let Size { nodes, operations, faults, messages, events } = Size::of(&outcome);

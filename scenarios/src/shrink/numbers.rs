@@ -1,4 +1,5 @@
-//! Smaller numbers in the settings of a model. With a snapshot after 50 entries, a story needs 50 operations before one.
+//! Lowers the numbers in a model's settings. For example, with a snapshot every 50 entries, a failure needs 50
+//! operations before the first snapshot.
 
 use sim_core::lists::CollectVec as _;
 
@@ -8,12 +9,12 @@ use crate::schema::Scenario;
 use crate::text::write::{at, at_mut, fields, tree};
 use crate::text::{Kind, Node, read_node};
 
-/// What is tried for a larger number, the least first.
+/// Replacement values to try, in ascending order.
 const SMALLER: [u64; 9] = [1, 2, 3, 5, 10, 20, 50, 100, 200];
-/// Smaller numbers than this save nothing.
+/// Settings below this value are not worth lowering.
 const LEAST: u64 = 10;
 
-/// The scenario with the smallest numbers with which it still fails.
+/// Lowers each numeric model setting to the smallest value with which the scenario still fails.
 pub(super) fn smaller_numbers(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let (mut root, mut smaller) = (tree(&scenario.to_brief_text())?, scenario.clone());
     for path in fields(&root).into_iter().filter(|path| is_setting(&root, path)).collect_vec() {
@@ -33,7 +34,7 @@ pub(super) fn smaller_numbers(judge: &Judge<'_>, scenario: &Scenario) -> Option<
     (smaller != *scenario).then_some(smaller)
 }
 
-/// Whether a field is one of the model's settings.
+/// Returns whether `path` lies within the scenario's `model` field.
 fn is_setting(root: &Node, path: &[usize]) -> bool {
     match (path.first(), &root.kind) {
         (Some(place), Kind::Record(_, fields)) => fields[*place].0.text == "model",

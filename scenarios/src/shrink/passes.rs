@@ -1,5 +1,4 @@
-//! The ways in which a scenario is made smaller. Each takes one that fails and answers one that fails too, or `None` if it found
-//! nothing smaller.
+//! Shrinking passes. Each takes a failing scenario and returns a smaller scenario that still fails, or `None`.
 
 use sim_core::change::Change;
 use sim_core::client::load::Load;
@@ -21,38 +20,39 @@ use crate::schema::{CheckSpec, Expect, RunSpec, Scenario};
 use crate::text::write::{at, at_mut, fields, tree, without};
 use crate::text::{Kind, Node, read_node};
 
-/// A way to a smaller scenario.
+/// A shrinking pass. Returns a smaller scenario that still fails, or `None`.
 pub(super) type Pass = fn(&Judge<'_>, &Scenario) -> Option<Scenario>;
 
-/// What makes all later runs shorter.
+/// Passes to run first, because they make all later runs faster.
 pub(super) const FIRST: &[Pass] = &[shorter];
 
-/// Those that take away whole lines, in the order in which they save the most work for the next.
+/// Passes that remove whole entries, ordered so that each saves the most work for the next.
 pub(super) const COARSE: &[Pass] = &[shorter, fewer_faults, fewer_operations, fewer_losses];
 
-/// Those that make simpler what is left.
+/// Passes that simplify the remaining entries.
 pub(super) const FINE: &[Pass] =
     &[fewer_clients, smaller_numbers, weaker_faults, fewer_settings, rounder_times];
 
-/// The only one of these that can make a story shorter.
+/// The only fine pass that can reduce the number of operations or faults needed.
 pub(super) const SETTINGS: &[Pass] = &[smaller_numbers];
 
-/// Into how many stretches lines are divided: of long runs, each is worth fewer.
+/// Returns the maximum number of chunks for delta debugging. Slower runs get fewer.
 fn stretches(judge: &Judge<'_>) -> u64 {
     judge.tries(STRETCHES_MAX).max(8)
 }
 
-/// The first candidate that fails, in their order.
+/// Returns the first candidate, in order, that reproduces the failure.
 fn first(judge: &Judge<'_>, candidates: Vec<Scenario>) -> Option<Scenario> {
     parallel::first(candidates, |candidate| judge.fails(candidate))
 }
 
-/// Only the check that fails is left, and expected to.
+/// Removes all checks except the failing check, and sets the scenario to expect its failure.
 pub(super) fn only_check(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let mut smaller = scenario.clone();
     smaller.shows.retain(|check| check.name() == judge.wanted.check);
     if judge.wanted.check == panics::CHECK {
-        // No scenario expects a panic. The checks that stay must pass in the small run once the panic is fixed.
+        // A scenario cannot expect a panic. Keep only safety checks, which must pass in the shrunk run once the panic
+        // is fixed.
         smaller.checks.retain(holds_under_any_faults);
         smaller.expect = Expect::Holds;
     } else {
@@ -63,7 +63,8 @@ pub(super) fn only_check(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scena
     (smaller != *scenario).then_some(smaller).filter(|smaller| judge.fails(smaller))
 }
 
-/// The run ends as soon as the failure is proven; where a metric fails, no operation tells when, and shares of the time are tried.
+/// Ends the run soon after the failure occurs. If the failure has no specific time, tries fractions of the run's
+/// length.
 fn shorter(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     if judge.is_figure {
         return until_judged(judge, scenario);
@@ -83,13 +84,13 @@ fn shorter(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
         if until <= run.duration {
             (run.duration, run.settle, run.calm, run.drain) = (until, Span::ZERO, Span::ZERO, Span::ZERO);
         } else {
-            // The faults have healed before: what is left is time to settle.
+            // The cutoff is after the faults heal, so the remainder becomes recovery time.
             let rest = Span(until.0 - run.duration.0);
             (run.settle, run.calm, run.drain) = (rest, Span::ZERO, Span::ZERO);
         }
         candidates.push(smaller);
     }
-    // The shortest first.
+    // Try the shortest first.
     candidates.reverse();
     let whole = |run: &mut RunSpec| (run.settle, run.drain) = (Span::ZERO, Span::ZERO);
     let mut plain = scenario.clone();
@@ -100,11 +101,11 @@ fn shorter(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     first(judge, candidates)
 }
 
-/// What happens after the part of the run that a check judges goes.
+/// For a `Share` check, cuts off the run shortly after the time window that it covers.
 fn until_judged(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let own = scenario.checks.iter().find(|check| check.name() == judge.wanted.check);
     let Some(CheckSpec::Share { until, .. }) = own else { return None };
-    // Time for the last of these operations to end.
+    // Leave time for the window's last operations to complete.
     let end = *until + Span(until.0 / 4);
     let mut smaller = scenario.clone();
     let run = &mut smaller.run;
@@ -112,11 +113,11 @@ fn until_judged(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     (end < scenario.run.duration).then_some(smaller).filter(|smaller| judge.fails(smaller))
 }
 
-/// Fault lines that are not needed go; then each strike of the others is a line of its own, and may go too.
+/// Removes unneeded faults, then splits the rest into single injections and removes those that are unneeded.
 fn fewer_faults(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let with = |faults: &[PlannedFault]| Scenario { faults: faults.to_vec(), ..scenario.clone() };
     let mut lines = scenario.faults.clone();
-    // Luck belongs to a line's identity, not to its place.
+    // Pin the fault ids, so that removing one fault does not change the random streams of the others.
     for (place, line) in lines.iter_mut().enumerate() {
         line.id.get_or_insert(place as u32);
     }
@@ -126,7 +127,7 @@ fn fewer_faults(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
         if judge.fails(&with(&strikes)) {
             let struck = strikes.len();
             let strikes = fewer(strikes, stretches(judge), &|lines| judge.fails(&with(lines)));
-            // A line that waits for an event says more than a time does, if all its strikes are needed.
+            // An event trigger explains more than a fixed time, so keep it unless splitting removed an injection.
             let is_told = smaller.faults.iter().any(|line| line.when.has_cause());
             if strikes.len() < struck || !is_told {
                 smaller = with(&strikes);
@@ -136,7 +137,7 @@ fn fewer_faults(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     (smaller.faults != scenario.faults).then_some(smaller)
 }
 
-/// What the clients asked, written down, and what of it is needed.
+/// Converts the clients' operations to a script and removes those that the failure does not need.
 fn fewer_operations(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     if judge.is_figure {
         return None;
@@ -156,7 +157,8 @@ fn fewer_operations(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> 
     (smaller.clients != scenario.clients).then_some(smaller)
 }
 
-/// The operations that the violation names, and all on the same objects: often nothing else is needed.
+/// Returns two subsets of operations that often suffice: those in the violation's witness, and all operations on the
+/// same keys.
 fn told(judge: &Judge<'_>, scenario: &Scenario, all: &[(usize, Scripted)]) -> Vec<Vec<(usize, Scripted)>> {
     let named = judge.witnessed(scenario);
     let named: Vec<&(usize, Scripted)> = named.iter().filter_map(|place| all.get(*place)).collect_vec();
@@ -166,7 +168,7 @@ fn told(judge: &Judge<'_>, scenario: &Scenario, all: &[(usize, Scripted)]) -> Ve
     lists.into_iter().filter(|few: &Vec<_>| !few.is_empty() && few.len() < all.len()).collect_vec()
 }
 
-/// Links lose nothing but the messages that must be lost.
+/// Makes the links reliable, except for the individual message faults that the failure needs.
 fn fewer_losses(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let reliable = explicit::reliable(scenario);
     let with = |changes: &[Change]| Scenario { changes: changes.to_vec(), ..reliable.clone() };
@@ -179,7 +181,7 @@ fn fewer_losses(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     (smaller != *scenario).then_some(smaller)
 }
 
-/// Clients that ask nothing go, and with them what their workload and retries do not need.
+/// Removes idle clients and simplifies the workload and retry settings of the rest.
 fn fewer_clients(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     explicit::script(&scenario.clients)?;
     let mut smaller = scenario.clone();
@@ -201,7 +203,7 @@ fn fewer_clients(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     (smaller != *scenario).then_some(smaller)
 }
 
-/// A fault that does less, or on fewer, or for a shorter time, each tried by itself.
+/// Weakens each fault in turn: a milder crash, fewer targets or a shorter duration.
 fn weaker_faults(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let mut smaller = scenario.clone();
     for place in 0..scenario.faults.len() {
@@ -212,7 +214,7 @@ fn weaker_faults(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     (smaller != *scenario).then_some(smaller)
 }
 
-/// The next weaker forms of a fault line.
+/// Returns the scenarios in which the fault at index `place` is one step weaker.
 fn weaker(scenario: &Scenario, place: usize) -> Vec<Scenario> {
     let line = &scenario.faults[place];
     let mut lines = Vec::new();
@@ -243,7 +245,7 @@ fn weaker(scenario: &Scenario, place: usize) -> Vec<Scenario> {
     lines.into_iter().map(with).collect_vec()
 }
 
-/// The field of the scenario that a place belongs to.
+/// Returns the name of the top-level scenario field that contains `path`.
 fn part_of<'n>(root: &'n Node, path: &[usize]) -> &'n str {
     match (path.first(), &root.kind) {
         (Some(place), Kind::Record(_, fields)) => fields[*place].0.text.as_str(),
@@ -251,17 +253,18 @@ fn part_of<'n>(root: &'n Node, path: &[usize]) -> &'n str {
     }
 }
 
-/// Settings that may be left out are, and distributions become their means, wherever the failure stays.
+/// Resets optional settings to their defaults and replaces distributions with their means, as long as the scenario
+/// still fails.
 fn fewer_settings(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let (mut root, mut smaller) = (tree(&scenario.to_brief_text())?, scenario.clone());
-    // What tells the story stays, though the failure would too.
+    // Keep fields that explain the failure, even if it would reproduce without them.
     let tells = |root: &Node, path: &[usize]| {
         let Some((place, above)) = path.split_last() else { return false };
         let Some(Kind::Record(_, fields)) = at(root, above).map(|node| &node.kind) else { return false };
         let is_step = fields.iter().any(|(name, _)| name.text == "at");
         let name = fields[*place].0.text.as_str();
-        // Another check, or a network that takes no time, would be another story. So would a model without its mistake, which may
-        // be any of its settings but a time.
+        // Changing the checks or the network would demonstrate something else. So would removing the model's bug, which
+        // may be in any setting other than a time.
         let top = part_of(root, path);
         if top == "model" && !at(root, path).is_some_and(is_time) {
             return true;
@@ -271,7 +274,7 @@ fn fewer_settings(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
         {
             return true;
         }
-        // Without `stop`, a run goes on after its story has ended.
+        // Without `stop`, the run would continue past the failure.
         ["target", "stop"].contains(&name)
             || is_step && ["operation", "key", "value", "client"].contains(&name)
     };
@@ -290,7 +293,7 @@ fn fewer_settings(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     (smaller != *scenario).then_some(smaller)
 }
 
-/// Whether a value is a time or a distribution of times.
+/// Returns whether a value is a duration or a distribution of durations.
 fn is_time(node: &Node) -> bool {
     match &node.kind {
         Kind::Text(text) => text.parse::<Span>().is_ok(),
@@ -299,7 +302,7 @@ fn is_time(node: &Node) -> bool {
     }
 }
 
-/// A tree in which the distribution at this place is its mean.
+/// Returns a copy of the syntax tree with the distribution at `path` replaced by its mean.
 fn averaged(root: &Node, path: &[usize]) -> Option<Node> {
     let of = at(root, path)?;
     let name = of.name()?;
@@ -311,7 +314,7 @@ fn averaged(root: &Node, path: &[usize]) -> Option<Node> {
     Some(root)
 }
 
-/// Times are as round as the failure allows.
+/// Rounds the times of faults and operations as coarsely as the failure allows.
 fn rounder_times(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
     let mut smaller = scenario.clone();
     let steps = [Span::secs(1), Span::ms(100), Span::ms(10), Span::ms(1), Span(100_000), Span(10_000)];
@@ -322,7 +325,7 @@ fn rounder_times(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
             change(&mut candidate, *step);
             candidate
         });
-        // Those that change nothing are as round already.
+        // Stop at the first step that changes nothing: the time is already that round.
         let candidates: Vec<Scenario> =
             candidates.take_while(|candidate| *candidate != smaller).collect_vec();
         if let Some(found) = first(judge, candidates) {
@@ -342,7 +345,7 @@ fn rounder_times(judge: &Judge<'_>, scenario: &Scenario) -> Option<Scenario> {
         });
     }
     let operations = explicit::script(&scenario.clients).unwrap_or_default();
-    // Many operations are no story to be read, and each would cost a few runs.
+    // Skip long scripts. Nobody reads them in full, and each operation would cost several runs.
     for number in 0..if operations.len() > 40 { 0 } else { operations.len() } {
         attempt(&|scenario, step| {
             let mut all = explicit::script(&scenario.clients).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Luck that does not hang on a millisecond: a story should still fail after the network has changed.
+//! Makes a shrunk failure robust, so that it still reproduces when network latencies change.
 
 use std::sync::atomic::Ordering;
 
@@ -11,25 +11,25 @@ use crate::failure::Judge;
 use crate::parallel::{filtered, mapped};
 use crate::schema::Scenario;
 
-/// Changes of all latencies that a failure is tried with.
+/// Factors by which all latencies are scaled to test a failure's robustness.
 pub const LATENCIES: [f64; 4] = [0.5, 0.8, 1.25, 2.0];
 
-/// Events that all runs with other seeds may have: the smaller the story, the more seeds are tried.
+/// Event budget for trying other seeds. Shorter runs therefore try more seeds.
 const EVENTS: u64 = 5_000_000;
-/// The fewest and the most seeds.
+/// Minimum and maximum number of seeds to try.
 const SEEDS: (u64, u64) = (16, 20_000);
-/// How many are tried at a time.
+/// Number of seeds tried per batch.
 const ROUND: u64 = 500;
 
-/// How many of [`LATENCIES`] the failure survives.
+/// Returns the number of factors in [`LATENCIES`] under which the scenario still fails.
 pub(super) fn survived(judge: &Judge<'_>, scenario: &Scenario, seed: u64) -> usize {
     LATENCIES.iter().filter(|factor| judge.fails_with(&with_latency(scenario, **factor), seed)).count()
 }
 
-/// The seed with which the failure survives most of them, and whose story is no longer.
+/// Returns the seed whose failure survives the most latency changes without making the run larger.
 pub(super) fn sturdiest(judge: &Judge<'_>, scenario: &Scenario) -> u64 {
     let own = survived(judge, scenario, judge.seed);
-    // Each further seed of a long run takes five of them.
+    // Skip long runs, since testing each seed takes up to five runs.
     if own == LATENCIES.len() || judge.is_long() {
         return judge.seed;
     }
@@ -54,7 +54,7 @@ pub(super) fn sturdiest(judge: &Judge<'_>, scenario: &Scenario) -> u64 {
     sturdiest
 }
 
-/// The scenario with some time left after the failure, for runs in which it comes later.
+/// Extends the run slightly past the failure, in case different latencies delay it.
 pub(super) fn with_slack(judge: &Judge<'_>, scenario: &Scenario) -> Scenario {
     let Some(at) = judge.proven(scenario).filter(|_| !judge.is_long()) else { return scenario.clone() };
     let own = survived(judge, scenario, judge.seed);
@@ -67,8 +67,8 @@ pub(super) fn with_slack(judge: &Judge<'_>, scenario: &Scenario) -> Scenario {
     sound.next().unwrap_or_else(|| scenario.clone())
 }
 
-/// The scenario without the fault lines that the last steps have made needless. The others get identities, if their luck hangs on
-/// their places: a line added later moves none of it.
+/// Removes faults that the final steps made unnecessary. Gives the remaining faults explicit ids if the failure depends
+/// on their random streams, so that adding a fault later does not change the streams.
 pub(super) fn settled(judge: &Judge<'_>, scenario: Scenario) -> Scenario {
     if judge.is_long() || scenario.faults.is_empty() {
         return scenario;

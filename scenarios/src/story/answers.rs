@@ -1,4 +1,5 @@
-//! The stories of wrong answers: what clients were told, which nodes knew what at that time, and where a value was lost.
+//! Explains consistency violations: which replies clients got, which nodes had which values at the time, and where a
+//! value was lost.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -13,7 +14,8 @@ use super::teller::{Rank, Teller};
 use super::ways::{Way, ways};
 
 impl Teller<'_> {
-    /// What clients were told, and what nodes knew; answers the last line that matters.
+    /// Adds steps for the violation's operations and for what the nodes stored. Returns the id of the last relevant
+    /// trace line.
     pub(super) fn answers(&mut self, subject: &Subject) -> u64 {
         let entries = &self.record.history.entries;
         let all: Vec<&Entry> =
@@ -33,12 +35,12 @@ impl Teller<'_> {
         if last == 0 {
             return self.seen.lines.len() as u64;
         }
-        // What was acknowledged last may be lost at any time.
+        // If the last operation is a write, it may have been lost at any later time, so search to the end.
         if all.last().is_some_and(|entry| !entry.operation.call.is_read_only()) {
             last = self.seen.lines.len() as u64;
         }
         self.holders(&all, first, last);
-        // Where several answer, or another leads already, each may believe that it is the one.
+        // If several nodes replied, or a different node was already leader, show when each became leader.
         let latest =
             self.seen.lines[..first as usize].iter().rev().find(|line| self.seen.facts.is_leading(line.id));
         let leader = latest.map(|line| line.who.as_str());
@@ -51,7 +53,7 @@ impl Teller<'_> {
         last
     }
 
-    /// An operation, and the answer of another node that decided its own.
+    /// Adds a step for an operation and, for a read, for the message from another node that determined its result.
     fn operation(&mut self, entry: &Entry, (begin, end): (u64, u64), traced: Option<&Value>) {
         let seen = self.seen;
         let client = seen.lines[begin as usize..].iter().find(|line| line.cause == Some(begin));
@@ -68,7 +70,8 @@ impl Teller<'_> {
         }
     }
 
-    /// Which nodes held the values, or where they went, if nodes do not show what they hold.
+    /// Adds steps for the nodes that stored the operations' values. If the model does not expose stored values, traces
+    /// the messages instead.
     fn holders(&mut self, all: &[&Entry], first: u64, last: u64) {
         let values: Vec<String> = all
             .iter()
@@ -99,7 +102,7 @@ impl Teller<'_> {
         }
     }
 
-    /// The way of a value from place to place.
+    /// Adds steps that follow a value through the messages that carry it.
     fn traced(&mut self, value: &Value, first: u64, last: u64) {
         let (facts, lines) = (&self.seen.facts, &self.seen.lines[first as usize - 1..last as usize]);
         let sent = lines.iter().filter(|line| line.what == "send" && facts.carries(line.id, value));
@@ -110,7 +113,7 @@ impl Teller<'_> {
         for way in all {
             self.add(Rank::Cause, way.first.id, way.words(None), way.behind);
         }
-        // Consumers name records by their positions: the answer to whoever brought the value has it.
+        // Consumers refer to records by log position, which appears in the reply to the value's producer.
         let mut arrived = lines.iter().filter(|line| line.what == "message");
         let Some(brought) = arrived.find(|line| facts.carries(line.id, value)) else { return };
         let is_answer = |line: &&Line| line.who == brought.peer && line.peer == brought.who;
@@ -126,7 +129,7 @@ impl Teller<'_> {
         }
     }
 
-    /// What a node did while a value waited there.
+    /// Adds a step if a value waited over a second at a node that was sending other messages of the same kind.
     fn waits(&mut self, before: &Way<'_>, next: &Way<'_>) {
         let node = next.first.who.as_str();
         let Some(came) = before.behind.iter().map(|line| self.seen.line(*line)).find(|line| line.who == node)
@@ -154,7 +157,7 @@ impl Teller<'_> {
         self.add(Rank::Cause, came.id, text, []);
     }
 
-    /// Who led when the next step happened.
+    /// Adds the most recent leader change before each existing step.
     fn leaders(&mut self, first: u64, last: u64) {
         let told: Vec<u64> = self.lines().into_iter().collect_vec();
         let mut leading: Vec<u64> = Vec::new();
@@ -170,7 +173,7 @@ impl Teller<'_> {
     }
 }
 
-/// Whether a node has lost a value, rather than replaced it by a later one.
+/// Returns whether a change lost a value, as opposed to overwriting it with a newer value.
 fn is_lost(change: &Change) -> bool {
     change.is_boot || ["", "–", "nil"].contains(&change.after.as_str())
 }

@@ -1,28 +1,27 @@
-//! A change of a node's state, as a story reports it.
+//! A change to one field of a node's state, as used in failure explanations.
 
 use sim_core::time::Time;
 
-/// A change of what a node remembers, in the fields that it shows.
+/// A change to one field of a node's state snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Change {
-    /// The event that made it.
+    /// Id of the trace line that caused the change.
     pub(super) line: u64,
-    /// When.
     pub(super) at: Time,
     /// The node's name.
     pub(super) node: String,
-    /// The field, and which of several.
+    /// The field's name and, for fields with several entries, the entry's key.
     pub(super) field: (&'static str, String),
-    /// What it was; empty for nothing.
+    /// Previous value, or empty if the field was absent.
     pub(super) before: String,
-    /// What it is; empty for nothing.
+    /// New value, or empty if the field was removed.
     pub(super) after: String,
-    /// Whether the field is worth a stop.
+    /// True if the model marks this field as a headline, important enough to highlight.
     pub(super) is_headline: bool,
     /// Whether `after` is a committed log entry.
     pub(super) is_committed: bool,
     /// Whether the only change is that the entry became committed.
     pub(super) is_commit: bool,
-    /// Whether the node had just booted: what it lost was not on its disk.
+    /// True if the change happened at boot, so any lost value had not been persisted.
     pub(super) is_boot: bool,
 }

@@ -1,4 +1,4 @@
-//! What the lines of a trace say, as data: their texts are for people.
+//! Structured data about trace lines, so that explanations need not parse the human-readable text.
 
 use sim_core::any::{AnyMessage, AnyNode, AnyTimer};
 use sim_core::carried::Carried;
@@ -10,29 +10,29 @@ use sim_core::terminology::{RoleClass, Terminology};
 use sim_core::value::Value;
 use sim_core::words::in_words;
 
-/// What a line says.
+/// Structured content of one trace line.
 enum Fact {
-    /// A message is sent, or arrives.
+    /// A message was sent or delivered.
     Message(Message),
-    /// A message is lost; without a reason, because the receiver is down.
+    /// A message was dropped, for the given reason. `None` means that the receiver was down.
     Lost(Option<Drop>),
-    /// What a node is from this line on.
+    /// A node changed its role or epoch.
     Status(Status),
-    /// What a node measures.
+    /// A node recorded a measurement, with its name and value.
     Measure(&'static str, i64),
 }
 
-/// A message.
+/// A message's kind, and the client values and log records that it carries.
 struct Message {
     kind: &'static str,
     values: Vec<Value>,
     records: Vec<Carried<'static>>,
 }
 
-/// The lines that say more than their kind, by their numbers.
+/// Structured content of a run's trace lines, by line id.
 #[derive(Default)]
 pub(super) struct Facts {
-    /// The values that matter; empty for all.
+    /// Values to track in messages. Empty means all values.
     sought: Vec<Value>,
     all: SortedMap<u64, Fact>,
     pub(super) terminology: Terminology,
@@ -74,22 +74,22 @@ impl Facts {
         if let Some(Fact::Message(message)) = self.all.get(&line) { Some(message) } else { None }
     }
 
-    /// The kind of the message in a line.
+    /// Returns the kind of the message at `line`.
     pub(super) fn kind(&self, line: u64) -> Option<&'static str> {
         self.letter(line).map(|message| message.kind)
     }
 
-    /// Whether a line's message carries a value that matters.
+    /// Returns whether the message at `line` carries `value`, which must be a tracked value.
     pub(super) fn carries(&self, line: u64, value: &Value) -> bool {
         self.letter(line).is_some_and(|message| message.values.contains(value))
     }
 
-    /// The same for a value that a node shows in these words.
+    /// Like `carries`, but matches the value by its display text.
     pub(super) fn carries_shown(&self, line: u64, shown: &str) -> bool {
         self.letter(line).is_some_and(|message| message.values.iter().any(|own| own.to_string() == shown))
     }
 
-    /// The log and the position of a record that a line's message says to be stored.
+    /// Returns the log and position of a record that the message at `line` reports as stored.
     pub(super) fn stored(&self, line: u64) -> Option<(u32, u64)> {
         self.letter(line)?.records.iter().find_map(|record| match record {
             Carried::Stored { log, position } => Some((*log, *position)),
@@ -97,7 +97,7 @@ impl Facts {
         })
     }
 
-    /// Whether a line's message hands a record on, or says that somebody is done with it.
+    /// Returns whether the message at `line` forwards the given log record or reports it as processed.
     pub(super) fn passes(&self, line: u64, (log, position): (u32, u64)) -> bool {
         let is_it = |record: &Carried<'_>| match record {
             Carried::Passed { log: own, from, until } => *own == log && (*from..*until).contains(&position),
@@ -106,7 +106,7 @@ impl Facts {
         self.letter(line).is_some_and(|message| message.records.iter().any(is_it))
     }
 
-    /// Why the message of a line was lost, in words; `None` if it was not.
+    /// Describes why the message at `line` was dropped, or returns `None` if it was not.
     pub(super) fn why_lost(&self, line: u64) -> Option<String> {
         match self.all.get(&line)? {
             Fact::Lost(None) => Some("receiver down".into()),
@@ -116,7 +116,7 @@ impl Facts {
         }
     }
 
-    /// What a node is from a line on.
+    /// Returns the status that a node took at `line`, if any.
     pub(super) fn status(&self, line: u64) -> Option<Status> {
         if let Some(Fact::Status(status)) = self.all.get(&line) { Some(*status) } else { None }
     }
@@ -126,18 +126,18 @@ impl Facts {
         self.status(line).map(|status| self.terminology.class_of(status.role))
     }
 
-    /// Whether a node begins to lead in a line.
+    /// Returns whether a node became leader at `line`.
     pub(super) fn is_leading(&self, line: u64) -> bool {
         self.class(line).is_some_and(RoleClass::leads)
     }
 
-    /// Whether a node measures this in a line.
+    /// Returns whether `line` records the measurement `name` with `value`.
     pub(super) fn measures(&self, line: u64, name: &str, value: i64) -> bool {
         matches!(self.all.get(&line), Some(Fact::Measure(own, measured)) if *own == name && *measured == value)
     }
 }
 
-/// Whether a value is this one, or a list with it.
+/// Returns whether `value` equals `sought` or is a list that contains it.
 fn has(value: &Value, sought: &Value) -> bool {
     value == sought || matches!(value, Value::List(items) if items.contains(sought))
 }

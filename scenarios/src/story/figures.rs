@@ -1,4 +1,5 @@
-//! The stories of figures that are out of bounds: of many operations, elections or measurements, the one that stands for all.
+//! Explains violations of aggregate checks through a representative example: one failed operation, the first elections,
+//! or one measurement.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::node::Status;
@@ -13,13 +14,14 @@ use super::subject::Subject;
 use super::teller::{Rank, Teller};
 use super::ways::{following, ways};
 
-/// Elections that are told one by one.
+/// Number of elections to describe individually.
 const ELECTIONS_MAX: usize = 2;
-/// The time before a measurement that is looked at.
+/// How far to look back from a measurement for the messages that led to it.
 const BEFORE: Span = Span::secs(1);
 
 impl Teller<'_> {
-    /// An operation that failed: where its attempts went, and what of them was lost; answers the last line of it.
+    /// Adds steps for a failed operation: where its attempts went and which messages were lost. Returns the id of its
+    /// last trace line.
     pub(super) fn failure(&mut self, subject: &Subject) -> u64 {
         let seen = self.seen;
         let entry = subject.operations.first().and_then(|place| self.record.history.entries.get(*place));
@@ -65,7 +67,7 @@ impl Teller<'_> {
         end
     }
 
-    /// Who wanted to lead between two lines, where nobody came to.
+    /// Adds a step that lists the failed candidates between two trace lines, if no node became leader.
     fn candidates(&mut self, begin: u64, end: u64) {
         let lines = &self.seen.lines[begin as usize - 1..end as usize];
         let facts = &self.seen.facts;
@@ -89,7 +91,7 @@ impl Teller<'_> {
         }
     }
 
-    /// Leaders that follow each other: who began, whom it deposed, who won.
+    /// Adds steps for repeated leader changes: which nodes campaigned, stepped down and won.
     pub(super) fn elections(&mut self) {
         let seen = self.seen;
         let first = self.record.effective_faults().next().map_or(Time::ZERO, |fault| fault.at);
@@ -133,7 +135,7 @@ impl Teller<'_> {
         }
     }
 
-    /// What led to a measurement.
+    /// Adds steps for a measurement and the events that led to it. Returns the id of its trace line.
     pub(super) fn measurement(&mut self, subject: &Subject) -> u64 {
         let seen: &Seen = self.seen;
         let Some((name, node, value, at)) = &subject.measure else { return seen.lines.len() as u64 };
@@ -155,7 +157,7 @@ impl Teller<'_> {
             });
             return found.id;
         }
-        // What the node heard before.
+        // List the messages that the node received shortly before.
         let since = Time(at.0.saturating_sub(BEFORE.0));
         let heard = seen.lines[..found.id as usize].iter().rev().take_while(|line| line.at >= since);
         let mut kinds: SortedMap<(&str, Option<&str>), (&Line, u64)> = SortedMap::new();

@@ -1,9 +1,11 @@
-//! How a failure came about: the steps that led to it, each a sentence.
+//! Explains a failure as a short sequence of steps, one sentence each.
 //!
-//! A violation hangs on messages and on what nodes remember: a vote that a restart lost, a value that a replica lacks. So a story
-//! follows both, and only as far as the violation is about them: its operations, its objects, its log entries, its leaders.
-//! `seen` holds the run, `facts` what its lines say, `subject` says what the violation is about, `teller` and `figures` choose what is told of it, and `steps`
-//! has the sentences.
+//! Violations depend on both messages and node state, such as a vote lost in a restart or a value missing from a
+//! replica. An explanation follows both, limited to the operations, keys, log entries and leaders involved in the
+//! violation.
+//!
+//! `seen` indexes the run, `facts` has structured data on its trace lines, and `subject` identifies what the violation
+//! involves. `teller` and `figures` select the steps, and `steps` phrases them.
 
 mod answers;
 mod change;
@@ -27,30 +29,30 @@ use crate::judge::CheckResult;
 use crate::load::Loaded;
 use crate::run::Outcome;
 
-/// The most steps of a story: what a person reads at once.
+/// Maximum number of steps in an explanation, to keep it readable.
 pub const STEPS_MAX: usize = 12;
 
-/// How a failure came about.
+/// A step-by-step explanation of a failure.
 #[derive(Clone, Debug, Default)]
 pub struct Story {
-    /// What happened, the first cause first.
+    /// The steps that led to the failure, earliest first.
     pub steps: Vec<Step>,
-    /// The events behind the steps, as lines of the run's trace.
+    /// The trace lines that the steps are based on.
     pub lines: Vec<Line>,
 }
 
-/// Something that happened on the way to a failure.
+/// One step in the explanation of a failure.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Step {
-    /// When.
+    /// Simulated time of the step.
     pub at: Time,
-    /// The line of the trace.
+    /// Id of the corresponding trace line.
     pub line: u64,
-    /// The sentence.
+    /// One-sentence description of the step.
     pub text: String,
 }
 
-/// The story of a check that failed in a run.
+/// Builds the explanation of a check that failed in a run.
 #[must_use]
 pub fn story(loaded: &Loaded, seed: u64, outcome: &Outcome, failed: &CheckResult) -> Story {
     let subject = Subject::of(loaded, outcome, failed);

@@ -1,4 +1,5 @@
-//! A run as a story needs it: each line of its trace with what became of it, and what nodes remembered, change by change.
+//! Indexes a run for failure explanations: its trace lines, each message's delivery or loss, and every change to node
+//! state.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
@@ -22,20 +23,20 @@ use super::steps;
 use crate::drive::{drive_until_panic, names};
 use crate::load::Loaded;
 
-/// A run from its start to an instant.
+/// The trace and node state changes of a run, indexed for building an explanation.
 #[derive(Default)]
 pub(super) struct Seen {
-    /// The trace: line n has the place n − 1.
+    /// The trace. The line with id n is at index n − 1.
     pub(super) lines: Vec<Line>,
-    /// What nodes remembered, change by change.
+    /// Changes to the nodes' state, in trace order.
     pub(super) changes: Vec<Change>,
-    /// What nodes believed of what all should agree on, from a line on.
+    /// Changes in each node's view of state that all nodes should agree on: line id, node and new view.
     beliefs: Vec<(u64, String, String)>,
-    /// For each line, the number of the line in which what it sent arrived or was lost; 0 without one.
+    /// For each line that sends a message, the id of the line where it was delivered or dropped. 0 otherwise.
     fates: Vec<u32>,
-    /// What the lines say.
+    /// Structured content of the trace lines.
     pub(super) facts: Facts,
-    /// The lines with which each operation began and ended.
+    /// Ids of each operation's first and last trace lines, by `invoked_index`.
     operations: SortedMap<u64, (u64, u64)>,
 }
 
@@ -43,8 +44,8 @@ pub(super) struct Seen {
 pub(super) type Wanted<'a> = &'a dyn Fn(&Field) -> bool;
 
 impl Seen {
-    /// Runs a scenario. `keys` are the objects and `entries` the entries of logs that nodes show, and `values` are followed from
-    /// message to message.
+    /// Runs a scenario and indexes it. Nodes expose their state for `keys` and for the log indexes in `entries`.
+    /// `values` are tracked through messages.
     pub(super) fn of(
         loaded: &Loaded,
         seed: u64,
@@ -80,23 +81,24 @@ impl Seen {
         Seen { lines, changes, beliefs, fates, facts, operations }
     }
 
-    /// A line by its number.
+    /// Returns the trace line with the given id.
     pub(super) fn line(&self, id: u64) -> &Line {
         &self.lines[id as usize - 1]
     }
 
-    /// The line in which what a line sent arrived or was lost.
+    /// Returns the line at which the message sent at line `id` was delivered or dropped.
     pub(super) fn fate(&self, id: u64) -> Option<&Line> {
         let fate = self.fates[id as usize - 1];
         (fate > 0).then(|| self.line(u64::from(fate)))
     }
 
-    /// A line and its causes, the last first.
+    /// Iterates over a line and its chain of causes, latest first.
     pub(super) fn causes(&self, id: u64) -> impl Iterator<Item = &Line> {
         std::iter::successors(Some(self.line(id)), |line| Some(self.line(line.cause?)))
     }
 
-    /// What nodes believed at a line of what all should agree on, where they differed: each belief with who held it.
+    /// If nodes disagree at `line` on state that they should agree on, returns each distinct view with the nodes that
+    /// have it.
     pub(super) fn disagreement(&self, line: u64) -> Option<Vec<(String, Vec<String>)>> {
         let mut latest: SortedMap<&str, &str> = SortedMap::new();
         let before = self.beliefs.iter().take_while(|(since, ..)| *since <= line);
@@ -107,7 +109,7 @@ impl Seen {
         differ.then(|| by_belief.into_iter().map(|(belief, nodes)| (belief.to_string(), nodes)).collect_vec())
     }
 
-    /// Whether a node has come to remember the same before, as after a restart.
+    /// Returns whether `change` re-commits an entry that the node had already committed, as happens after a restart.
     pub(super) fn is_again(&self, change: &Change) -> bool {
         let same = |own: &Change| {
             (&own.node, &own.field, &own.after) == (&change.node, &change.field, &change.after)
@@ -116,16 +118,18 @@ impl Seen {
         change.is_committed && earlier.any(same)
     }
 
-    /// What called the handler of an event, in words.
+    /// Describes the message, timer, request or boot that invoked the handler at `line`.
     pub(super) fn reason(&self, line: u64) -> String {
         let line = self.line(line);
         steps::reason(line, line.cause.map(|cause| self.line(cause).at))
     }
 
-    /// Why this many nodes remember something, where that says more than the change itself.
+    /// Describes what triggered a state change shared by `nodes` nodes, or returns an empty string if that adds
+    /// nothing.
     pub(super) fn why(&self, change: &Change, nodes: usize) -> String {
         let is_value = change.field.0 == "value";
-        // A value that comes back has a source; one that is replaced comes of its operation.
+        // Name the trigger only if a value was deleted or arrived in that message. Otherwise its operation already
+        // explains the change.
         let says = if is_value {
             change.after.is_empty() || self.facts.carries_shown(change.line, &change.after)
         } else {
@@ -135,7 +139,8 @@ impl Seen {
         if says && is_odd { self.reason(change.line) } else { String::new() }
     }
 
-    /// The lines with which an operation began and ended, by its `invoked_index`; without an end, none.
+    /// Returns the ids of an operation's first and last trace lines, given its `invoked_index`. The last is `None` if
+    /// it never completed.
     pub(super) fn operation(&self, invoked: u64) -> Option<(u64, Option<u64>)> {
         let (begin, end) = self.operations.get(&invoked).copied()?;
         Some((begin, (end > 0).then_some(end)))
@@ -145,13 +150,13 @@ impl Seen {
 /// What a node shows: its fields by name and item.
 type Fields = SortedMap<(&'static str, String), Field>;
 
-/// The observer that compares what nodes show.
+/// An observer that diffs each node's state snapshot after every step.
 struct Memory<'a, L> {
     look: L,
     wanted: Wanted<'a>,
     lines: &'a RefCell<Vec<Line>>,
     facts: Facts,
-    /// The line of the latest work, and whether it was a boot.
+    /// Line id of the latest handler call, and whether it was a boot.
     event: Option<(u64, bool)>,
     shown: SortedMap<usize, (String, Fields)>,
     changes: Vec<Change>,
@@ -165,7 +170,7 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
         _: Fingerprint,
         happening: &Happening<'_, AnyNode>,
     ) -> ControlFlow<Violation> {
-        // The trace has told it already.
+        // The trace observer runs first, so this event is the last line.
         let line = self.lines.borrow().len() as u64;
         match happening {
             Happening::Work { work, .. } => {
@@ -181,14 +186,14 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
     }
 
     fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
-        // Each effect has a line.
+        // Each effect has already added one trace line.
         let first = self.lines.borrow().len() - step.effects.len() + 1;
         (first as u64..).zip(step.effects).for_each(|(line, effect)| self.facts.effect(line, effect));
         let (Some((line, is_boot)), Some(state)) = (self.event, step.states.get(step.node)) else {
             return ControlFlow::Continue(());
         };
         let glance = (self.look)(state);
-        // Numbers that change all the time, such as a queue's length, say nothing of one failure.
+        // Skip counters that change constantly, such as queue lengths. They do not explain a specific failure.
         let matters = |field: &&Field| (!field.item.is_empty() || field.is_headline) && (self.wanted)(field);
         let own = glance.as_slice().iter().filter(matters);
         let mut now: Fields = own.map(|field| ((field.name, field.item.clone()), field.clone())).collect();
@@ -213,7 +218,7 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
             before.iter().filter(|(key, _)| !now.contains_key(*key)).map(|(key, old)| (key, old, &nothing));
         for (key, old, new) in present.chain(gone) {
             let is_same_content = old.content() == new.content();
-            // How far a log is committed, nodes learn anew after each start.
+            // Nodes relearn the commit index after every boot, so losing a commit mark at boot is not a change.
             let is_known = is_boot && old.is_committed;
             if is_same_content && (old.is_committed == new.is_committed || is_known) {
                 continue;
@@ -236,7 +241,7 @@ impl<L: Fn(&AnyNode) -> Glance> Observer<AnyNode> for Memory<'_, L> {
     }
 }
 
-/// Whether an entry is no longer shown because later ones are: nodes show the end of a log.
+/// Returns whether a log entry is missing from the snapshot only because snapshots show just the tail of the log.
 fn is_out_of_sight(glance: &Glance, field: &Field) -> bool {
     field.index.is_some()
         && glance.as_slice().iter().any(|other| other.name == field.name && other.index > field.index)

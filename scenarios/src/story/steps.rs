@@ -1,4 +1,4 @@
-//! The sentences of a story.
+//! Formats the sentences of a failure explanation.
 
 use sim_core::history::{Entry, Outcome, Reason};
 use sim_core::lists::CollectVec as _;
@@ -11,15 +11,15 @@ use super::change::Change;
 use super::subject::told;
 use crate::plain::{shortened, visible};
 
-/// The most characters of a message or a value in a sentence.
+/// Maximum number of characters of a message or value quoted in a sentence.
 const QUOTED_MAX: usize = 60;
 
-/// An instant in a sentence.
+/// Formats a time in seconds, such as `1.250 s`.
 pub(super) fn at(time: Time) -> String {
     format!("{:.3} s", time.as_secs_f64())
 }
 
-/// Names in a sentence: `n1, n2 and n4`.
+/// Joins names as `n1, n2 and n4`, truncating long lists.
 pub(super) fn names<N: AsRef<str>>(all: &[N]) -> String {
     const SHOWN: usize = 6;
     let all: Vec<&str> = all.iter().map(AsRef::as_ref).collect_vec();
@@ -33,12 +33,12 @@ pub(super) fn names<N: AsRef<str>>(all: &[N]) -> String {
     }
 }
 
-/// A text in quotation marks, shortened.
+/// Escapes, truncates and quotes `text`.
 pub(super) fn quoted(text: &str) -> String {
     format!("\"{}\"", shortened(&visible(text), QUOTED_MAX))
 }
 
-/// What called the handler of an event: a message, a timer, a start.
+/// Describes what invoked a handler: a message, a timer, a request or a boot.
 pub(super) fn reason(line: &Line, sent: Option<Time>) -> String {
     match line.what {
         "message" => {
@@ -53,7 +53,7 @@ pub(super) fn reason(line: &Line, sent: Option<Time>) -> String {
     }
 }
 
-/// What nodes remember from now on. `items` are the fields, where there are several of one kind.
+/// Describes a state change on `nodes`. `items` lists the affected entries of a field with several entries.
 pub(super) fn remembers(nodes: &[&str], items: &[&str], change: &Change, reason: &str) -> String {
     let field = match change.field.0 {
         "value" if items == ["object"] => "the object".to_string(),
@@ -62,7 +62,7 @@ pub(super) fn remembers(nodes: &[&str], items: &[&str], change: &Change, reason:
     };
     let (who, s) = (names(nodes), if nodes.len() == 1 { "s" } else { "" });
     let (before, after) = (shortened(&change.before, QUOTED_MAX), shortened(&change.after, QUOTED_MAX));
-    // A vote has its own verb in its name: "voted for n2".
+    // Fields without an entry key include a verb in their name, as in "voted for n2", so they need no "=".
     let is = if change.field.1.is_empty() { "" } else { " =" };
     let text = if change.is_boot && is_nothing(&change.after) {
         return format!("{who} restart{s} and no longer know{s}: {field}{is} {before}");
@@ -78,18 +78,18 @@ pub(super) fn remembers(nodes: &[&str], items: &[&str], change: &Change, reason:
     format!("{text} {reason}").trim_end().to_string()
 }
 
-/// Whether a field holds nothing.
+/// Returns whether a field's text represents an absent value.
 fn is_nothing(value: &str) -> bool {
     ["", "–", "nobody", "none", "nil", "Nil"].contains(&value)
 }
 
-/// What nodes believe of what they should agree on.
+/// Describes a disagreement: each view and the nodes that have it.
 pub(super) fn beliefs(all: &[(String, Vec<String>)]) -> String {
     let own = all.iter().map(|(belief, nodes)| format!("{belief} for {}", names(nodes)));
     format!("the nodes differ: {}", own.collect_vec().join("; "))
 }
 
-/// A fault, with its end.
+/// Describes a fault injection, including when it ended.
 pub(super) fn fault(fault: &Injection, names_of: &[String]) -> String {
     let who = names(names_of);
     let s = if names_of.len() == 1 { "s" } else { "" };
@@ -108,7 +108,7 @@ pub(super) fn fault(fault: &Injection, names_of: &[String]) -> String {
     }
 }
 
-/// The end of an operation, or that it has none. `value` is the one that matters among many.
+/// Describes how an operation completed or failed. If it returned a long list, reports only on `value`.
 pub(super) fn operation(entry: &Entry, client: &str, by: &str, value: Option<&Value>) -> String {
     let call = entry.operation.to_string();
     let call = quoted(&call);
@@ -146,7 +146,7 @@ pub(super) fn operation(entry: &Entry, client: &str, by: &str, value: Option<&Va
     }
 }
 
-/// An answer; of a long list, whether the value that matters is in it.
+/// Formats a reply. For a long list, says only whether it contains `value`.
 fn answered(answer: &Value, value: Option<&Value>) -> String {
     let text = answer.to_string();
     match value.and_then(|value| answer.summary(value)) {

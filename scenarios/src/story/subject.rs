@@ -1,4 +1,4 @@
-//! What a violation is about: operations, objects, log entries, nodes.
+//! Identifies the operations, keys, log entries and nodes that a violation involves.
 
 use checks::verdict::{Verdict, Witness};
 use sim_core::history::{Answer, Entry, Outcome};
@@ -15,46 +15,45 @@ use crate::load::Loaded;
 use crate::schema::CheckSpec;
 use crate::{panics, run};
 
-/// The most operations that a story tells.
+/// Maximum number of operations in an explanation.
 const OPERATIONS_MAX: usize = 4;
 
-/// What kind of thing went wrong.
+/// The category of a violation, which determines how it is explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// An invariant of the model, at one step.
+    /// A model invariant was violated.
     Step,
-    /// A panic.
     Panic,
-    /// What clients were told.
+    /// Clients received inconsistent replies.
     Answers,
     /// Too many operations failed.
     Failures,
     /// Leaders changed too often.
     Leaders,
-    /// A number that a node measured.
+    /// A measurement was out of bounds.
     Measure,
-    /// Replicas differ.
+    /// Replicas did not converge.
     Replicas,
 }
 
-/// What a violation is about.
+/// The operations, keys, nodes and log entries that a violation involves.
 #[derive(Clone, Debug)]
 pub(super) struct Subject {
     pub(super) kind: Kind,
-    /// Places in the history.
+    /// Indexes of the relevant operations in the history.
     pub(super) operations: Vec<usize>,
-    /// The objects of these operations.
+    /// Keys that the relevant operations access.
     pub(super) keys: Vec<Option<Key>>,
-    /// The nodes that the violation names.
+    /// Nodes named in the violation's message.
     pub(super) nodes: Vec<String>,
-    /// The entries that it names, by number.
+    /// Log indexes named in the violation's message.
     pub(super) entries: Vec<u64>,
-    /// The measurement: name, and node, value and time of the one that stands for all.
+    /// Name, node, value and time of a representative out-of-bounds measurement.
     pub(super) measure: Option<(String, usize, i64, Time)>,
 }
 
 impl Subject {
-    /// What a failed check is about.
+    /// Determines the subject of a failed check.
     pub(super) fn of(loaded: &Loaded, outcome: &run::Outcome, failed: &CheckResult) -> Subject {
         let (scenario, record) = (&loaded.scenario, &outcome.record);
         let spec = scenario.judged().find(|spec| spec.name() == failed.name);
@@ -112,7 +111,7 @@ impl Subject {
         subject
     }
 
-    /// Adds the operations that wrote what the others read, and what they read twice.
+    /// Adds the writes of the values that the subject's reads returned, including a value that appears twice in a list.
     fn add_origins(&mut self, all: &[Entry]) {
         let reads =
             self.operations.iter().filter_map(|place| all.get(*place)).filter(|_| self.kind == Kind::Answers);
@@ -138,7 +137,7 @@ impl Subject {
         self.operations.order();
     }
 
-    /// The measurement that stands for a metric.
+    /// Selects a representative measurement or operation for an out-of-bounds metric.
     fn measured(&mut self, record: &Record, metric: &str, most: f64) {
         self.kind = Kind::Measure;
         let measures = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
@@ -173,7 +172,7 @@ impl Subject {
         self.measure = found.map(|own| (name.to_string(), own.node.index(), own.value, own.at));
     }
 
-    /// The values that its operations brought, or were told.
+    /// Returns the values that the subject's operations wrote or read.
     pub(super) fn values(&self, all: &[Entry]) -> Vec<Value> {
         let own = self.operations.iter().filter_map(|place| all.get(*place));
         own.flat_map(|entry| brought(entry).into_iter().chain(told(entry))).cloned().collect_vec()
@@ -197,7 +196,8 @@ fn first_behind(record: &Record) -> Option<Peer> {
     behind.filter(|measure| measure.at == end && measure.value > 0).map(|measure| measure.node).min()
 }
 
-/// The operations that tell the story of many: those that ended last, and of these the one that took longest.
+/// Picks representative operations from a large witness: the last few to complete, plus the slowest of the rest if it
+/// took over a second.
 fn telling(all: &[Entry], told: &[usize]) -> Vec<usize> {
     if told.len() <= OPERATIONS_MAX {
         return told.to_vec();
@@ -212,7 +212,7 @@ fn telling(all: &[Entry], told: &[usize]) -> Vec<usize> {
     telling
 }
 
-/// The objects of an operation.
+/// Returns the keys that an operation accesses.
 fn keys(entry: &Entry) -> Vec<Option<Key>> {
     match &entry.operation.call {
         Call::Txn(steps) => steps
@@ -225,12 +225,12 @@ fn keys(entry: &Entry) -> Vec<Option<Key>> {
     }
 }
 
-/// The value that an operation brings into the system.
+/// Returns the value that an operation writes, if any.
 pub(super) fn brought(entry: &Entry) -> Option<&Value> {
     entry.operation.call.value()
 }
 
-/// The value that an operation was told.
+/// Returns the value in an operation's successful reply, if any.
 pub(super) fn told(entry: &Entry) -> Option<&Value> {
     match &entry.outcome {
         Outcome::Ok(Answer::Value(value)) => Some(value),

@@ -1,4 +1,4 @@
-//! Chooses what a story tells.
+//! Selects and merges the steps of a failure explanation.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::node::Status;
@@ -13,25 +13,25 @@ use super::steps;
 use super::subject::{Kind, Subject};
 use super::{Step, Story};
 
-/// How much a step matters: where there are too many, the least go first.
+/// Importance of a step, highest first. When there are too many steps, the least important are dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
-    /// The violation is about it.
+    /// The step is part of the violation itself.
     Subject,
-    /// It made the difference.
+    /// The step caused the violation.
     Cause,
-    /// It explains the others.
+    /// The step gives background for other steps.
     Context,
 }
 
-/// What a step says.
+/// The content of a step: finished text, or a state change that may still merge with others.
 enum Said<'a> {
     Text(String),
-    /// Nodes come to remember something; which, and of which fields.
+    /// A state change, with the nodes and the field entries that it applies to.
     Memory(&'a Change, Vec<&'a str>, Vec<&'a str>),
 }
 
-/// A step with the lines behind it.
+/// A candidate step and the trace lines that it is based on.
 struct Told<'a> {
     rank: Rank,
     line: u64,
@@ -39,7 +39,7 @@ struct Told<'a> {
     behind: Vec<u64>,
 }
 
-/// Collects the steps of a story.
+/// Collects the steps of a failure explanation.
 pub(super) struct Teller<'a> {
     pub(super) seen: &'a Seen,
     pub(super) record: &'a Record,
@@ -51,13 +51,13 @@ impl<'a> Teller<'a> {
         Teller { seen, record, told: Vec::new() }
     }
 
-    /// Adds a step that happens in a line. `behind` are the lines that a diagram shows for it.
+    /// Adds a step at trace line `line`. `behind` lists the lines that a diagram shows for the step.
     pub(super) fn add(&mut self, rank: Rank, line: u64, text: String, behind: impl IntoIterator<Item = u64>) {
         let behind = behind.into_iter().collect_vec();
         self.told.push(Told { rank, line, said: Said::Text(text), behind });
     }
 
-    /// Adds what nodes came to remember.
+    /// Adds a step for each state change that `matters` accepts.
     pub(super) fn remember(&mut self, rank: Rank, matters: impl Fn(&Change) -> bool) {
         for change in self.seen.changes.iter().filter(|change| matters(change)) {
             let said = Said::Memory(change, vec![&change.node], vec![&change.field.1]);
@@ -65,12 +65,12 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// The lines of the steps so far, in order.
+    /// Returns the trace line ids of the steps so far, in order.
     pub(super) fn lines(&self) -> SortedSet<u64> {
         self.told.iter().map(|told| told.line).collect()
     }
 
-    /// The nodes that have a part in the steps so far.
+    /// Returns the nodes involved in the steps so far.
     pub(super) fn nodes(&self) -> SortedSet<&'a str> {
         let lines = self.told.iter().flat_map(|told| told.behind.iter().copied().chain([told.line]));
         lines
@@ -79,7 +79,7 @@ impl<'a> Teller<'a> {
             .collect()
     }
 
-    /// Collects what a subject needs.
+    /// Collects the steps that explain `subject`, including relevant faults and marks.
     pub(super) fn tell(&mut self, subject: &Subject) {
         let seen = self.seen;
         let mut end = seen.lines.len() as u64;
@@ -105,7 +105,7 @@ impl<'a> Teller<'a> {
         self.marks(subject.kind, end);
     }
 
-    /// The steps in their order, no more than this many.
+    /// Sorts and merges the steps, and returns an explanation with at most `most` of them.
     pub(super) fn story(mut self, most: usize) -> Story {
         self.told.order_by_key(|told| (told.line, told.rank));
         let mut steps: Vec<Told<'a>> = Vec::new();
@@ -117,7 +117,7 @@ impl<'a> Teller<'a> {
             }
         }
         while steps.len() > most {
-            // The first of those that matter least: what is near the violation explains it best.
+            // Drop the earliest of the least important steps, since steps near the violation explain it best.
             let least = steps.iter().map(|told| told.rank).max();
             let Some(place) = steps.iter().position(|told| Some(told.rank) == least) else { break };
             steps.remove(place);
@@ -139,7 +139,7 @@ impl<'a> Teller<'a> {
         Story { steps: steps.into_iter().map(step).collect_vec(), lines }
     }
 
-    /// The line in which a node began to lead for the last time before another.
+    /// Returns the last line, up to `before`, at which `node` became leader.
     pub(super) fn leading(&self, node: &str, before: u64) -> Option<u64> {
         let lines = &self.seen.lines[..before as usize];
         lines
@@ -149,7 +149,8 @@ impl<'a> Teller<'a> {
             .map(|line| line.id)
     }
 
-    /// What led to an event, where nothing that nodes show tells more: each message, timer and request with its cause.
+    /// Adds a step for each message, timer and request in the causal chain of `line`. Used when node state explains
+    /// nothing.
     fn past(&mut self, line: u64) {
         const EVENTS_MAX: usize = 8;
         let seen = self.seen;
@@ -161,7 +162,8 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// The events that led to a panic, which ends the trace. The node may have kept state from its last restart.
+    /// Adds the events that led to a panic, which ends the trace. Includes the node's last restart, which may have left
+    /// bad state.
     fn panic(&mut self, end: u64) {
         let Some(violation) = self.record.violation.as_ref().filter(|_| end > 0) else { return };
         let node = self.record.name_of(violation.node);
@@ -173,7 +175,7 @@ impl<'a> Teller<'a> {
         self.add(Rank::Subject, end, format!("{node} panics: {}", violation.detail), [end]);
     }
 
-    /// How a node came to lead: who was for it, and who has forgotten so.
+    /// Adds the steps of an election: which nodes voted for the winner, and which forgot their vote in a restart.
     fn elected(&mut self, line: u64) {
         let leading = self.seen.line(line);
         let (node, until) = (leading.who.clone(), leading.id);
@@ -192,7 +194,7 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// A node begins to lead.
+    /// Adds a step for a node becoming leader at `line`.
     pub(super) fn leads(&mut self, rank: Rank, line: u64) {
         let own = self.seen.line(line);
         if let Some(Status { role, epoch }) = self.seen.facts.status(line) {
@@ -200,7 +202,7 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// Where a replica differs from the others: what it came to believe, and still does in the end.
+    /// Adds the last change to each state field of the diverging replica.
     fn beliefs(&mut self, subject: &Subject) {
         let changes = &self.seen.changes;
         let is_last = |change: &Change| {
@@ -210,7 +212,8 @@ impl<'a> Teller<'a> {
         self.remember(Rank::Subject, |change| subject.nodes.contains(&change.node) && is_last(change));
     }
 
-    /// The faults that were in force while the rest happened. The same one once more says nothing new.
+    /// Adds the faults that were active during the collected steps. Skips a repeat of the same fault with no step in
+    /// between.
     fn faults(&mut self, kind: Kind, end: u64) {
         let told = self.lines();
         let first = told.first().map_or(Time::ZERO, |line| self.seen.line(*line).at);
@@ -237,9 +240,9 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// What seldom happened, at the nodes that have a part in the story.
+    /// Adds rare marks recorded by the nodes involved in the explanation.
     fn marks(&mut self, kind: Kind, end: u64) {
-        /// One in so many events.
+        /// A mark is rare if it occurs at most once per this many events.
         const SELDOM: u64 = 20;
         const MARKS_MAX: usize = 4;
         let (nodes, told) = (self.nodes(), self.lines());
@@ -248,7 +251,7 @@ impl<'a> Teller<'a> {
         let is_rare = |mark: &str| {
             self.record.marks.get(mark).is_some_and(|count| count * SELDOM <= self.record.events)
         };
-        // Elections are told by their results.
+        // Skip election marks, since leader changes have their own steps.
         let is_known = |mark: &str| self.seen.facts.terminology.is_election_mark(mark);
         let mut seen: SortedSet<(&str, &str)> = SortedSet::new();
         let lines = &self.seen.lines[*first as usize - 1..end as usize];
@@ -266,7 +269,8 @@ impl<'a> Teller<'a> {
 }
 
 impl<'a> Told<'a> {
-    /// Takes the next step in, if both say the same of several nodes, or of several fields of one.
+    /// Merges `next` into this step if it has the same text, or is the same change on another node or entry. Returns
+    /// whether it merged.
     fn takes(&mut self, next: &Told<'a>) -> bool {
         match (&mut self.said, &next.said) {
             (Said::Text(own), Said::Text(other)) => own == other,

@@ -1,4 +1,5 @@
-//! The ways of one operation through the network: where its value went, and what became of its attempts.
+//! Groups the messages of one operation for an explanation, showing where its value went and what happened to its
+//! attempts.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedSet;
@@ -8,24 +9,24 @@ use sim_core::trace::Line;
 use super::seen::Seen;
 use super::steps;
 
-/// The same message from one place to some others, once or often.
+/// A group of same-kind messages that share a sender or a receiver and were all delivered, or all dropped for one
+/// reason.
 pub(super) struct Way<'a> {
-    /// The first time.
+    /// The first send in the group.
     pub(super) first: &'a Line,
-    /// Who sent it.
     senders: Vec<&'a str>,
-    /// To whom.
+    /// Names of the receivers.
     peers: Vec<&'a str>,
-    /// Why it did not arrive, if so.
+    /// Reason that the messages were dropped, or `None` if they were not.
     lost: Option<String>,
     count: usize,
     last: Time,
-    /// The lines in which it arrived or was lost.
+    /// Ids of the lines at which the messages were delivered or dropped.
     pub(super) behind: Vec<u64>,
 }
 
 impl Way<'_> {
-    /// The sentence. `what` is the message, if its own words say too little.
+    /// Describes the group in a sentence. `what` replaces the message's text if given.
     pub(super) fn words(&self, what: Option<&str>) -> String {
         let text = what.map_or_else(|| steps::quoted(&self.first.text), steps::quoted);
         let times = if self.count > self.peers.len().max(self.senders.len()) {
@@ -43,7 +44,7 @@ impl Way<'_> {
     }
 }
 
-/// What was sent in these lines, grouped.
+/// Groups the sends in `sent` by message kind, shared endpoint and drop reason.
 pub(super) fn ways<'a>(seen: &'a Seen, sent: impl Iterator<Item = &'a Line>) -> Vec<Way<'a>> {
     let mut ways: Vec<Way<'a>> = Vec::new();
     for line in sent {
@@ -85,12 +86,12 @@ pub(super) fn ways<'a>(seen: &'a Seen, sent: impl Iterator<Item = &'a Line>) -> 
     ways
 }
 
-/// What follows from a line until another, the line itself aside.
+/// Returns the lines up to `until` that `line` caused, directly or transitively. Excludes `line` itself.
 pub(super) fn following(seen: &Seen, line: u64, until: u64) -> Vec<&Line> {
     let mut found = SortedSet::from([line]);
     let later = seen.lines.iter().skip(line as usize).take_while(|own| own.id <= until);
     let own = later.filter(|own| {
-        // What a timer does later is another matter.
+        // Do not follow timers, whose later effects are unrelated.
         let follows = own.what != "arm" && own.cause.is_some_and(|cause| found.contains(&cause));
         follows && found.insert(own.id)
     });

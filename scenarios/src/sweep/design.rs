@@ -1,8 +1,8 @@
-//! Which points of the parameters' space are run: a full grid, or a Latin hypercube.
+//! Chooses the parameter points that a sweep runs: a full grid or a Latin hypercube.
 //!
-//! The hypercube after McKay, Beckman and Conover (1979): each parameter's range is cut in as many parts as there are
-//! points, and each part is used once. The order of a parameter's parts comes from a stream of its own, named by its
-//! path, so that another parameter changes nobody's values.
+//! The hypercube follows McKay, Beckman and Conover (1979). Each parameter's range is cut into as many strata as there
+//! are points, and each stratum is used once. Each parameter shuffles its strata with a random stream keyed by its
+//! path, so adding a parameter does not change the others' values.
 
 use sim_core::fingerprint::content;
 use sim_core::lists::CollectVec as _;
@@ -14,22 +14,22 @@ use crate::compare::grid::{CANDIDATES_MAX, short, validate_varied};
 use crate::error::ScenarioError;
 use crate::open::load;
 
-/// A point: one value a parameter.
+/// A point in the parameter space, with one value per parameter.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Point {
-    /// The values, as overrides take them.
+    /// The values, in override syntax.
     pub values: Vec<String>,
-    /// The same as numbers: in the parameter's unit, or the place in its list.
+    /// The values as numbers in each parameter's unit, or as list indexes for non-numeric values.
     pub coordinates: Vec<f64>,
 }
 
-/// The points of the full grid, the last parameter changing fastest.
+/// Returns the points of the full grid. The last parameter varies fastest.
 #[must_use]
 pub fn grid(parameters: &[Parameter]) -> Vec<Point> {
     let mut points = vec![Point { values: Vec::new(), coordinates: Vec::new() }];
     for parameter in parameters {
         let levels = levels(parameter);
-        // A grid that no sweep could hold is cut short; its size is refused by whoever makes candidates of it.
+        // Truncate an oversized grid just past the limit. `candidates` then rejects it.
         points = points
             .iter()
             .flat_map(|point| levels.iter().map(move |level| with(point, level)))
@@ -46,7 +46,7 @@ fn with(point: &Point, (coordinate, value): &(f64, String)) -> Point {
     longer
 }
 
-/// The values of a parameter in a grid.
+/// Returns a parameter's grid values, each as a number and as text.
 fn levels(parameter: &Parameter) -> Vec<(f64, String)> {
     match &parameter.values {
         Values::Range(range) => range.grid(),
@@ -56,12 +56,12 @@ fn levels(parameter: &Parameter) -> Vec<(f64, String)> {
     }
 }
 
-/// A listed value as a number: its own if all of the list are numbers of one unit, else its place.
+/// Returns the coordinate of `list[i]`: its numeric value if all items are numbers with one unit, else `i`.
 fn place(list: &[String], i: usize) -> f64 {
     numbers(list).map_or(i as f64, |numbers| numbers[i])
 }
 
-/// A list's values as numbers, if that is what they all are.
+/// Parses a list's values as numbers. Returns `None` unless all are numbers with the same unit.
 #[must_use]
 pub fn numbers(list: &[String]) -> Option<Vec<f64>> {
     let all: Vec<_> =
@@ -70,7 +70,7 @@ pub fn numbers(list: &[String]) -> Option<Vec<f64>> {
     same.then(|| all.into_iter().map(|(number, _)| number).collect_vec())
 }
 
-/// The points of a Latin hypercube.
+/// Returns `count` points sampled as a Latin hypercube.
 #[must_use]
 pub fn latin(parameters: &[Parameter], count: usize, seed: u64) -> Vec<Point> {
     let columns: Vec<Vec<(f64, String)>> = parameters.iter().map(|p| column(p, count, seed)).collect_vec();
@@ -99,10 +99,10 @@ fn column(parameter: &Parameter, count: usize, seed: u64) -> Vec<(f64, String)> 
     parts.iter().map(value).collect_vec()
 }
 
-/// The scenarios at the points. Points that say the same, after rounding, are one.
+/// Loads the scenario for each point. Drops points that are duplicates after rounding.
 ///
 /// # Errors
-/// What keeps one of them from being run; more than a sweep holds.
+/// A point gives an invalid scenario, a field is varied twice, or there are too many points.
 pub fn candidates(
     scenario: &str,
     overrides: &[String],
@@ -160,7 +160,7 @@ mod tests {
             points.iter().map(|p| (p.coordinates[0] * 20.0 - 1e-9) as usize).collect();
         parts.sort_unstable();
         parts.dedup();
-        // Rounding to three digits may carry a value over its part's edge, but not far.
+        // Rounding to three digits may move a few values into a neighbouring stratum.
         assert!(parts.len() >= 18, "{parts:?}");
         assert_eq!(points.iter().filter(|point| point.values[1] == "p").count(), 10);
         let alone = latin(&parameters(&["a=0.0..1.0"]), 20, 1);

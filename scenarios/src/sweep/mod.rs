@@ -1,8 +1,10 @@
-//! The sweep: one scenario at many points of its parameters' space, all on the same seeds.
+//! Parameter sweeps: run one scenario at many points of a parameter space, all with the same seeds.
 //!
-//! [`parameter`] says what is varied, [`design`] which points are run, [`goal`] what is looked for, [`verdict`] what
-//! follows. With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016) every point runs on a
-//! few seeds, the better half goes on with twice as many, until one is left.
+//! [`parameter`] defines what varies, [`design`] chooses the points, [`goal`] defines the objective and bounds, and
+//! [`verdict`] analyzes the results.
+//!
+//! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
+//! few seeds. The better half continues with twice as many seeds, until one point is left.
 
 pub mod design;
 pub mod verdict;
@@ -24,49 +26,49 @@ use crate::error::ScenarioError;
 pub use self::verdict::Sweep;
 pub use crate::options::{goal, parameter};
 
-/// What a sweep is, as it was asked for: what a shard's manifest keeps.
+/// A sweep's options as the user gave them, in the form that a shard's manifest stores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spec {
-    /// The fields and what they may be.
+    /// The fields to vary, each as `path=low..high` or `path=v1,v2`.
     pub parameters: Vec<String>,
-    /// The number of points of a Latin hypercube; a full grid if absent.
+    /// Number of points in a Latin hypercube, or `None` for a full grid.
     pub latin: Option<usize>,
-    /// The seed of the hypercube.
+    /// Seed for sampling the Latin hypercube.
     pub design_seed: u64,
-    /// The metrics to report besides.
+    /// Additional metrics to report.
     pub metrics: Vec<String>,
-    /// What is to be made small or great.
+    /// The metric to minimize or maximize.
     pub objective: Option<Objective>,
-    /// Bounds to keep.
+    /// Bounds that the best point must satisfy.
     pub requirements: Vec<String>,
-    /// Two metrics whose front of compromises is wanted.
+    /// Two metrics for which to compute the Pareto front.
     pub pareto: Option<(String, String)>,
 }
 
-/// A sweep that can be run.
+/// A validated sweep, ready to run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The scenario as it was named.
+    /// Name or path of the scenario.
     pub scenario: String,
-    /// What was asked for.
+    /// The options as the user gave them.
     pub spec: Spec,
-    /// The parameters, read.
+    /// The parsed parameters.
     pub parameters: Vec<Parameter>,
-    /// The bounds, read.
+    /// The parsed bounds.
     pub requirements: Vec<Requirement>,
-    /// The two objectives of the front.
+    /// The two objectives of the Pareto front.
     pub pareto: Option<(Objective, Objective)>,
-    /// The points.
+    /// The parameter combinations to run.
     pub points: Vec<Point>,
-    /// The scenarios at the points, in the same order.
+    /// The scenario for each point, in the same order as `points`.
     pub candidates: Vec<Candidate>,
-    /// The seeds; with halving, those of the first round.
+    /// Seeds to run. With `halving`, these are the first round's seeds.
     pub seeds: Range<u64>,
-    /// Whether the worse half is dropped, round after round.
+    /// True to use successive halving, which drops the worse half of the points after each round.
     pub halving: bool,
-    /// How many fresh seeds the best and its runner-up are held against each other with afterwards.
+    /// Number of fresh seeds on which to compare the best point with the runner-up afterwards.
     pub confirm: u64,
-    /// Which part of the seeds is run here.
+    /// The shard of the seeds that this process runs.
     pub part: Part,
 }
 
@@ -75,10 +77,10 @@ fn refuse<T>(message: impl Into<String>) -> Result<T, ScenarioError> {
 }
 
 impl Plan {
-    /// A plan with nothing but what was asked for; rounds and parts are set afterwards.
+    /// Builds a plan from `spec`, with no halving, confirmation or sharding. Set those fields afterwards.
     ///
     /// # Errors
-    /// What keeps it from being run.
+    /// The spec is malformed or incomplete, or a point gives an invalid scenario.
     pub fn new(
         scenario: &str,
         overrides: &[String],
@@ -123,7 +125,7 @@ impl Plan {
         Ok(plan)
     }
 
-    /// Every metric that is asked about, each once: the objective first.
+    /// Returns all metrics that the sweep uses, without duplicates, starting with the objective.
     #[must_use]
     pub fn metrics(&self) -> Vec<String> {
         let mut names: Vec<String> = Vec::new();
@@ -138,15 +140,15 @@ impl Plan {
         names
     }
 
-    /// Whether the metrics are there, by one world run for it.
+    /// Checks that the sweep's metrics exist by making a few trial runs.
     ///
     /// # Errors
-    /// A metric that is not, with the nearest that is.
+    /// Names a missing metric and suggests the closest match.
     pub fn check_metrics(&self) -> Result<(), ScenarioError> {
         check_metrics(&self.candidates, self.seeds.clone(), &self.metrics())
     }
 
-    /// Runs the worlds and judges them. A campaign that is stopped ends early with what is finished.
+    /// Executes the runs and analyzes them. If the campaign is interrupted, analyzes the runs finished so far.
     pub fn run(&self, campaign: &mut Campaign) -> (Sweep, Worlds) {
         let mut known = Worlds::default();
         let mut left: Vec<usize> = self.everyone();
@@ -169,19 +171,19 @@ impl Plan {
             let finalists: Vec<usize> = order.into_iter().take(2).collect_vec();
             self.stage(&finalists, fresh.clone(), &mut known, campaign);
         }
-        // Seeds that never ran are not looked for.
+        // Skip seeds that never ran.
         let end = known.end().max(self.seeds.start);
         let fresh = fresh.start.min(end)..fresh.end.min(end);
         (verdict::judge(self, &known, until.min(end), fresh, campaign.is_stopped()), known)
     }
 
-    /// Judges what is known of the plan's own seeds.
+    /// Analyzes the finished runs within the plan's seed range.
     #[must_use]
     pub fn judge(&self, known: &Worlds) -> Sweep {
         verdict::judge(self, known, self.seeds.end, self.seeds.end..self.seeds.end, false)
     }
 
-    /// All candidates by place.
+    /// Returns the indexes of all candidates.
     pub(super) fn everyone(&self) -> Vec<usize> {
         (0..self.candidates.len()).collect_vec()
     }

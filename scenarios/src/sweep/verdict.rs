@@ -1,5 +1,5 @@
-//! What the finished worlds of a sweep say: the points with their means, the best that keeps the bounds, the front of
-//! compromises, and how much each metric depends on each parameter.
+//! Analyzes a sweep's runs: each point's means, the best point that meets the bounds, the Pareto front, and each
+//! metric's sensitivity to each parameter.
 
 use std::ops::Range;
 
@@ -21,55 +21,56 @@ use crate::compare::size;
 use crate::compare::{World, WorldKey, Worlds};
 use crate::version::VERSION;
 
-/// A finished sweep.
+/// The results of a sweep.
 #[derive(Clone, Debug)]
 pub struct Sweep {
-    /// The points, in the plan's order.
+    /// Results for each point, in plan order.
     pub points: Vec<PointResult>,
-    /// The place of the best point that keeps the bounds, if an objective was given and one does.
+    /// Index of the best point that meets the bounds. `None` without an objective or if no point qualifies.
     pub best: Option<usize>,
-    /// The best against the next on fresh seeds: the other's place, best − other.
+    /// Confirmation on fresh seeds: the runner-up's index, and the difference best − runner-up.
     pub confirmed: Option<(usize, Difference)>,
-    /// The places of the points that no other beats in both metrics, by the first.
+    /// Indexes of the points on the Pareto front, sorted by the first metric.
     pub front: Vec<usize>,
-    /// By metric, how much it depends on each parameter.
+    /// Sensitivity to the parameters, by metric name.
     pub sensitivity: IndexMap<String, Sensitivity>,
-    /// What follows, in sentences.
+    /// Summary sentences.
     pub conclusions: Vec<String>,
-    /// Whether it was stopped before all worlds had run.
+    /// True if the sweep was interrupted before all runs finished.
     pub stopped: bool,
 }
 
-/// A point and what came of it.
+/// The results for one point of a sweep.
 #[derive(Clone, Debug, Serialize)]
 pub struct PointResult {
-    /// The point in words.
+    /// Display name, made of the point's parameter values.
     pub label: String,
-    /// The values, by parameter.
+    /// Value of each parameter, in override syntax.
     pub values: Vec<String>,
-    /// The values as numbers.
+    /// Value of each parameter, as a number.
     pub coordinates: Vec<f64>,
-    /// How many worlds.
+    /// Number of runs at this point.
     pub worlds: u64,
-    /// The metrics that were asked about.
+    /// Summary statistics of each requested metric.
     #[serde(serialize_with = "summaries")]
     pub metrics: IndexMap<String, Summary>,
-    /// The bounds that its means do not keep.
+    /// The bounds that this point's means violate.
     pub breaks: Vec<String>,
-    /// In how many worlds its checks did not say what the scenario expects.
+    /// Number of runs whose verdict differed from the scenario's expectation.
     pub unexpected: u64,
-    /// In how many worlds a check failed, expected or not.
+    /// Number of runs in which a check failed, expected or not.
     pub failed: u64,
 }
 
-/// How much a metric depends on each parameter, over the points' means.
+/// How strongly a metric depends on each parameter, computed from the points' means.
 #[derive(Clone, Debug, Serialize)]
 pub struct Sensitivity {
-    /// The standardized regression coefficient of each parameter that is a number; absent where there is no line.
+    /// Standardized regression coefficient of each parameter. `None` for non-numeric parameters or if no regression
+    /// could be fitted.
     pub coefficients: Vec<Option<f64>>,
-    /// The share of the variance that the line explains.
+    /// Fraction of the variance that the linear regression explains.
     pub r_squared: Option<f64>,
-    /// The first-order effect of each parameter.
+    /// First-order effect of each parameter: the fraction of the variance that it explains alone.
     pub first_order: Vec<Option<f64>>,
 }
 
@@ -77,7 +78,7 @@ fn summaries<S: Serializer>(metrics: &IndexMap<String, Summary>, serializer: S) 
     serializer.collect_map(metrics.iter().map(|(name, own)| (name, summary_json(own))))
 }
 
-/// At most this many levels of a parameter with many values, for its first-order effect.
+/// Maximum number of bins for a many-valued parameter when estimating its first-order effect.
 const LEVELS_MAX: usize = 8;
 
 fn mean(known: &Worlds, seeds: &Range<u64>, candidate: usize, metric: &str) -> Option<f64> {
@@ -85,12 +86,12 @@ fn mean(known: &Worlds, seeds: &Range<u64>, candidate: usize, metric: &str) -> O
     (!values.is_empty()).then(|| checks::statistics::mean_variance(&values).0)
 }
 
-/// A candidate's values of a metric over those of the seeds that have it.
+/// Returns a candidate's values of a metric, skipping seeds that lack it.
 fn values(known: &Worlds, seeds: &Range<u64>, candidate: usize, metric: &str) -> Vec<f64> {
     seeds.clone().filter_map(|seed| known.values(&[seed], candidate, metric)).flatten().collect_vec()
 }
 
-/// In how many worlds of these seeds a candidate surprised, and in how many a check failed.
+/// Counts a candidate's runs with an unexpected verdict, and its runs with a failed check.
 fn promises(known: &Worlds, seeds: &Range<u64>, candidate: usize) -> (u64, u64) {
     let count = |is_meant: fn(&World) -> bool| {
         let meant = |seed: &u64| known.get(WorldKey { seed: *seed, candidate }).is_some_and(is_meant);
@@ -99,7 +100,8 @@ fn promises(known: &Worlds, seeds: &Range<u64>, candidate: usize) -> (u64, u64) 
     (count(|world| !world.as_expected), count(World::has_failed))
 }
 
-/// The candidates, the best first: those that keep the bounds by the objective, then the others by how far they are off.
+/// Sorts candidates best first: those that meet the bounds by objective value, then the others by how far they miss the
+/// bounds.
 pub(super) fn ranked(plan: &Plan, known: &Worlds, which: &[usize], seeds: Range<u64>) -> Vec<usize> {
     let Some(objective) = &plan.spec.objective else { return which.to_vec() };
     let kept: Vec<(u64, u64)> = which.iter().map(|c| promises(known, &seeds, *c)).collect_vec();
@@ -120,24 +122,25 @@ pub(super) fn ranked(plan: &Plan, known: &Worlds, which: &[usize], seeds: Range<
     scored.into_iter().map(|(_, _, candidate)| candidate).collect_vec()
 }
 
-/// The seeds up to `until` that a candidate has, from the first on without a gap: its rounds.
+/// Returns the gap-free range of seeds below `until` that a candidate has run. With halving, this shows how many rounds
+/// it survived.
 fn reach(plan: &Plan, known: &Worlds, candidate: usize, until: u64) -> Range<u64> {
     let has = |seed: &u64| known.get(WorldKey { seed: *seed, candidate }).is_some();
     let start = plan.seeds.start;
     start..start + (start..until).take_while(has).count() as u64
 }
 
-/// Judges what is known of the seeds up to `until`, and of the fresh ones.
+/// Analyzes the runs with seeds below `until`, and the confirmation runs with the `fresh` seeds.
 pub(super) fn judge(plan: &Plan, known: &Worlds, until: u64, fresh: Range<u64>, stopped: bool) -> Sweep {
     let metrics = plan.metrics();
     let points: Vec<PointResult> = (0..plan.candidates.len())
         .map(|c| point(plan, known, c, reach(plan, known, c, until), &metrics))
         .collect_vec();
-    // Of those that went furthest: what was dropped early was dropped for a reason.
+    // Consider only the points with the most runs. Halving eliminated the others.
     let most = points.iter().map(|point| point.worlds).max().unwrap_or(0);
     let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == most).collect_vec();
     let order = ranked(plan, known, &last, plan.seeds.start..plan.seeds.start + most);
-    // A point that keeps its promises worse than another is no candidate for the best.
+    // A point that does worse on its checks than another cannot be the best.
     let kept: Vec<(u64, u64)> = last.iter().map(|c| (points[*c].unexpected, points[*c].failed)).collect_vec();
     let panicked = |c: usize| known.panics().any(|(key, _)| key.candidate == c);
     let keeps = |c: &usize| {
@@ -198,7 +201,7 @@ fn point(
     }
 }
 
-/// The points that keep the bounds and that no other such point beats in both metrics.
+/// Returns the Pareto front of objectives `a` and `b` among the points that meet the bounds.
 fn front(points: &[PointResult], a: &Objective, b: &Objective) -> Vec<usize> {
     let costs = |point: &PointResult| {
         let (x, y) = (point.metrics.get(&a.metric)?, point.metrics.get(&b.metric)?);
@@ -213,10 +216,10 @@ fn front(points: &[PointResult], a: &Objective, b: &Objective) -> Vec<usize> {
     front.into_iter().map(|(place, _)| *place).collect_vec()
 }
 
-/// Over the first round's seeds, which every point has run on.
+/// Computes a metric's sensitivity from the first round's seeds, which every point has run.
 fn sensitivity(plan: &Plan, known: &Worlds, metric: &str) -> Option<Sensitivity> {
     let count = plan.points.len();
-    // Seeds that never ran are not looked for.
+    // Skip seeds that never ran.
     let seeds = plan.seeds.start..plan.seeds.end.min(known.end());
     let outcome: Vec<f64> = (0..count).map(|c| mean(known, &seeds, c, metric)).collect::<Option<_>>()?;
     let column = |i: usize| plan.points.iter().map(|point| point.coordinates[i]).collect_vec();
@@ -242,7 +245,8 @@ fn sensitivity(plan: &Plan, known: &Worlds, metric: &str) -> Option<Sensitivity>
     })
 }
 
-/// The level of each value: its own in a grid and where there are few, else which of equally full parts of the range it is in.
+/// Assigns each value a level. In a grid, or with few distinct values, each distinct value is a level. Otherwise values
+/// go into equal-frequency bins.
 fn levels(column: &[f64], grid: bool) -> Vec<usize> {
     let mut distinct = column.to_vec();
     distinct.order_by(f64::total_cmp);
@@ -260,7 +264,7 @@ fn levels(column: &[f64], grid: bool) -> Vec<usize> {
     column.iter().map(level).collect_vec()
 }
 
-/// What to choose, or why nothing can be chosen.
+/// Returns the summary sentences: the recommended point or why there is none, with caveats and sensitivities.
 fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
     let mut said = Vec::new();
     if let Some(objective) = &plan.spec.objective {
@@ -315,7 +319,7 @@ fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
     said
 }
 
-/// A sentence where a metric is there in some of a point's worlds only: the mean is then of those, which flatters.
+/// Warns if some of a point's runs lack the metric, because the mean of the remaining runs may be optimistic.
 fn partial(sweep: &Sweep, metric: &str) -> Option<String> {
     let runs = |point: &PointResult| point.metrics.get(metric).map_or(0, |own| own.runs);
     let lacking: Vec<&PointResult> =
@@ -332,7 +336,7 @@ fn partial(sweep: &Sweep, metric: &str) -> Option<String> {
     ))
 }
 
-/// A sentence where a smaller form of the best point is nearly as good: what is larger costs more.
+/// Points out a smaller, and therefore cheaper, version of the best point that is nearly as good.
 fn smaller(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Option<String> {
     let mean = |place: usize| sweep.points[place].metrics.get(&objective.metric).map(|own| own.mean);
     let goal = mean(best)?;
@@ -347,7 +351,7 @@ fn smaller(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Op
         sound && mean(*place).is_some_and(|mean| size::is_near(better, mean, goal, size::MARGIN))
     };
     let all = size::smaller(plan.candidates.iter().map(|own| &own.loaded), &plan.candidates[best].loaded);
-    // Points are in the order of their values, so the first is the smallest of a line of sizes.
+    // Points are ordered by value, so the first match is the smallest.
     let place = all.into_iter().find(near)?;
     Some(format!("{} is smaller and nearly as good: {:.4}", sweep.points[place].label, mean(place)?))
 }
@@ -367,7 +371,7 @@ fn choice(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Str
     } else {
         format!("; the error is too large to tell whether it meets {}", unclear.join(", "))
     };
-    // A mean keeps a bound that single worlds break.
+    // Find the bounds that the mean meets but individual runs violate.
     let rare = |r: &&Requirement| {
         let breaks = |own: &Summary| r.holds(own.mean) && !(r.holds(own.min) && r.holds(own.max));
         point.metrics.get(&r.metric).is_some_and(breaks)
@@ -393,7 +397,7 @@ fn choice(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Str
 }
 
 impl Sweep {
-    /// The document that `sweep --json` prints.
+    /// Returns the JSON document that `sweep --json` prints.
     #[must_use]
     pub fn to_json(&self, plan: &Plan) -> Value {
         let paths: Vec<&str> = plan.parameters.iter().map(|parameter| parameter.path.as_str()).collect_vec();

@@ -1,4 +1,4 @@
-//! Writing a value as a person would: without the fields that have their default.
+//! Serializes a value as compact RON, omitting fields that have their default value.
 
 use indexmap::IndexSet;
 use serde::de::DeserializeOwned;
@@ -8,8 +8,7 @@ use crate::text::de;
 use crate::text::tree::{Kind, Name, Node};
 use crate::text::write::{self, children, children_mut, on_one_line, written};
 
-/// The text of a value without the fields that may be left out because they have their default. `write` writes all of it, as `ron`
-/// does.
+/// Serializes `value` without the fields that have their default value. `write` must serialize the full value as RON.
 pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&T) -> String) -> String {
     let whole = write(value);
     let is_same = |tree: &Node| de::read::<T>(tree).is_ok_and(|read| read == *value);
@@ -19,7 +18,7 @@ pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&
         let Some((first, text)) = members.first() else { continue };
         let mut without = root.clone();
         remove(&mut without, &field, first);
-        // Alike fields have one default: a look at the first tells it for all.
+        // The same field has the same default in every list item, so test only the first.
         let Ok(read) = de::read::<T>(&without) else { continue };
         let default = match (read == *value, members.len()) {
             (true, _) => Some(text.clone()),
@@ -38,14 +37,15 @@ pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&
     format!("{}\n", written(&root, 0, 0))
 }
 
-/// The tree of what a serializer wrote.
+/// Parses serializer output into a syntax tree, with `Some(…)` wrappers removed.
 fn tree(text: &str) -> Option<Node> {
     let mut root = write::tree(text)?;
     plain(&mut root, text);
     Some(root)
 }
 
-/// Takes away what only a serializer writes: `Some(…)`. A variant of that name is `r#Some` there.
+/// Removes the `Some(…)` wrappers that the serializer adds. An enum variant named `Some` is written `r#Some` and is
+/// kept.
 fn plain(node: &mut Node, text: &str) {
     if let Kind::Tuple(Some(name), items) = &mut node.kind
         && name.text == "Some"
@@ -58,23 +58,23 @@ fn plain(node: &mut Node, text: &str) {
     children_mut(node).for_each(|child| plain(child, text));
 }
 
-/// A step from a value to one inside it.
+/// One segment of a path into a syntax tree.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Step {
     /// Any item of a list, a tuple or a map.
     Item,
-    /// The field of a record, with the record's own name.
+    /// A field of a record: the record's name, if any, and the field's name.
     Field(Option<String>, String),
 }
 
-/// Which items a field is in, one for each [`Step::Item`].
+/// Item indexes that locate one occurrence of a field, one for each [`Step::Item`] in its path.
 type Items = Vec<usize>;
 
 fn own(name: Option<&Name>) -> Option<String> {
     name.map(|name| name.text.clone())
 }
 
-/// The fields in a tree; those of all items of a list are one. A field comes before those inside it.
+/// Returns the distinct field paths in a tree, treating all items of a list alike. Parents come before their children.
 fn kinds(root: &Node) -> IndexSet<Vec<Step>> {
     fn walk(node: &Node, path: &mut Vec<Step>, found: &mut IndexSet<Vec<Step>>) {
         let fields = match &node.kind {
@@ -99,7 +99,7 @@ fn kinds(root: &Node) -> IndexSet<Vec<Step>> {
     found
 }
 
-/// Where a field stands in a tree, each time with its text.
+/// Returns every occurrence of a field path in the tree, with its item indexes and text.
 fn members(root: &Node, field: &[Step]) -> Vec<(Items, String)> {
     fn walk(node: &Node, steps: &[Step], items: &mut Items, found: &mut Vec<(Items, String)>) {
         let Some((step, rest)) = steps.split_first() else {
@@ -125,12 +125,12 @@ fn members(root: &Node, field: &[Step]) -> Vec<(Items, String)> {
     found
 }
 
-/// The text of a field in these items.
+/// Returns the text of the field occurrence at the given item indexes.
 fn text_at(root: &Node, field: &[Step], items: &Items) -> Option<String> {
     members(root, field).into_iter().find(|(own, _)| own == items).map(|(_, text)| text)
 }
 
-/// Takes a field away from these items.
+/// Removes the field occurrence at the given item indexes.
 fn remove(node: &mut Node, field: &[Step], items: &[usize]) {
     match (field, &mut node.kind) {
         ([Step::Field(_, name)], Kind::Record(_, fields)) => fields.retain(|(own, _)| own.text != *name),

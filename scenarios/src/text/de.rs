@@ -1,5 +1,5 @@
-//! From a tree to typed values, by serde. Every error gets the place of the innermost value it is about, and the path
-//! down to it.
+//! A serde deserializer over the syntax tree. Every error carries the source span of the innermost offending value and
+//! the field path to it.
 
 use std::cell::Cell;
 use std::marker::PhantomData;
@@ -14,17 +14,17 @@ use serde::de::{
 use crate::text::problem::{Mention, Problem, kind_of};
 use crate::text::tree::{Kind, Name, Node, Place};
 
-/// Reads a value of this type from a tree.
+/// Deserializes a value of type `T` from a syntax tree.
 pub(crate) fn read<T: DeserializeOwned>(root: &Node) -> Result<T, Problem> {
     T::deserialize(De { node: root, bare: false })
 }
 
-/// Reads the content of the variant `name` that stands here.
+/// Deserializes the content of `node`, which must be the newtype variant `name`.
 pub(crate) fn read_variant<T: DeserializeOwned>(node: &Node, name: &str) -> Result<T, Problem> {
     De::of(node).variant_of("", &[name])?.newtype_variant_seed(PhantomData)
 }
 
-/// The name of the variant that stands here, one of these.
+/// Returns the name of the enum variant at `node`, which must be one of `variants`.
 pub(crate) fn variant_name<'a>(
     node: &'a Node,
     enum_name: &str,
@@ -33,45 +33,46 @@ pub(crate) fn variant_name<'a>(
     De::of(node).variant_of(enum_name, variants).map(|variant| variant.name)
 }
 
-/// A type of this name is not read but given the tree, by way of [`HANDED`]: serde has no way for a value of ours.
+/// Magic newtype name that makes the deserializer pass the raw syntax node through [`HANDED`]. Serde has no way to hand
+/// a visitor a custom type.
 const TREE: &str = "the tree itself";
 
 thread_local! {
     static HANDED: Cell<Option<Node>> = const { Cell::new(None) };
 }
 
-/// The tree that a reader of this module is at.
+/// Returns the syntax node that `deserializer` is positioned at.
 ///
 /// # Errors
-/// It is another reader.
+/// `deserializer` is not this module's deserializer.
 pub(crate) fn tree_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Node, D::Error> {
     deserializer.deserialize_newtype_struct(TREE, IgnoredAny)?;
     HANDED.take().ok_or_else(|| serde::de::Error::custom("this is read from scenario text only"))
 }
 
-/// An error of this module for a reader whose errors are of any type. If that is this module again, the place survives.
+/// Converts a `Problem` to any serde error type. If the target type is `Problem` again, the source span is preserved.
 pub(crate) fn raise<E: serde::de::Error>(problem: Problem) -> E {
     let error = problem.to_string();
     problem.keep();
     E::custom(error)
 }
 
-/// Reads a value by a reader of its own, such as the one that serde derives for a type behind the type's back.
+/// Deserializes `node` with a custom function, such as one that serde's `remote` attribute derives.
 pub(crate) fn read_by<T>(node: &Node, read: impl FnOnce(De<'_>) -> Result<T, Problem>) -> Result<T, Problem> {
     read(De::of(node))
 }
 
-/// A value about to be read.
+/// A serde deserializer for one syntax node.
 #[derive(Clone, Copy)]
 pub(crate) struct De<'a> {
     node: &'a Node,
-    /// The name in front has been used up: what is meant is what stands in the brackets.
+    /// True if the node's leading name was consumed as a variant name, so only the parenthesized content remains.
     bare: bool,
 }
 
 type Read<T> = Result<T, Problem>;
 
-/// A whole number of any size that fits, in any base.
+/// Parses an integer in decimal, hex, octal or binary, with optional sign and underscores.
 fn whole(text: &str) -> Option<i128> {
     let (negative, digits) = match text.strip_prefix('-') {
         Some(rest) => (true, rest),
@@ -93,7 +94,7 @@ impl<'a> De<'a> {
         De { node, bare: false }
     }
 
-    /// The name in front, unless it has been used up.
+    /// Returns the node's leading name, unless it has already been consumed.
     fn name(&self) -> Option<&'a Name> {
         match &self.node.kind {
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) if !self.bare => Some(name),
@@ -101,12 +102,12 @@ impl<'a> De<'a> {
         }
     }
 
-    /// Whether it came from an override, where text may stand without quotes.
+    /// Returns whether the node came from an override, where strings need no quotes.
     fn is_override(&self) -> bool {
         self.node.place.source > 0
     }
 
-    /// A whole number that fits one of the two types.
+    /// Parses the node as an integer that fits `u64` or `i64`.
     fn whole(&self, expected: &dyn Expected) -> Read<Whole> {
         let number = match &self.node.kind {
             Kind::Number(text) => whole(text),
@@ -160,7 +161,7 @@ impl<'a> De<'a> {
         visitor.visit_map(access).map_err(|problem| self.at_head(problem))
     }
 
-    /// The fields of a struct or of a variant.
+    /// Deserializes the fields of a struct or struct variant.
     fn fields<V: Visitor<'a>>(self, visitor: V) -> Read<V::Value> {
         let fields = self.fields_of(&visitor)?;
         self.record(fields, visitor)
@@ -171,13 +172,13 @@ impl<'a> De<'a> {
         match &self.node.kind {
             Kind::Record(_, fields) => Ok(fields),
             Kind::Tuple(_, items) if items.is_empty() => Ok(&[]),
-            Kind::Map(_) => Err(problem().help("fields stand in round brackets: (name: value, …)")),
+            Kind::Map(_) => Err(problem().help("write fields in parentheses: (name: value, …)")),
             Kind::Tuple(..) => Err(problem().help("each value here needs a name: (name: value, …)")),
             _ => Err(problem()),
         }
     }
 
-    /// The name in front must be the struct's.
+    /// Checks that the node's leading name, if any, equals `struct_name`.
     fn is_called(&self, struct_name: &str) -> Read<()> {
         match self.name() {
             Some(name) if name.text != struct_name => {
@@ -189,7 +190,7 @@ impl<'a> De<'a> {
         }
     }
 
-    /// The variant that stands here.
+    /// Interprets the node as one of an enum's `variants`.
     fn variant_of(&self, enum_name: &str, variants: &[&str]) -> Read<Variant<'a>> {
         let node = self.node;
         let (name, place, content) = match &node.kind {
@@ -197,7 +198,7 @@ impl<'a> De<'a> {
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) if !self.bare => {
                 (name.text.as_str(), name.place, Some(De { node, bare: true }))
             }
-            // The short form of a fixed length.
+            // A bare quantity is shorthand for `Fixed(quantity)`.
             Kind::Quantity(_) | Kind::Number(_) if variants.contains(&"Fixed") => {
                 ("Fixed", node.place, Some(De::of(node)))
             }
@@ -207,7 +208,7 @@ impl<'a> De<'a> {
             Kind::Text(text) if self.is_override() => (text.as_str(), node.place, None),
             Kind::Text(text) if variants.contains(&text.as_str()) => {
                 let problem = Problem::new(format!("expected a name, found \"{text}\"")).at(node.place);
-                return Err(problem.help(format!("it stands without quotes: {text}")));
+                return Err(problem.help(format!("remove the quotes: {text}")));
             }
             _ => {
                 return Err(
@@ -221,7 +222,7 @@ impl<'a> De<'a> {
         Ok(Variant { name, place, content })
     }
 
-    /// The parts of a tuple.
+    /// Returns the elements of a tuple, which must have `length` elements.
     fn parts(&self, length: usize) -> Read<&'a [Node]> {
         let expected = format!("a tuple of {length}");
         match &self.node.kind {
@@ -232,31 +233,31 @@ impl<'a> De<'a> {
             }
             _ => {
                 let problem = Problem::mismatch(self.node, &expected.as_str());
-                Err(problem.help("a tuple stands in round brackets: (a, b)"))
+                Err(problem.help("write a tuple in parentheses: (a, b)"))
             }
         }
     }
 
-    /// The items of a list.
+    /// Returns the items of a list.
     fn items(&self, expected: &dyn Expected) -> Read<&'a [Node]> {
         let problem = || Problem::mismatch(self.node, expected);
         match &self.node.kind {
             Kind::List(items) => Ok(items),
             Kind::Tuple(..) | Kind::Record(..) => {
-                Err(problem().help("a list stands in square brackets: [a, b, …]"))
+                Err(problem().help("write a list in square brackets: [a, b, …]"))
             }
             _ => Err(problem()),
         }
     }
 
-    /// The text that stands here.
+    /// Returns the node's string value. Overrides may omit the quotes.
     fn text(&self, expected: &dyn Expected) -> Read<&'a str> {
         match &self.node.kind {
             Kind::Text(text) => Ok(text),
             Kind::Word(text) | Kind::Number(text) | Kind::Quantity(text) if self.is_override() => Ok(text),
             Kind::Word(word) => {
                 let problem = Problem::mismatch(self.node, expected);
-                Err(problem.help(format!("text stands in quotes: \"{word}\"")))
+                Err(problem.help(format!("put text in quotes: \"{word}\"")))
             }
             _ => Err(Problem::mismatch(self.node, expected)),
         }
@@ -281,7 +282,7 @@ impl<'a> Deserializer<'a> for De<'a> {
     integers!(deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64 deserialize_i128
         deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 deserialize_u128);
 
-    /// For values that decide by what they find: quantities.
+    /// Supports quantity types, which accept either a number or a string.
     fn deserialize_any<V: Visitor<'a>>(self, visitor: V) -> Read<V::Value> {
         let place = self.node.place;
         match &self.node.kind {
@@ -380,7 +381,7 @@ impl<'a> Deserializer<'a> for De<'a> {
                 .map_err(|problem: Problem| problem.at(self.node.head())),
             _ => {
                 let problem = Problem::mismatch(self.node, &"a map { … }");
-                Err(problem.help("a map stands in braces: {\"key\": value, …}"))
+                Err(problem.help("write a map in braces: {\"key\": value, …}"))
             }
         }
     }
@@ -411,7 +412,7 @@ impl<'a> Deserializer<'a> for De<'a> {
     }
 }
 
-/// A whole number, as serde takes it.
+/// An integer, split by sign for serde's `visit_u64` and `visit_i64`.
 enum Whole {
     Natural(u64),
     Negative(i64),
@@ -423,14 +424,14 @@ struct Items<'a> {
 }
 
 impl Items<'_> {
-    /// Nothing may be left.
+    /// Fails if any items remain unread.
     fn end(&self) -> Read<()> {
         let Some(rest) = self.items.get(self.next) else { return Ok(()) };
         let problem = Problem::new(format!("expected {} parts, found {}", self.next, self.items.len()));
         Err(problem.at(rest.place))
     }
 
-    /// A problem in the item that was read last.
+    /// Attributes an error to the most recently read item.
     fn blame(&self, problem: Problem) -> Problem {
         let place = self.next - 1;
         problem.at(self.items[place].head()).within(format!("[{place}]"))
@@ -449,7 +450,7 @@ impl<'a> SeqAccess<'a> for Items<'a> {
     }
 }
 
-/// A problem in a field's value.
+/// Attributes an error to a field's value.
 fn inside(problem: Problem, name: &Name, value: &Node) -> Problem {
     problem.at(value.head()).within(&name.text)
 }
@@ -492,7 +493,7 @@ impl<'a> MapAccess<'a> for Entries<'a> {
     }
 }
 
-/// A variant: its name, and what stands in the brackets behind it, if any do.
+/// An enum variant being deserialized: its name and its parenthesized content, if any.
 struct Variant<'a> {
     name: &'a str,
     place: Place,
@@ -500,7 +501,7 @@ struct Variant<'a> {
 }
 
 impl<'a> Variant<'a> {
-    /// What stands in its brackets; `missing` says what should, and `form` what follows its name then.
+    /// Returns the variant's content. If there is none, `missing` supplies a description and an example for the error.
     fn content(&self, missing: &dyn Fn() -> (String, String)) -> Read<De<'a>> {
         self.content.ok_or_else(|| {
             let (what, form) = missing();
@@ -509,7 +510,7 @@ impl<'a> Variant<'a> {
         })
     }
 
-    /// The one value in its brackets.
+    /// Returns deserializers for the variant's content and for the single value inside it.
     fn single(&self) -> Read<(De<'a>, De<'a>)> {
         let content = self.content(&|| ("a value".into(), "…".into()))?;
         let inner = match &content.node.kind {

@@ -1,4 +1,4 @@
-//! How something wrong in a text is shown.
+//! Renders scenario errors with their source line and a caret, in the style of rustc.
 
 use std::fmt;
 
@@ -8,26 +8,26 @@ use crate::text::problem::Problem;
 use crate::text::tree::Source;
 use crate::text::typo;
 
-/// Something wrong in a scenario's text or in an override, with its place.
+/// An error in a scenario's text or in an override, with its source location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// What is wrong, in a sentence.
+    /// One-sentence description of the error.
     pub message: String,
-    /// The file, or `--set` for an override.
+    /// File name, or `--set` for an override.
     pub file: String,
-    /// The line, from 1.
+    /// One-based line number.
     pub line: usize,
-    /// The column in characters, from 1.
+    /// One-based column, in characters.
     pub column: usize,
-    /// The line itself.
+    /// Text of the source line.
     pub text: String,
-    /// How many characters of it are meant; at least 1.
+    /// Number of characters to underline. At least 1.
     pub width: usize,
-    /// The path of the field; empty for the whole.
+    /// Path of the offending field, or empty if the error concerns the whole document.
     pub path: String,
-    /// What would have been right, where the message does not say so.
+    /// The values that would have been valid, if the message does not say.
     pub expected: Option<String>,
-    /// What to do.
+    /// A suggested fix.
     pub help: Option<String>,
 }
 
@@ -60,12 +60,12 @@ impl Diagnostic {
     }
 }
 
-/// A sentence that may quote any amount of input, as one line of limited length.
+/// Escapes newlines and limits the length of a message that may quote arbitrary input.
 fn one_line(sentence: &str) -> String {
     files::abridged_lines(&sentence.replace('\n', "\\n"))
 }
 
-/// The nearest boundary between characters at or before a position.
+/// Returns the nearest character boundary at or before `position`.
 fn floor(text: &str, position: usize) -> usize {
     let mut position = position.min(text.len());
     while !text.is_char_boundary(position) {

@@ -16,7 +16,8 @@ const FORMER: [(&str, &str); 11] = [
     ("zones", "places"),
 ];
 
-/// RON without spaces, with the former name of each field. Stored runs know a scenario by the hash of that text.
+/// Replaces each renamed field with its old name in compact RON. Scenario hashes use this text, so that renames do not
+/// invalidate stored runs.
 pub(crate) fn with_former_names(text: &str) -> String {
     let mut made = String::with_capacity(text.len());
     let (mut is_quoted, mut is_escaped, mut word) = (false, false, 0);

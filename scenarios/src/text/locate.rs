@@ -1,4 +1,4 @@
-//! Where a field is, for what is found wrong only after the text has been read.
+//! Maps a field path to its source span, for validation errors that are found after parsing.
 
 use sim_core::describe::Shape;
 
@@ -7,12 +7,12 @@ use crate::text::path::{self, Segment, Step};
 use crate::text::problem::{Problem, nearest};
 use crate::text::tree::{Kind, Node, Place};
 
-/// What is wrong with the field of a path. Messages of the form `field: what` point to that field below the path, and
-/// a name in quotes in the message is pointed to where it stands.
+/// Builds a located error for the field at `path`. A `field: ` prefix in `message` extends the path. If the message
+/// quotes a name, the error points to that name in the source.
 pub(crate) fn problem(root: &Node, shape: Shape, path: &str, message: &str, names: &[String]) -> Problem {
     let mut path = standard_path(path, Some(root), shape);
     let mut message = message;
-    // Engine messages lead with the field's name, perhaps several times over.
+    // Engine messages start with one or more `field: ` prefixes.
     while let Some((field, rest)) = message.split_once(": ") {
         if field.is_empty() || !field.chars().all(|c| c.is_ascii_alphanumeric() || c == '_') {
             break;
@@ -32,7 +32,7 @@ pub(crate) fn problem(root: &Node, shape: Shape, path: &str, message: &str, name
     if !path.is_empty() {
         problem = problem.within(path);
     }
-    // A name that exists is not what is wrong.
+    // Suggest a correction only if the quoted name is unknown.
     let stranger = quoted.filter(|name| names.iter().all(|known| known != name));
     match stranger.and_then(|name| nearest(name, names.iter().map(String::as_str))) {
         Some(near) => problem.help(format!("did you mean \"{near}\"?")),
@@ -40,12 +40,12 @@ pub(crate) fn problem(root: &Node, shape: Shape, path: &str, message: &str, name
     }
 }
 
-/// The whole of a short value, the head of one that is longer.
+/// Returns the span to underline: all of a short value, or just the start of a long value.
 fn whole(node: &Node) -> Place {
     if node.place.end - node.place.start <= 60 { node.place } else { node.head() }
 }
 
-/// The value of a path, or the deepest on the way to it; and whether it is the value itself.
+/// Returns the node at `path`, or its deepest existing ancestor, and whether the full path was found.
 fn find<'a>(root: &'a Node, path: &str) -> (&'a Node, bool) {
     let Ok(segments) = path::parse(path) else { return (root, path.is_empty()) };
     let mut node = root;
@@ -58,8 +58,8 @@ fn find<'a>(root: &'a Node, path: &str) -> (&'a Node, bool) {
     (node, true)
 }
 
-/// One step down: a field, a variant's name (which stays where it is), an item. Brackets that a lone value stands in
-/// and `Some` are passed through.
+/// Follows one path segment: a field, a variant name or an index. Looks through `Some(…)` and other single-value
+/// wrappers.
 pub(crate) fn step<'a>(node: &'a Node, segment: &Segment) -> Option<&'a Node> {
     match (&segment.step, &node.kind) {
         (Step::Name(name), _) if node.field(name).is_some() => node.field(name),
@@ -76,7 +76,7 @@ pub(crate) fn step<'a>(node: &'a Node, segment: &Segment) -> Option<&'a Node> {
     }
 }
 
-/// Where a text in quotes stands below a value.
+/// Returns the span of the first string or word equal to `wanted` under `node`.
 fn text_place(node: &Node, wanted: &str) -> Option<Place> {
     match &node.kind {
         Kind::Text(text) | Kind::Word(text) => (text == wanted).then_some(node.place),

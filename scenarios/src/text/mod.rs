@@ -1,10 +1,11 @@
-//! Scenario text: RON with positions. A text becomes a tree in which every value knows where it stands, overrides are
-//! put into the tree, and typed values are read from it; so whatever is wrong, at whatever stage, can be shown in
-//! place.
+//! Parser for scenario files: RON with source positions.
 //!
-//! The language is RON 0.12 with three liberties: quantities may stand without quotes (`150ms`, `10%`, `50/s`),
-//! `Some(…)` may be left out, and a bare quantity where a variant `Fixed` is possible means `Fixed(quantity)`. What RON
-//! lets pass is refused: duplicate fields and keys, `NaN`, `inf`. `brief` is the way back.
+//! Text is parsed into a syntax tree in which every value has a span. Overrides are applied to the tree, and typed
+//! values are deserialized from it. An error at any stage can therefore point to its source.
+//!
+//! The language is RON 0.12 with three extensions. Quantities need no quotes (`150ms`, `10%`, `50/s`). `Some(…)` may be
+//! omitted. A bare quantity means `Fixed(quantity)` where that variant exists. Unlike RON, it rejects duplicate fields
+//! and keys, `NaN` and `inf`. `brief` serializes values back to text.
 
 mod aliases;
 mod brief;
@@ -33,7 +34,7 @@ pub(crate) use variants::variants;
 use serde::de::DeserializeOwned;
 use sim_core::describe::Shape;
 
-/// Reads a typed value from part of a tree, if it is one.
+/// Deserializes a value from a syntax node. Returns `None` on any error.
 pub(crate) fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
     de::read(node).ok()
 }
@@ -58,7 +59,7 @@ impl Document {
         Document::amended(text, origin, shape, overrides.iter().map(|line| ("--set", line.as_str())))
     }
 
-    /// The same with lines `path=value` from several sources, each with the name that messages call it.
+    /// Like `parse`, but each override comes with a label that names its source in error messages.
     pub(crate) fn amended<'l>(
         text: &str,
         origin: &str,
@@ -77,7 +78,8 @@ impl Document {
         Ok(Document { sources, root, shape })
     }
 
-    /// Puts other items in place of those that only name them, such as `Swarm()` in a list of faults. `find` has their text.
+    /// Expands preset names in the list `field`, such as `Swarm()` in `faults`. `find` returns the text of a preset's
+    /// items.
     pub(crate) fn expand(
         mut self,
         field: &str,
@@ -109,7 +111,7 @@ impl Document {
         Ok(self)
     }
 
-    /// Reads the typed value.
+    /// Deserializes the document.
     pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Diagnostic>> {
         de::read(&self.root).map_err(|problem| {
             let shape = aliases::standardize_segments(&mut problem.segments(), Some(&self.root), self.shape);
@@ -117,18 +119,17 @@ impl Document {
         })
     }
 
-    /// Shows something that is wrong with the field of this path, or as near to it as the text goes. `names` are those
-    /// that could have been meant.
+    /// Builds a diagnostic for the field at `path`, or for its nearest ancestor in the text. `names` supplies "did you
+    /// mean" suggestions.
     pub(crate) fn wrong(&self, path: &str, message: &str, names: &[String]) -> Box<Diagnostic> {
         Diagnostic::new(locate::problem(&self.root, self.shape, path, message, names), &self.sources)
     }
 
-    /// The tree.
     pub(crate) fn root(&self) -> &Node {
         &self.root
     }
 
-    /// Part of the document as one of its own.
+    /// Returns a top-level field as a separate document.
     pub(crate) fn field(&self, name: &str) -> Option<Document> {
         let root = self.root.field(name)?.clone();
         let shape = self.shape.member(name).map_or(Shape::NOTHING, |field| field.shape);

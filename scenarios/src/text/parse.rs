@@ -1,16 +1,16 @@
-//! From text to a tree, by recursive descent. Refuses what is ambiguous: a field or key given twice, fields mixed with
-//! bare values.
+//! Recursive-descent parser from RON text to a syntax tree. Rejects ambiguous input: duplicate fields or keys, and
+//! named fields mixed with positional values.
 
 use crate::text::problem::Problem;
 use crate::text::tree::{Kind, Name, Node, Place};
 use crate::text::typo;
 
-/// How deep values may nest; deeper is refused rather than overflowing the stack.
+/// Maximum nesting depth. Deeper input is rejected to avoid a stack overflow.
 const DEPTH_MAX: usize = 64;
 
 type Parsed<T> = Result<T, Problem>;
 
-/// Parses a whole text.
+/// Parses a complete document.
 pub(crate) fn document(text: &str, source: u32) -> Parsed<Node> {
     let mut parser = Parser { text, at: 0, source, depth: 0, last_text: None };
     parser.extensions()?;
@@ -22,7 +22,7 @@ pub(crate) fn document(text: &str, source: u32) -> Parsed<Node> {
     Ok(root)
 }
 
-/// Parses a value that stands at `start`, to the end of the text.
+/// Parses a single value that extends from byte offset `start` to the end of `text`.
 pub(crate) fn value_from(text: &str, source: u32, start: usize) -> Parsed<Node> {
     let mut parser = Parser { text, at: start, source, depth: 0, last_text: None };
     let value = parser.value()?;
@@ -35,7 +35,7 @@ struct Parser<'a> {
     at: usize,
     source: u32,
     depth: usize,
-    /// The last string. If an error follows it, its closing quote may be missing or mistyped.
+    /// Span of the most recent string. An error right after it suggests a missing or mistyped closing quote.
     last_text: Option<Place>,
 }
 
@@ -62,7 +62,7 @@ impl<'a> Parser<'a> {
         Place { source: self.source, start: self.at, end: self.at + width }
     }
 
-    /// What was expected is not there.
+    /// Builds an "expected X, found Y" error at the current position, with a hint for common mistakes.
     fn found(&self, expected: &str) -> Problem {
         let found = match self.peek() {
             None => "the end of the text".to_string(),
@@ -83,13 +83,13 @@ impl<'a> Parser<'a> {
         } else if string.contains('\n') && gap.lines().count() < 2 {
             let line = self.text[..place.start].matches('\n').count() + 1;
             problem
-                .help(format!("the text that begins in line {line} ends just before; was its end forgotten?"))
+                .help(format!("the text that begins in line {line} ends just before this; is its closing quote missing?"))
         } else {
             problem
         }
     }
 
-    /// The error of a `string` at `start` that was probably meant to end at a smart quote.
+    /// Returns an error if `string`, at offset `start`, was probably meant to end at a typographic quote.
     fn mistyped_end(&self, start: usize, string: &str) -> Option<Problem> {
         let at = start + typo::smart_quote(string)?;
         Some(Problem::new("this does not close the text").at(Place {
@@ -99,7 +99,7 @@ impl<'a> Parser<'a> {
         }))
     }
 
-    /// Skips spaces and comments.
+    /// Skips whitespace and comments.
     fn space(&mut self) -> Parsed<()> {
         loop {
             let trimmed = self.rest().trim_start_matches(['\u{feff}', ' ', '\t', '\r', '\n']);
@@ -135,7 +135,7 @@ impl<'a> Parser<'a> {
         Err(Problem::new("this comment is not closed").at(place).help("close it with */"))
     }
 
-    /// Skips `#![enable(…)]` lines; what they allow is allowed anyway.
+    /// Skips `#![enable(…)]` attributes. The extensions that they enable are always on.
     fn extensions(&mut self) -> Parsed<()> {
         self.space()?;
         while self.rest().starts_with("#![") {
@@ -203,7 +203,7 @@ impl<'a> Parser<'a> {
         Ok(Name { text: self.text[word_at..self.at].to_string(), place: self.place(start) })
     }
 
-    /// Items up to a closing bracket, with commas between them.
+    /// Parses comma-separated items from the opening bracket through `close`.
     fn items<T>(&mut self, close: char, item: impl Fn(&mut Self, usize) -> Parsed<T>) -> Parsed<Vec<T>> {
         let open = self.here();
         self.at += 1;
@@ -226,7 +226,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// An item of a list or a tuple.
+    /// Parses one item of a list or tuple, adding its index to any error's path.
     fn indexed(&mut self, index: usize) -> Parsed<Node> {
         self.value().map_err(|problem| problem.within(format!("[{index}]")))
     }
@@ -259,7 +259,7 @@ impl<'a> Parser<'a> {
         problem.help(format!("the first is in line {line}; keep one"))
     }
 
-    /// `( … )`: fields if a name and a colon come first, values otherwise.
+    /// Parses `( … )` as a record if it starts with `name:`, and otherwise as a tuple.
     fn round(&mut self, name: Option<Name>) -> Parsed<Kind> {
         let start = self.at;
         self.at += 1;
@@ -294,7 +294,7 @@ impl<'a> Parser<'a> {
         Ok(Kind::Record(name, fields))
     }
 
-    /// A number, perhaps with a unit right behind it.
+    /// Parses a number, optionally followed directly by a unit.
     fn number(&mut self) -> Parsed<Kind> {
         let start = self.at;
         if self.peek().is_some_and(|c| "+-".contains(c)) {
@@ -376,7 +376,7 @@ impl<'a> Parser<'a> {
                 self.eat('}');
                 c
             }
-            _ => return Err(Problem::new("an escape that is not known").at(self.place(start))),
+            _ => return Err(Problem::new("unknown escape sequence").at(self.place(start))),
         };
         Ok(Some(plain))
     }
@@ -385,7 +385,7 @@ impl<'a> Parser<'a> {
         let digits = self.rest().get(..length).unwrap_or("");
         let c = u32::from_str_radix(digits, 16).ok().and_then(char::from_u32);
         self.at += digits.len();
-        c.ok_or_else(|| Problem::new("an escape that is no character").at(self.place(start)))
+        c.ok_or_else(|| Problem::new("this escape sequence is not a valid character").at(self.place(start)))
     }
 
     fn character(&mut self) -> Parsed<String> {

@@ -1,15 +1,15 @@
-//! Paths of fields as people write them: `faults[0].lasts`, `model.Raft.pre_vote`.
+//! Parses field paths such as `faults[0].lasts` and `model.Raft.pre_vote`.
 
-/// A step down a path.
+/// One component of a field path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// A field, a variant or a key, by name.
+    /// The name of a field, variant or map key.
     Name(String),
-    /// An item of a list, from 0.
+    /// A zero-based list index.
     Index(usize),
 }
 
-/// A step and where it stands in the path's text, in bytes.
+/// A path component with its byte range in the path's text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Segment {
     pub(crate) step: Step,
@@ -26,7 +26,7 @@ impl std::fmt::Display for Segment {
     }
 }
 
-/// Reads a path. On failure, where in the text, and what is wrong.
+/// Parses a field path. On failure, returns the byte offset and a message.
 pub(crate) fn parse(text: &str) -> Result<Vec<Segment>, (usize, String)> {
     let mut segments = Vec::new();
     let mut at = 0;

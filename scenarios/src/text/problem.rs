@@ -1,4 +1,4 @@
-//! Something that is wrong, before it is shown: serde's errors, with places and paths collected on the way out.
+//! The error type for parsing and deserializing scenarios. It collects its source span and field path as it propagates.
 
 use std::cell::Cell;
 use std::fmt;
@@ -9,7 +9,7 @@ use sim_core::describe::Shape;
 use crate::text::path::{Segment, Step};
 use crate::text::tree::{Node, Place};
 
-/// What is wrong, where, and what would be right. Boxed, because most values are right.
+/// A parse or deserialization error with its location and hints. Boxed to keep `Result` small on the success path.
 #[derive(Clone, Debug)]
 pub(crate) struct Problem(pub(crate) Box<Details>);
 
@@ -18,7 +18,7 @@ pub(crate) struct Problem(pub(crate) Box<Details>);
 pub(crate) struct Details {
     pub(crate) message: String,
     pub(crate) place: Option<Place>,
-    /// The path's segments, innermost first.
+    /// Segments of the field path, innermost first.
     pub(crate) path: Vec<String>,
     pub(crate) expected: Option<String>,
     pub(crate) help: Option<String>,
@@ -61,12 +61,12 @@ pub(super) fn kind_of(enum_name: &str) -> String {
 }
 
 thread_local! {
-    /// A problem on its way through a reader that passes on texts alone.
+    /// Stashes an error while it passes through serde's `Error::custom`, which preserves only the message.
     static KEPT: Cell<Option<Problem>> = const { Cell::new(None) };
 }
 
 impl Problem {
-    /// Keeps the problem for the error that is made of its text next.
+    /// Stashes the error, so that the next `Error::custom` call with the same message restores it.
     pub(crate) fn keep(self) {
         KEPT.set(Some(self));
     }
@@ -76,13 +76,13 @@ impl Problem {
         Problem(Box::new(Details { message, place: None, path, expected: None, help: None, mention: None }))
     }
 
-    /// With a place, unless it has one: the innermost wins.
+    /// Sets the source span unless one is already set, so that the innermost span wins.
     pub(crate) fn at(mut self, place: Place) -> Problem {
         self.0.place.get_or_insert(place);
         self
     }
 
-    /// Within a field or an item.
+    /// Prepends a field name or index to the error's path.
     pub(crate) fn within(mut self, segment: impl Into<String>) -> Problem {
         self.0.path.push(segment.into());
         self
@@ -98,19 +98,19 @@ impl Problem {
         self
     }
 
-    /// With this help, unless it has one.
+    /// Sets the help text unless it is already set.
     pub(crate) fn or_help(mut self, help: &str) -> Problem {
         self.0.help.get_or_insert_with(|| help.to_string());
         self
     }
 
-    /// A value of the wrong kind.
+    /// Builds the error for a value of the wrong type.
     pub(crate) fn mismatch(node: &Node, expected: &dyn Expected) -> Problem {
         let expected = plain(&expected.to_string());
         Problem::new(format!("expected {expected}, found {}", node.describe())).at(node.head())
     }
 
-    /// A name that is none of those possible.
+    /// Builds the error for an unknown name, listing the valid names and suggesting the closest.
     pub(crate) fn unknown(what: &str, name: &str, known: &[&str]) -> Problem {
         let found = Found::Name(name.to_string());
         let problem = Problem::new(found.message(what));
@@ -187,7 +187,7 @@ impl Problem {
         self.0.path.iter().rev().map(segment).collect()
     }
 
-    /// The path in one piece: `faults[0].when`.
+    /// Formats the field path, as in `faults[0].when`.
     pub(crate) fn path_text(&self) -> String {
         let mut text = String::new();
         for segment in self.0.path.iter().rev() {
@@ -200,9 +200,9 @@ impl Problem {
     }
 }
 
-/// The name nearest to one that is not there, if any is near.
+/// Returns the name in `known` that is closest to `name` by edit distance, if any is close enough.
 pub(crate) fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    /// No known name is near a longer one, and the distance to it takes long to compute.
+    /// Longer input cannot be close to any known name, and its edit distance is slow to compute.
     const LENGTH_MAX: usize = 1000;
     if name.len() > LENGTH_MAX {
         return None;
@@ -217,7 +217,7 @@ pub(crate) fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> O
         .map(|(_, candidate)| candidate)
 }
 
-/// Rust's words for kinds of values, in plain ones.
+/// Rewrites serde's description of an expected type in terms of the file format.
 fn plain(expected: &str) -> String {
     let whole = |range: &str| format!("a whole number from {range}");
     match expected {
@@ -236,7 +236,7 @@ fn plain(expected: &str) -> String {
                 .into_iter()
                 .find_map(|kind| other.strip_prefix(kind));
             match name {
-                // `Fault::Partition` is `Partition` in a file.
+                // Files write `Fault::Partition` as `Partition`.
                 Some(name) => {
                     format!("the fields of {}: (name: value, …)", name.rsplit("::").next().unwrap_or(name))
                 }

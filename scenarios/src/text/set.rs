@@ -1,5 +1,5 @@
-//! Overrides: `path=value` put into a tree before it is read, so that what is wrong with one is shown in its own text. `path+=value`
-//! adds to a list.
+//! Applies `path=value` overrides to the syntax tree before deserialization, so that errors can point into the
+//! override's text. `path+=value` appends to a list.
 
 use sim_core::describe::Shape;
 
@@ -9,7 +9,7 @@ use crate::text::path::{self, Segment, Step};
 use crate::text::problem::{Problem, nearest};
 use crate::text::tree::{Kind, Name, Node, Place};
 
-/// The index of an item that is added to a list.
+/// Sentinel index that means "append to the list".
 const END: usize = usize::MAX;
 
 /// Applies one override. A field that is not there is added; an index may be one past the end of a list. The tree
@@ -45,7 +45,7 @@ fn insert(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), 
     items.into_iter().try_for_each(|item| put(root, &segments, 0, item, source, line))
 }
 
-/// The value of an override: RON, or plain text where that cannot be RON (`raft/healthy`).
+/// Parses an override's value as RON, falling back to an unquoted string (`raft/healthy`).
 fn value(line: &str, source: u32, start: usize) -> Result<Node, Problem> {
     let text = line[start..].trim();
     let plain = !text.is_empty() && !text.contains(['(', ')', '[', ']', '{', '}', '"', ',', '\'']);
@@ -75,7 +75,7 @@ fn put(
     }
 }
 
-/// Goes on at an item of a list.
+/// Applies the rest of the path to the list or tuple item at `index`.
 fn put_item(
     node: &mut Node,
     index: usize,
@@ -109,16 +109,16 @@ fn put_item(
         Kind::Tuple(Some(_), items) if items.len() == 1 => {
             put(&mut items[0], segments, depth, value, source, line)
         }
-        // A field that was not there: its list begins here.
+        // This is the placeholder for a newly added field. Turn it into a list.
         Kind::Tuple(None, items) if items.is_empty() => {
             node.kind = Kind::List(Vec::new());
             put_item(node, index, segments, depth, value, source, line)
         }
-        _ => Err(refuse(format!("[{index}] asks for an item of a list, but here is {}", node.describe()))),
+        _ => Err(refuse(format!("[{index}] requires a list, but this is {}", node.describe()))),
     }
 }
 
-/// Goes on at a field, a key, or behind a variant's name.
+/// Applies the rest of the path to the field, map entry or variant called `name`.
 fn put_field(
     node: &mut Node,
     name: &str,
@@ -145,7 +145,7 @@ fn put_field(
                 return Err(refuse(format!("here is `{}(…)`, not `{name}`", own.text)));
             }
             let mut field = Node { place, kind: Kind::Tuple(None, Vec::new()) };
-            // Most likely it is the name that is wrong, not what follows it.
+            // The field did not exist, so a misspelled name is the likeliest cause of an error.
             put(&mut field, segments, depth + 1, value, source, line)
                 .map_err(|problem| misnamed(name, fields, &refuse).unwrap_or(problem))?;
             fields.push((Name { text: name.to_string(), place }, field));
@@ -169,7 +169,7 @@ fn put_field(
             }
         }
         Kind::Tuple(None, items) if items.is_empty() && name.starts_with(char::is_uppercase) => {
-            // Nothing is there yet, and variants alone begin with a capital.
+            // The node is an empty placeholder, and only variant names are capitalized, so create a variant.
             let own = Name { text: name.to_string(), place };
             *node = Node { place, kind: Kind::Tuple(Some(own), Vec::new()) };
             inside(node, segments, depth, value, source, line)
@@ -189,13 +189,13 @@ fn put_field(
     }
 }
 
-/// That there is no such field, if one has nearly this name.
+/// Returns an unknown-field error if an existing field has a similar name.
 fn misnamed(name: &str, fields: &[(Name, Node)], refuse: &dyn Fn(String) -> Problem) -> Option<Problem> {
     let near = nearest(name, fields.iter().map(|(own, _)| own.text.as_str()))?;
     Some(refuse(format!("there is no `{name}` here")).help(format!("did you mean `{near}`?")))
 }
 
-/// Goes on behind a variant's name: with the fields in its brackets, or with the whole of what stands there.
+/// Applies the rest of the path inside a variant. If the path ends here, replaces the variant's content.
 fn inside(
     node: &mut Node,
     segments: &[Segment],

@@ -1,66 +1,66 @@
-//! A parsed text: values with their places.
+//! The syntax tree of a scenario file, with a source span for every value.
 
-/// A text that values come from: the file, or an override.
+/// A source text: the scenario file or one override.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
-    /// The file, or `--set`.
+    /// Name for error messages: the file name, or `--set`.
     pub(crate) label: String,
     pub(crate) text: String,
 }
 
-/// A stretch of a source, in bytes.
+/// A byte range in a source text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Place {
-    /// Which source; 0 is the file, others are overrides.
+    /// Index of the source. 0 is the file, and the others are overrides.
     pub(crate) source: u32,
     pub(crate) start: usize,
     pub(crate) end: usize,
 }
 
-/// A name and where it stands.
+/// An identifier with its source span.
 #[derive(Clone, Debug)]
 pub(crate) struct Name {
     pub(crate) text: String,
     pub(crate) place: Place,
 }
 
-/// A value and where it stands.
+/// A value in the syntax tree, with its source span.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) place: Place,
     pub(crate) kind: Kind,
 }
 
-/// What a value is.
+/// The kind and content of a syntax node.
 #[derive(Clone, Debug)]
 pub(crate) enum Kind {
     /// A bare word: `true`, `None`, `Isolate`.
     Word(String),
-    /// `12`, `-0.5`, `0xff`.
+    /// A number without a unit: `12`, `-0.5`, `0xff`.
     Number(String),
     /// A number with a unit: `150ms`, `10%`, `50/s`.
     Quantity(String),
-    /// In quotes.
+    /// A quoted string.
     Text(String),
-    /// `[a, b]`.
+    /// A list: `[a, b]`.
     List(Vec<Node>),
-    /// `(a, b)` or `Name(a, b)`; `()` too.
+    /// Positional values, optionally named: `(a, b)`, `Name(a, b)` or `()`.
     Tuple(Option<Name>, Vec<Node>),
-    /// `(a: 1)` or `Name(a: 1)`.
+    /// Named fields: `(a: 1)` or `Name(a: 1)`.
     Record(Option<Name>, Vec<(Name, Node)>),
-    /// `{a: 1}`.
+    /// A map: `{a: 1}`.
     Map(Vec<(Node, Node)>),
 }
 
 impl Place {
-    /// Its first character only.
+    /// Returns the span of the first byte only.
     pub(crate) fn first(self) -> Place {
         Place { end: self.end.min(self.start + 1), ..self }
     }
 }
 
 impl Node {
-    /// What it is, for "found …".
+    /// Describes the node for the "found …" part of an error message.
     pub(crate) fn describe(&self) -> String {
         match &self.kind {
             Kind::Word(word) => format!("`{word}`"),
@@ -83,7 +83,7 @@ impl Node {
         }
     }
 
-    /// Where to point when something about the whole is wrong: its name, or its opening bracket.
+    /// Returns the span to underline for an error about the whole node: its name or opening bracket.
     pub(crate) fn head(&self) -> Place {
         match &self.kind {
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => name.place,
@@ -92,14 +92,14 @@ impl Node {
         }
     }
 
-    /// The same with brackets behind a bare word: `Quiet` as `Quiet()`.
+    /// Converts a bare word such as `Quiet` to `Quiet()`. Returns other nodes unchanged.
     pub(crate) fn with_brackets(&self) -> Node {
         let Kind::Word(word) = &self.kind else { return self.clone() };
         let name = Name { text: word.clone(), place: self.place };
         Node { place: self.place, kind: Kind::Tuple(Some(name), Vec::new()) }
     }
 
-    /// The variant's name, if it has one.
+    /// Returns the node's variant name, if it has any.
     pub(crate) fn name(&self) -> Option<&str> {
         match &self.kind {
             Kind::Word(word) => Some(word),
@@ -108,7 +108,7 @@ impl Node {
         }
     }
 
-    /// A field's value, or a map's entry, by name.
+    /// Looks up a record's field or a map's entry by name.
     pub(crate) fn field(&self, wanted: &str) -> Option<&Node> {
         match &self.kind {
             Kind::Record(_, fields) => {
@@ -123,7 +123,7 @@ impl Node {
         }
     }
 
-    /// The same value, wherever it stands.
+    /// Returns whether two nodes have the same value, ignoring spans. Records and maps never match.
     pub(crate) fn same(&self, other: &Node) -> bool {
         let same_all = |a: &[Node], b: &[Node]| a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.same(b));
         match (&self.kind, &other.kind) {

@@ -1,15 +1,15 @@
-//! Common typing mistakes behind an error: habits from other formats, and characters that only look right.
+//! Hints for common typos: syntax from other formats, and look-alike Unicode characters.
 //!
-//! It explains errors only. A text that parses may contain any of these characters.
+//! Used only to explain parse errors. A file that parses may contain any of these characters.
 
-/// The mistake in `text[start..end]`, the part that an error points at: its offset in `text`, and how to fix it.
+/// Looks for a typo in the error span `text[start..end]`. Returns its offset in `text` and a suggested fix.
 pub(super) fn explain(text: &str, start: usize, end: usize) -> Option<(usize, String)> {
     let (part, rest) = (&text[start..end], &text[start..]);
     let first = rest.chars().next()?;
     if let Some(help) = files::lookalike(first) {
         return Some((start, help));
     }
-    // An error about a whole list or record says nothing about the characters in it.
+    // If the error spans a whole list or record, the characters inside are not to blame.
     if part.contains(['(', '[', '{']) {
         return None;
     }
@@ -28,7 +28,7 @@ pub(super) fn explain(text: &str, start: usize, end: usize) -> Option<(usize, St
     inside.or_else(|| foreign_letter(part).map(|(offset, help)| (start + offset, help)))
 }
 
-/// The fix for syntax from another format at the start of `rest`, where the parser expected something else.
+/// Returns a hint if `rest` starts with syntax from another format, such as `=` or a single quote.
 pub(super) fn habit(rest: &str) -> Option<&'static str> {
     match rest.chars().next()? {
         '=' => Some("a field takes `:`, not `=`, as in `nodes: 5`"),
@@ -37,16 +37,16 @@ pub(super) fn habit(rest: &str) -> Option<&'static str> {
     }
 }
 
-/// The fix for text in single quotes.
+/// Hint for a string written in single quotes.
 pub(super) const SINGLE_QUOTES: &str = "single quotes do not quote text; use double quotes, as in \"5s\"";
 
-/// The offset of a smart quote on the first line of a string: probably its intended end.
+/// Returns the offset of a smart quote on the string's first line. The user probably meant it as the closing quote.
 pub(super) fn smart_quote(string: &str) -> Option<usize> {
     let line = string.lines().next()?;
     line.find(['”', '“', '″', '»', '＂']).or_else(|| line.rfind('’'))
 }
 
-/// A Cyrillic or Greek letter in a name whose other letters are Latin.
+/// Finds a Cyrillic or Greek letter in a mostly Latin name. Returns its offset and a hint.
 fn foreign_letter(name: &str) -> Option<(usize, String)> {
     let is_foreign = |c: char| ('\u{370}'..='\u{4ff}').contains(&c) && c != 'μ';
     let mut foreign = name.char_indices().filter(|(_, c)| is_foreign(*c));

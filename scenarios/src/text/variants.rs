@@ -1,4 +1,4 @@
-//! The names of an enum's variants, from the reader that serde derives for it, so that no second list exists.
+//! Lists an enum's variant names by probing its derived `Deserialize` impl, which avoids a hand-written list.
 
 use std::cell::Cell;
 
@@ -7,13 +7,13 @@ use serde::{Deserializer, forward_to_deserialize_any};
 
 use crate::text::problem::Problem;
 
-/// Notes which variants a reader expects, and gives it nothing.
+/// A deserializer that records the variant names passed to `deserialize_enum`, then fails.
 pub(crate) struct Probe<'p>(&'p Cell<&'static [&'static str]>);
 
-/// The variants that this reader of an enum expects.
+/// Returns the variant names of the enum that `read` deserializes.
 pub(crate) fn variants<T>(read: impl FnOnce(Probe<'_>) -> Result<T, Problem>) -> &'static [&'static str] {
     let found = Cell::new(&[] as &[&str]);
-    // It fails by design, after the names are known.
+    // The probe always fails, after it has recorded the names.
     let _ = read(Probe(&found));
     found.get()
 }

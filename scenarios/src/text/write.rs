@@ -1,22 +1,22 @@
-//! Trees as text, on as few lines as fit, and the places in them.
+//! Pretty-prints RON syntax trees on as few lines as fit, and addresses their values by path.
 
 use sim_core::lists::CollectVec as _;
 
 use crate::text::parse;
 use crate::text::tree::{Kind, Node};
 
-/// Longest line, where a value can be broken at all.
+/// Maximum line width. Values that cannot be split may exceed it.
 const WIDTH: usize = 100;
 
-/// The place of a value in a tree: at each level, which child.
+/// Location of a value in a syntax tree: the child index at each level.
 pub(crate) type Path = Vec<usize>;
 
-/// The tree of a text.
+/// Parses `text` into a syntax tree. Returns `None` on a syntax error.
 pub(crate) fn tree(text: &str) -> Option<Node> {
     parse::document(text, 0).ok()
 }
 
-/// The values inside a value.
+/// Returns the direct children of a list, tuple, record or map.
 pub(crate) fn children(node: &Node) -> Box<dyn Iterator<Item = &Node> + '_> {
     match &node.kind {
         Kind::List(items) | Kind::Tuple(_, items) => Box::new(items.iter()),
@@ -35,8 +35,8 @@ pub(super) fn children_mut(node: &mut Node) -> Box<dyn Iterator<Item = &mut Node
     }
 }
 
-/// The places of all fields of records, last first, so that the place of each stays when later ones go. A field comes before
-/// those inside it.
+/// Returns the paths of all record fields, last field first, so that removing them in order does not shift the
+/// remaining paths. A field precedes its nested fields.
 pub(crate) fn fields(root: &Node) -> Vec<Path> {
     fn walk(node: &Node, path: &mut Path, found: &mut Vec<Path>) {
         let is_record = matches!(node.kind, Kind::Record(..));
@@ -55,17 +55,17 @@ pub(crate) fn fields(root: &Node) -> Vec<Path> {
     found
 }
 
-/// The value at a place.
+/// Returns the value at `path`.
 pub(crate) fn at<'a>(root: &'a Node, path: &[usize]) -> Option<&'a Node> {
     path.iter().try_fold(root, |node, place| children(node).nth(*place))
 }
 
-/// The same at a place that may change.
+/// Returns a mutable reference to the value at `path`.
 pub(crate) fn at_mut<'a>(root: &'a mut Node, path: &[usize]) -> Option<&'a mut Node> {
     path.iter().try_fold(root, |node, place| children_mut(node).nth(*place))
 }
 
-/// A tree without one of its fields. A field that is gone with the one around it changes nothing.
+/// Returns a copy of the tree without the field at `path`. The copy is unchanged if that field does not exist.
 pub(crate) fn without(root: &Node, path: &[usize]) -> Node {
     let mut root = root.clone();
     if let Some((last, above)) = path.split_last()
@@ -77,7 +77,7 @@ pub(crate) fn without(root: &Node, path: &[usize]) -> Node {
     root
 }
 
-/// A value as text, whose first line begins at `column` and whose further lines are set in by `indent`.
+/// Pretty-prints a value. The first line starts at `column`; later lines are indented by `indent`.
 pub(super) fn written(node: &Node, indent: usize, column: usize) -> String {
     let line = on_one_line(node);
     let is_top = indent == 0 && column == 0;
@@ -100,7 +100,7 @@ pub(super) fn written(node: &Node, indent: usize, column: usize) -> String {
     text + &" ".repeat(indent) + &close.to_string()
 }
 
-/// The values inside a value, each with the text in front of it.
+/// Returns each child of `node` with its prefix, such as `name: ` for a record field.
 fn labelled(node: &Node) -> Vec<(String, &Node)> {
     match &node.kind {
         Kind::Record(_, fields) => {
@@ -120,7 +120,7 @@ pub(super) fn on_one_line(node: &Node) -> String {
     };
     match &node.kind {
         Kind::Word(text) | Kind::Number(text) | Kind::Quantity(text) => text.clone(),
-        // As RON writes texts.
+        // Use RON's quoting and escaping.
         Kind::Text(text) => ron::to_string(text).unwrap_or_default(),
         Kind::List(_) => format!("[{}]", inside()),
         Kind::Map(_) => format!("{{{}}}", inside()),

@@ -1,5 +1,5 @@
-//! Operations of another crate: a desk that lends out a key and gives out tickets, judged by the built-in lock and by an object
-//! of this crate. A fault strikes at one operation of one client.
+//! Tests of custom operations from another crate. The model lends out a key and issues tickets, checked by the built-in
+//! lock checker and by a custom object. A fault is triggered by one client operation.
 
 use checks::check::{Check, Finished};
 use checks::linearizability::{Object, Options, check_object};
@@ -18,7 +18,7 @@ use sim_core::world::NodeGroup;
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 struct Desk;
 
-/// The last ticket, and the client that has the key, counted from 1.
+/// A node that stores the last ticket number and the 1-based index of the client holding the key.
 struct DeskNode([u8; 2]);
 
 impl Node for DeskNode {
@@ -89,7 +89,7 @@ impl Check for Tickets {
     }
 }
 
-/// Runs the desk, which crashes when the first client sends its fifth operation.
+/// Runs the `Desk` model, crashing it when the first client sends its fifth operation.
 fn desk(ask: &str, check: &str, crash: &str, seed: u64) -> Outcome {
     registry::add::<Desk>();
     let text = format!(

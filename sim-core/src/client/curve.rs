@@ -1,5 +1,5 @@
-//! Arrival rates that change over time: the integral of a piecewise linear rate, and its inverse. The inverse turns a
-//! number of arrivals into the time they take (inversion of a Poisson process, after Lewis and Shedler).
+//! Time-varying arrival rates: the integral of a piecewise linear rate, and its inverse. The inverse maps a number of
+//! arrivals to the time they take (inversion of a Poisson process, after Lewis and Shedler).
 
 use crate::time::Span;
 
@@ -7,22 +7,22 @@ use crate::time::Span;
 pub(super) fn validate(points: &[(Span, f64)], repeats: bool) -> Result<(), String> {
     let Some((first, _)) = points.first() else { return Err("points: at least one".into()) };
     if *first != Span::ZERO {
-        return Err(format!("points: the first is at 0, found {first}"));
+        return Err(format!("points: the first point must be at time 0, found {first}"));
     }
     if points.windows(2).any(|pair| pair[0].0 > pair[1].0) {
-        return Err("points: their times must not fall".into());
+        return Err("points: times must not decrease".into());
     }
     if let Some((_, rate)) = points.iter().find(|(_, rate)| !(rate.is_finite() && *rate >= 0.0)) {
         return Err(format!("points: a rate is a finite number a second, 0 or more, found {rate}"));
     }
     let length = points[points.len() - 1].0;
     if repeats && (length == Span::ZERO || area(points) == 0.0) {
-        return Err("repeats: a curve that repeats has a length, and a rate above 0 somewhere".into());
+        return Err("repeats: a repeating curve needs a duration above 0 and at least one rate above 0".into());
     }
     Ok(())
 }
 
-/// Number of arrivals in one pass of the curve.
+/// Returns the expected number of arrivals in one period of the curve.
 fn area(points: &[(Span, f64)]) -> f64 {
     points
         .windows(2)
@@ -30,7 +30,7 @@ fn area(points: &[(Span, f64)]) -> f64 {
         .sum()
 }
 
-/// Time from `now` until `amount` arrivals are due; [`Span::FOREVER`] if never.
+/// Returns the time from `now` until the rate integrates to `amount` arrivals, or [`Span::FOREVER`] if it never does.
 pub(super) fn time_for(points: &[(Span, f64)], repeats: bool, now: Span, mut amount: f64) -> Span {
     let Some(&(end, last)) = points.last() else { return Span::FOREVER };
     let mut at = if repeats && end > Span::ZERO { now.0 % end.0 } else { now.0 };
@@ -41,7 +41,7 @@ pub(super) fn time_for(points: &[(Span, f64)], repeats: bool, now: Span, mut amo
         amount -= passes * whole;
         waited = (passes * end.0 as f64) as u64;
     }
-    // Twice at most when it repeats: the rest of this pass, and the next.
+    // A repeating curve needs at most the rest of this period and the next one.
     for _ in 0..3 {
         for pair in points.windows(2) {
             let ((from, low), (to, high)) = (pair[0], pair[1]);
@@ -53,7 +53,7 @@ pub(super) fn time_for(points: &[(Span, f64)], repeats: bool, now: Span, mut amo
             let left = (to.0 - at) as f64 * 1e-9;
             let here = left * (rate + high) / 2.0;
             if here >= amount {
-                // rate·t + slope·t²/2 = amount, in the form that is stable for a small slope.
+                // Solve rate·t + slope·t²/2 = amount, in a form that is numerically stable for a small slope.
                 let root = libm::sqrt((rate * rate + 2.0 * slope * amount).max(0.0));
                 let seconds = if rate + root > 0.0 { 2.0 * amount / (rate + root) } else { left };
                 return Span(waited).saturating_add(Span::from_secs_f64(seconds.min(left)).max(Span(1)));
@@ -82,11 +82,11 @@ mod tests {
 
     #[test]
     fn the_integral_is_inverted() {
-        // From 0 to 10 a second in 10 s: 50 arrivals; then 10 a second for ever.
+        // The rate ramps from 0 to 10 per second over 10 s (50 arrivals), then stays at 10.
         let ramp = [(Span::ZERO, 0.0), (Span::secs(10), 10.0)];
         let ms = |now, amount| time_for(&ramp, false, Span::secs(now), amount).as_ms_f64().round() as u64;
         assert_eq!((ms(0, 12.5), ms(0, 50.0), ms(0, 60.0), ms(20, 5.0)), (5000, 10_000, 11_000, 500));
-        // A burst: 1 a second, then 100 for a second, again and again.
+        // A repeating burst: 1 per second for 9 s, then 100 per second for 1 s.
         let burst =
             [(Span::ZERO, 1.0), (Span::secs(9), 1.0), (Span::secs(9), 100.0), (Span::secs(10), 100.0)];
         let ms = |now, amount| time_for(&burst, true, Span::secs(now), amount).as_ms_f64().round() as u64;

@@ -1,29 +1,29 @@
-//! Clients with policy layers: the state of the layers, and the position of each operation's attempts in them.
-//! `world/layers.rs` carries out the actions that the layers request.
+//! State for clients that use policy layers (timeouts, retries, hedging), and the layer tokens of each operation.
+//! `world/layers.rs` executes the actions that the layers request.
 
 use super::policy::{Acts, Layer, Stack, Token};
 use crate::value::{Call, Key};
 
-/// Running layers of one client.
+/// The policy stack of one client, and a buffer for the actions that it requests.
 pub(crate) struct Layers {
     pub(crate) stack: Stack,
     pub(crate) acts: Acts,
 }
 
 impl Layers {
-    /// Layers in their initial state; `None` for an empty list.
+    /// Builds the policy stack. Returns `None` if `layers` is empty.
     pub(crate) fn new(layers: &[Layer]) -> Option<Box<Layers>> {
         let fresh = || Box::new(Layers { stack: Stack::new(layers), acts: Acts::default() });
         (!layers.is_empty()).then(fresh)
     }
 }
 
-/// Position of an operation in its client's layers.
+/// The tokens that identify one operation and its attempts in the client's policy stack.
 #[derive(Default)]
 pub(crate) struct Inside {
     /// Token of the whole operation.
     pub(crate) root: Option<Token>,
-    /// Tokens of its attempts, by attempt number.
+    /// Token of each attempt, with the attempt's number.
     attempts: Vec<(u32, Token)>,
     /// Number of events of this operation that the layers have handled.
     pub(crate) turns: u32,
@@ -36,28 +36,29 @@ impl Inside {
         self.attempts.push((number, token));
     }
 
-    /// Token of the attempt with this number.
+    /// Returns the token of attempt `number`.
     pub(crate) fn attempt(&self, number: u32) -> Option<Token> {
         self.attempts.iter().find(|(own, _)| *own == number).map(|(_, token)| *token)
     }
 
-    /// Whether the layers wait for an attempt that is in flight.
+    /// Returns true if the policy stack is still waiting for an attempt of this operation.
     pub(crate) fn awaits(&self, stack: &Stack) -> bool {
         self.attempts.iter().any(|(_, token)| stack.is_live(*token))
     }
 }
 
-/// Tag of an operation for the layers: its process and its number there.
+/// Packs a process and its operation's serial number into the tag that identifies the operation in the policy stack.
 pub(crate) fn tag(process: u32, serial: u32) -> u64 {
     (u64::from(process) << 32) | u64::from(serial)
 }
 
-/// Process and number of a tag.
+/// Unpacks a tag into the process and the operation's serial number.
 pub(crate) fn untag(tag: u64) -> (u32, u32) {
     ((tag >> 32) as u32, tag as u32)
 }
 
-/// Key by which operations coalesce: plain reads by the key they read; all other operations are unique.
+/// Returns the key for request coalescing. Plain reads of the same key share it; every other operation gets a unique
+/// key.
 pub(crate) fn share(call: &Call, key: Option<Key>, plain: bool, tag: u64) -> u64 {
     match call {
         Call::Read if plain => key.map_or(0, |key| key.0) << 1,

@@ -1,7 +1,7 @@
 //! Consistency levels, as in Cassandra: the number of replicas that must respond to an operation.
 //!
-//! The engine draws the level where a client mixes several, and sends it with the request. The model interprets it. The
-//! loader rejects levels for models without replicas.
+//! The engine picks a level by weight and sends it with the request, and the model interprets it. The scenario loader
+//! rejects levels for models without replicas.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use crate::value::Call;
 pub enum Level {
     /// One replica.
     One,
-    /// This many replicas.
+    /// The given number of replicas.
     Replicas(u32),
     /// A majority of all replicas.
     Quorum,
@@ -29,7 +29,7 @@ pub enum Level {
     EachQuorum,
 }
 
-/// Consistency levels of a client group, with weights. An empty list selects the model's own level.
+/// Weighted consistency levels of a client group. With an empty list, the model's configured level applies.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Levels {
@@ -42,21 +42,21 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// Whether both lists are empty.
+    /// Returns true if no read or write level is set.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.reads.is_empty() && self.writes.is_empty()
     }
 
-    /// All levels in both lists.
+    /// Iterates over the read levels and the write levels.
     pub fn all(&self) -> impl Iterator<Item = Level> {
         self.reads.iter().chain(&self.writes).map(|(level, _)| *level)
     }
 
-    /// Checks the weights.
+    /// Validates the weights.
     ///
     /// # Errors
-    /// The invalid weight, and why it is invalid.
+    /// Fails if a weight is negative or not finite, or if all weights of a list are 0.
     pub fn validate(&self) -> Result<(), String> {
         for (name, list) in [("reads", &self.reads), ("writes", &self.writes)] {
             if list.iter().any(|(_, weight)| !(weight.is_finite() && *weight >= 0.0)) {
@@ -71,7 +71,8 @@ impl Levels {
         Ok(())
     }
 
-    /// Draws the level of an operation. This is the last draw in the operation's block, so it moves no other.
+    /// Picks an operation's level by weight. This is the operation's last random draw, so adding levels changes no
+    /// other draw.
     pub(crate) fn draw(&self, call: &Call, rng: &mut Rng) -> Option<Level> {
         let list = if call.is_read_only() { &self.reads } else { &self.writes };
         let total: f64 = list.iter().map(|(_, weight)| weight).sum();

@@ -29,11 +29,11 @@ pub enum Load {
     },
     /// Open loop with a changing rate: ramps, bursts, daily cycles.
     Curve {
-        /// Points of the curve: (time, arrivals per second of each client). Times start at 0 and must not fall. The
+        /// Points of the curve: (time, arrivals per second per client). Times start at 0 and must not decrease. The
         /// rate is linear between points, and jumps where two points have the same time. After the last point it stays
         /// constant.
         points: Vec<(Span, f64)>,
-        /// Whether the curve starts again after its last point, as for a daily cycle. Default: false.
+        /// Restart the curve after its last point, as for a daily cycle. Default: false.
         #[serde(default)]
         repeats: bool,
         /// Spacing of arrivals. Default: `Poisson`.
@@ -61,11 +61,10 @@ pub enum Arrivals {
 }
 
 impl Load {
-    /// Reads recorded arrivals from the first column of a table, in seconds since the start, as [`files::seconds`]
-    /// finds them. Sorts the times.
+    /// Parses recorded arrival times from a table with [`files::seconds`], and sorts them.
     ///
     /// # Errors
-    /// The line and column without a valid time, and their content.
+    /// Returns the line, column and text of the first invalid time.
     pub fn replay_csv(text: &str) -> Result<Load, String> {
         let found = files::seconds(text).map_err(|why| why.to_string())?;
         let mut instants: Vec<Span> = found.values.into_iter().map(Span::from_secs_f64).collect();
@@ -73,25 +72,26 @@ impl Load {
         Ok(Load::Replay(instants))
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
             Load::Closed { think } => think.validate().map_err(|why| format!("think: {why}")),
             Load::Open { .. } => Ok(()),
             Load::Curve { points, repeats, .. } => super::curve::validate(points, *repeats),
             Load::Replay(instants) if instants.windows(2).any(|pair| pair[0] > pair[1]) => {
-                Err("Replay: instants must not fall".into())
+                Err("Replay: times must not decrease".into())
             }
-            // The group's size decides whether a script is valid.
+            // Scripts are validated elsewhere, against the size of the client group.
             Load::Replay(_) | Load::Script(_) => Ok(()),
-            Load::ReplayCsv(_) => Err("ReplayCsv: only a scenario's file can name one".into()),
+            Load::ReplayCsv(_) => Err("ReplayCsv: allowed only in a scenario file; use `Replay` here".into()),
         }
     }
 
-    /// Approximate number of operations that a client issues in this time; 0 for closed loops and changing rates.
+    /// Estimates how many operations one client issues in the given time. Returns 0 unless the load is `Open` or
+    /// `Replay`.
     pub(crate) fn expected(&self, asking: Span) -> f64 {
         match self {
             Load::Open { rate, .. } => rate.get() * asking.as_secs_f64(),
@@ -100,8 +100,8 @@ impl Load {
         }
     }
 
-    /// Time to the next arrival in an open loop, or think time after an operation in a closed one. `asked` is the
-    /// number of operations so far, `since_start` the time since the client's start.
+    /// Returns the time to the next arrival (open loop) or the think time (closed loop). `asked` is the number of
+    /// operations issued so far, and `since_start` the time since the client started.
     pub(crate) fn gap(&self, rng: &mut Rng, asked: u64, since_start: Span) -> Span {
         match self {
             Load::Curve { points, repeats, arrivals } => {
@@ -109,7 +109,7 @@ impl Load {
                 let amount = if *arrivals == Arrivals::Even { 1.0 } else { -libm::log(u) };
                 super::curve::time_for(points, *repeats, since_start, amount)
             }
-            // `ReplayCsv` has become `Replay`, or was refused; `session` reads the times of a script.
+            // The loader turns `ReplayCsv` into `Replay` or rejects it. `session` schedules scripted operations.
             Load::ReplayCsv(_) | Load::Script(_) => Span::FOREVER,
             Load::Replay(instants) => {
                 rng.bits();
@@ -127,7 +127,7 @@ impl Load {
         }
     }
 
-    /// Time from the client's start to its first operation.
+    /// Returns the time from the client's start to its first operation.
     pub(crate) fn first(&self, rng: &mut Rng) -> Span {
         match self {
             Load::Open { rate, arrivals: Arrivals::Even } => rate.interval().times(rng.unit()),

@@ -1,13 +1,13 @@
-//! The engine's clients invoke operations, retry them by their policies, and write the history. Models only reply, so
-//! every model faces the same clients.
+//! Simulated clients, which invoke operations, retry them and record the history. Models only reply to requests, so all
+//! models are tested with the same clients.
 //!
-//! An operation with an attempt that may have taken effect ends as unknown and stays concurrent until the end of the
-//! run. Its process issues nothing more, and a new process takes over. A late reply to an earlier attempt still
-//! completes the operation.
+//! If an attempt may have taken effect without a reply, the operation's outcome is unknown, and it stays concurrent
+//! with everything until the run ends. As in Jepsen, a new process then replaces the old one. A late reply to an
+//! earlier attempt still completes the operation.
 //!
-//! [`workload`] defines the operations, [`load`] their arrival times, [`script`] both by hand, and [`retry`] the reaction to a missing reply.
-//! `session` holds the state of each client, `operation` that of one operation, `route` chooses nodes, and `patience`
-//! holds the timeouts.
+//! [`workload`] defines the operations, [`load`] their arrival times, [`script`] hand-written sequences, and [`retry`]
+//! timeouts and retries. `session` has the state of a client, `operation` the state of an operation, `route` chooses
+//! nodes, and `patience` tracks timeouts.
 
 mod curve;
 pub(crate) mod layered;
@@ -34,7 +34,7 @@ use crate::client::workload::Mix;
 use crate::describe::Describe;
 use crate::time::Span;
 
-/// A group of equal clients.
+/// A group of identically configured clients.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ClientConfig {
@@ -45,7 +45,7 @@ pub struct ClientConfig {
     /// Workload: kinds of operations, keys and values.
     #[serde(rename = "workload", alias = "mix")]
     pub mix: Mix,
-    /// Node that receives each request. Default: `Sticky`.
+    /// Policy that picks the node for each request. Default: `Sticky`.
     #[serde(default)]
     pub routing: Routing,
     /// Consistency levels of operations, for models with replicas. Default: the levels in the model's settings.
@@ -55,11 +55,12 @@ pub struct ClientConfig {
     /// Timeout, retries and backoff. Required unless `policies` is set.
     #[serde(default = "RetryConfig::absent", skip_serializing_if = "RetryConfig::is_absent")]
     pub retry: RetryConfig,
-    /// Resilience policies as layers, outermost first, in place of `retry`. Calls between services use the same form.
-    /// Each client has its own state. Without a `Timeout`, a client waits for a lost request until the run ends.
+    /// Resilience policies such as timeouts and retries, outermost first. Replaces `retry`. Calls between services use
+    /// the same syntax. Each client has its own policy state. Without a `Timeout`, a client waits for a lost request
+    /// until the run ends.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<Layer>,
-    /// Zone of the clients, in a topology. Default: all zones in turn.
+    /// Topology zone of the clients. Default: spread over all zones, round-robin.
     #[serde(default, rename = "zone", alias = "place")]
     pub place: Option<String>,
     /// Time at which the clients start. Default: 0.
@@ -71,7 +72,7 @@ pub struct ClientConfig {
 }
 
 impl ClientConfig {
-    /// Clients that stay with a node that answers, and wait one second for each reply without a retry.
+    /// Creates a client group with sticky routing, a 1 s timeout and no retries.
     #[must_use]
     pub fn new(count: u32, load: Load, mix: Mix) -> ClientConfig {
         ClientConfig {
@@ -88,7 +89,7 @@ impl ClientConfig {
         }
     }
 
-    /// Approximate number of operations that the whole group issues by then, as far as [`Load::expected`] can tell.
+    /// Estimates how many operations the group issues by `stop_at`. See [`Load::expected`] for the loads that count as 0.
     pub(crate) fn expected(&self, stop_at: Span) -> f64 {
         let asking = self.stop.map_or(stop_at, |stop| stop.min(stop_at)).0.saturating_sub(self.start.0);
         f64::from(self.count) * self.load.expected(Span(asking))
@@ -97,15 +98,15 @@ impl ClientConfig {
     /// Checks that exactly one of `retry` and `policies` is set, and that it is valid.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate_patience(&self) -> Result<(), (String, String)> {
         match (self.retry.is_absent(), self.policies.is_empty()) {
             (true, true) => {
-                let why = "missing: how long an answer is waited for: `retry: (timeout: \"1s\", attempts: 3)`, or `policies: [Timeout(\"1s\"), …]`";
+                let why = "missing: clients need a timeout; add `retry: (timeout: \"1s\", attempts: 3)`, or `policies: [Timeout(\"1s\"), …]`";
                 Err(("retry".into(), why.into()))
             }
             (false, false) => {
-                let why = "these stand in the place of `retry`; write one of the two";
+                let why = "`policies` replaces `retry`; set only one of them";
                 Err(("policies".into(), why.into()))
             }
             (false, true) => self.retry.validate().map_err(|why| ("retry".into(), why)),
@@ -118,35 +119,36 @@ impl ClientConfig {
     }
 }
 
-/// Node that receives a client's requests.
+/// Policy that picks the node for each of a client's requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Routing {
-    /// The node that last replied, or that a redirect named. After a failed attempt, another random node. An attempt
-    /// fails by a timeout, a rejection or a reset connection. The client moves when it sends the retry or gives up.
-    /// Concurrent operations share the client's node, and each of their retries moves it, possibly back to a failed node.
+    /// Stay with the node that last replied or that a redirect named. After a timeout, rejection or connection reset,
+    /// switch to another random node when retrying or giving up. Concurrent operations share this choice, so one
+    /// operation's retry can switch back to a failed node.
     #[default]
     Sticky,
     /// A random node for each attempt. A redirect applies only to its own operation.
     Random,
-    /// All nodes in turn. Each attempt and each hedged copy takes a turn. A redirect applies only to its own operation.
+    /// Rotate through all nodes, advancing with each attempt and each hedged request. A redirect applies only to its
+    /// own operation.
     RoundRobin,
-    /// Always this node, by index. A redirect counts as a rejection.
+    /// Always the node with this index. A redirect counts as a rejection.
     Node(u32),
     /// A local replica: client i uses node i modulo the number of nodes. A redirect counts as a rejection.
     #[serde(alias = "Local")]
     #[describe(prefer_alias)]
     Own,
-    /// As `Own`, among the nodes from this index on. Such nodes model a client library that coordinates on the client's
-    /// own machine.
+    /// Like `Local`, but only among the nodes from this index on. Use it when those nodes model a client library that
+    /// runs on the client's machine.
     #[serde(alias = "LocalFrom")]
     #[describe(prefer_alias)]
     OwnFrom(u32),
-    /// As `Sticky`, but a client starts at its local replica: client i at node i modulo the number of nodes. Reads and
-    /// updates stay with a node each, so that reads remain local where updates need a leader.
+    /// Like `Sticky`, but client i starts at its local replica, node i modulo the number of nodes. Reads and updates
+    /// track their nodes separately, so reads stay local while updates go to a leader.
     #[serde(alias = "StickyLocal")]
     #[describe(prefer_alias)]
     Near,
-    /// As `Sticky`, but all clients start at this node, by index.
+    /// Like `Sticky`, but all clients start at the node with this index.
     StickyFrom(u32),
 }

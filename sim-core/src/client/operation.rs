@@ -1,5 +1,5 @@
-//! One operation of a client, from invocation to completion: its attempts, and which of them may have taken effect.
-//! `session` and the world decide when and where to send the next attempt.
+//! The state of one client operation from invocation to completion: its attempts, and which of them may have taken
+//! effect. `session` and `World` decide when and where to send the next attempt.
 
 use crate::client::layered::Inside;
 use crate::client::level::Level;
@@ -11,37 +11,37 @@ use crate::value::Operation;
 pub(crate) struct Op {
     /// Index of the operation in the history.
     pub(crate) entry: usize,
-    /// Number of the operation within its client.
+    /// Sequence number of the operation within its client.
     pub(crate) number: u64,
     pub(crate) operation: Operation,
     pub(crate) level: Option<Level>,
     /// Number of the latest attempt, from 1.
     pub(crate) attempt: u32,
-    /// Number of attempts that count towards the limit. Attempts after a redirect do not.
+    /// Number of attempts that count toward the retry limit. Attempts that follow a redirect do not count.
     pub(crate) tries: u32,
     pub(crate) redirects: u32,
-    /// Attempts that may have taken effect, one bit each; the last bit covers all from 127 on.
+    /// Bit set of the attempts that may have taken effect. Bit 127 covers attempt 127 and all later attempts.
     in_doubt: u128,
-    /// Latest attempt that the client sent while no earlier one could have taken effect.
+    /// Number of the latest attempt that was sent while no earlier attempt could have taken effect.
     afresh: u32,
     pub(crate) wait: Span,
     /// Time at which the latest attempt was sent.
     pub(crate) sent_at: Time,
-    /// First attempt of the current group of hedged copies, and the time at which it was sent.
+    /// Number of the attempt that started the current group of hedged requests. `began_at` is its send time.
     pub(crate) copies_from: u32,
     pub(crate) began_at: Time,
-    /// Node that received the latest attempt.
+    /// Destination of the latest attempt.
     pub(crate) asked: Peer,
-    /// Nodes to which the routing sent the current group of hedged copies, the first request included. Empty until
-    /// the first copy.
+    /// Destinations of the current group of hedged requests, including the original. Empty until the first hedge is
+    /// sent.
     pub(crate) hedged_at: Vec<Peer>,
-    /// Number of these copies in flight.
+    /// Number of requests of the current hedge group that are in flight.
     pub(crate) on_their_way: u32,
-    /// Time at which the client gives up the operation, whatever the number of attempts left.
+    /// Time at which the client abandons the operation, even if it has attempts left.
     pub(crate) deadline: Time,
-    /// Whether the latest attempt has ended and the next is not sent yet.
+    /// True between the end of one attempt and the sending of the next.
     pub(crate) between: bool,
-    /// Position in the client's layers, if it has any.
+    /// The operation's tokens in the client's policy stack, if the client has one.
     pub(crate) inside: Option<Box<Inside>>,
 }
 
@@ -74,7 +74,7 @@ impl Op {
             inside: None,
         }
     }
-    /// Registers a new attempt as sent.
+    /// Records that a new attempt was sent.
     #[inline]
     pub(crate) fn sent(&mut self) {
         self.attempt += 1;
@@ -84,22 +84,22 @@ impl Op {
         self.in_doubt |= 1 << self.attempt.min(127);
         self.between = false;
     }
-    /// Whether the latest attempt, or one of its hedged copies, went to this node.
+    /// Returns true if the latest attempt or one of its hedged copies went to `node`.
     pub(crate) fn went_to(&self, node: Peer) -> bool {
         self.asked == node || self.hedged_at.contains(&node)
     }
-    /// Marks an attempt as certainly without effect.
+    /// Records that an attempt definitely had no effect.
     #[inline]
     pub(crate) fn cleared(&mut self, attempt: u32) {
         if attempt < 127 {
             self.in_doubt &= !(1 << attempt);
         }
     }
-    /// Whether the client sent this attempt while no earlier one could have taken effect.
+    /// Returns true if no earlier attempt could have taken effect when `attempt` was sent.
     pub(crate) fn is_afresh(&self, attempt: u32) -> bool {
         self.afresh == attempt
     }
-    /// Whether any attempt may have taken effect.
+    /// Returns true if the operation is a write and one of its attempts may have taken effect.
     #[inline]
     pub(crate) fn may_have_landed(&self) -> bool {
         self.in_doubt != 0 && !self.operation.call.is_read_only()

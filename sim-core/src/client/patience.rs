@@ -1,60 +1,61 @@
-//! Timeouts of client attempts. Of all timeouts in a group of equal clients, only the next is on the event queue.
+//! Timeouts of client attempts. Each client group keeps a FIFO list of timeouts, and only its head is on the event
+//! queue.
 //!
-//! Most attempts complete long before their timeout, so most entries on the queue would be obsolete. Equal clients
-//! mostly have equal timeouts, so these expire in order, and obsolete ones never reach the queue. A timeout out of
-//! order has its own entry on the queue. The world handles timeouts that expire.
+//! Most attempts complete long before they time out, so queueing every timeout would fill the event queue with stale
+//! entries. Clients of a group mostly use the same timeout, so deadlines arrive in order, and stale ones are dropped
+//! from the list. An out-of-order timeout gets a separate entry on the event queue. `World` handles expiry.
 
 use std::collections::VecDeque;
 
 use crate::time::Time;
 
-/// A timeout, as an entry of the event queue.
+/// A pending timeout of one attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Wait {
     pub(crate) at: Time,
     pub(crate) client: u32,
-    /// Number of the entry among all entries of its client.
+    /// Sequence number among the client's event queue entries.
     pub(crate) seq: u32,
-    /// Attempt that times out.
+    /// The attempt that this timeout applies to.
     pub(crate) attempt: Attempt,
 }
 
 impl Wait {
-    /// Sort key of the event queue.
+    /// Returns the key by which the event queue orders entries.
     #[inline]
     fn order(&self) -> (Time, u32, u32) {
         (self.at, self.client, self.seq)
     }
 }
 
-/// An attempt of an operation.
+/// Identifies one attempt of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Attempt {
-    /// Name of the operation's process.
+    /// Id of the process that invoked the operation.
     pub(crate) process: u32,
-    /// Number of the operation in that process.
+    /// Serial number of the operation within its process.
     pub(crate) serial: u32,
     /// Number of the attempt, from 1.
     pub(crate) number: u32,
 }
 
-/// Destination of a new timeout.
+/// The place where a new timeout was stored, which determines whether the caller must schedule it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// The event queue, as the first of this list.
+    /// At the head of the list. The caller must put it on the event queue.
     First,
-    /// The list, behind other timeouts.
+    /// In the list, after other timeouts. Nothing needs scheduling yet.
     Behind,
-    /// The event queue, with an entry of its own.
+    /// Not in the list, because it is out of order. It needs a separate event queue entry.
     Apart,
 }
 
-/// Timeouts of equal clients, in the order of the event queue. The first has an entry there.
+/// The timeouts of one client group, in expiry order. Only the first is on the event queue.
 #[derive(Debug, Default)]
 pub(crate) struct Patience(VecDeque<Wait>);
 
 impl Patience {
-    /// Adds a timeout. It joins the list if it expires after all others there.
+    /// Appends a timeout if it expires after all others in the list, and returns where it was stored.
     #[inline(always)]
     pub(crate) fn add(&mut self, wait: Wait) -> Place {
         let place = match self.0.back() {
@@ -66,8 +67,8 @@ impl Patience {
         place
     }
 
-    /// Removes the first timeout, which has expired. Returns its attempt, and the next timeout for which `matters`
-    /// holds; that one goes onto the event queue.
+    /// Removes the expired head of the list and returns its attempt. Also drops stale timeouts, for which `matters` is
+    /// false, and returns the new head for the caller to schedule.
     pub(crate) fn due(
         &mut self,
         mut matters: impl FnMut(Attempt) -> bool,
@@ -88,7 +89,7 @@ mod tests {
     use crate::time::Time;
     use std::collections::BTreeMap;
 
-    /// A timeout of one of three clients.
+    /// Builds a timeout at `at` for one of three clients.
     fn wait(at: u64, seq: u32) -> Wait {
         Wait {
             at: Time(at),
@@ -98,8 +99,8 @@ mod tests {
         }
     }
 
-    /// Runs timeouts through an event queue: all of them, or only those that need an entry. Returns those that
-    /// mattered. Attempts with an even number end after `over_after`.
+    /// Runs timeouts through an event queue and returns those that fired for a live attempt. With `all`, every timeout
+    /// gets a queue entry. Even-numbered attempts complete after `over_after`.
     fn heard(asked: &[(u64, u64)], over_after: u64, all: bool) -> Vec<(Time, u32)> {
         let (mut patience, mut queue, mut heard) = (Patience::default(), BTreeMap::new(), Vec::new());
         let mut asked = asked.to_vec();
@@ -153,7 +154,7 @@ mod tests {
     #[test]
     fn at_one_instant_clients_come_in_their_order() {
         let mut patience = Patience::default();
-        // Of clients 0, 1 and 0.
+        // These timeouts belong to clients 0, 1 and 0.
         let [first, last, between] = [3, 1, 6].map(|seq| wait(5, seq));
         assert_eq!(patience.add(first), Place::First);
         assert_eq!(patience.add(last), Place::Behind);

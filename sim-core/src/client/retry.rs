@@ -1,4 +1,4 @@
-//! Reaction of clients to missing replies: timeouts, retries and backoff.
+//! Client settings for timeouts, retries and backoff.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,8 +19,8 @@ pub struct RetryConfig {
     /// Wait between attempts. Default: none.
     #[serde(default)]
     pub backoff: Backoff,
-    /// Policies that each attempt must pass, in this order. Default: none. Each client has its own state. A rejected
-    /// attempt is not sent, and ends its operation.
+    /// Policies that each attempt must pass, in order. Each client has its own policy state. A rejected attempt is not
+    /// sent, and ends its operation. Default: none.
     #[serde(default)]
     pub guards: Vec<Guard>,
 }
@@ -62,7 +62,8 @@ pub enum Jitter {
 }
 
 impl Backoff {
-    /// Wait after attempt `attempt` (from 1), given the previous wait. Always uses one draw.
+    /// Returns the backoff after attempt number `attempt` (from 1), given the previous backoff. Always consumes one
+    /// random draw.
     #[must_use]
     pub fn wait(&self, attempt: u32, previous: Span, rng: &mut Rng) -> Span {
         let u = rng.unit();
@@ -90,34 +91,34 @@ impl Backoff {
 }
 
 impl RetryConfig {
-    /// At most `attempts` attempts, each with this timeout, without a wait between them.
+    /// Creates settings for at most `attempts` attempts, each with the given timeout, and no backoff.
     #[must_use]
     pub fn new(timeout: Span, attempts: u32) -> RetryConfig {
         RetryConfig { timeout, attempts, backoff: Backoff::None, guards: Vec::new() }
     }
 
-    /// Placeholder for clients that set `policies` in place of `retry`.
+    /// Returns the placeholder value for clients that set `policies` instead of `retry`.
     #[must_use]
     pub fn absent() -> RetryConfig {
         RetryConfig { timeout: Span::ZERO, attempts: 0, backoff: Backoff::None, guards: Vec::new() }
     }
 
-    /// Whether this is [`RetryConfig::absent`].
+    /// Returns true for the placeholder [`RetryConfig::absent`].
     #[must_use]
     pub fn is_absent(&self) -> bool {
         *self == RetryConfig::absent()
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.attempts == 0 {
             return Err("attempts: an operation is attempted at least once".into());
         }
         if self.timeout == Span::ZERO {
-            return Err("timeout: an attempt needs some time; use a length above 0".into());
+            return Err("timeout: must be above 0".into());
         }
         for (i, guard) in self.guards.iter().enumerate() {
             guard.validate().map_err(|why| format!("guards[{i}]: {why}"))?;

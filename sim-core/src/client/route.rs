@@ -1,4 +1,4 @@
-//! The node that receives a client's next request, for each kind of [`Routing`].
+//! Client-side routing: picks the node for each request according to [`Routing`].
 
 use crate::client::Routing;
 use crate::client::operation::Op;
@@ -9,13 +9,13 @@ use crate::random::Rng;
 pub(crate) struct Router {
     routing: Routing,
     nodes: u32,
-    /// The node that a sticky or bound client uses. With `RoundRobin`, the node that had the latest turn.
+    /// The current node of a sticky or pinned client. With `RoundRobin`, the node used last.
     target: Peer,
-    /// The same for reads, if the routing is `Near`.
+    /// The current node for reads. Used only by `Near`.
     reads_from: Peer,
 }
 
-/// The random draws for one routing decision. Every routing takes both.
+/// The two random draws of a routing decision. Both are always drawn, so the routing mode does not shift later draws.
 #[derive(Clone, Copy)]
 pub(crate) struct Draws {
     any: u32,
@@ -23,7 +23,7 @@ pub(crate) struct Draws {
 }
 
 impl Router {
-    /// The router of the client with this index.
+    /// Creates the router for the client with index `client`.
     pub(crate) fn new(routing: Routing, client: u32, nodes: u32, rng: &mut Rng) -> Router {
         let target = Peer::node(match routing {
             Routing::Own | Routing::Near => client % nodes,
@@ -41,7 +41,7 @@ impl Router {
         Draws { any, other: rng.below(u64::from(self.nodes.max(2) - 1)) as u32 }
     }
 
-    /// Chooses the node for an attempt that the client is about to send. Each retry moves a sticky client.
+    /// Picks the node for the next attempt. A sticky client switches nodes on every retry.
     #[inline(always)]
     pub(crate) fn route(&mut self, op: &Op, draws: Draws) -> Peer {
         match self.routing {
@@ -60,8 +60,8 @@ impl Router {
         }
     }
 
-    /// Chooses the node for a hedged copy: one that does not have the request, if the routing allows it. A sticky client
-    /// stays with its node, because no attempt has failed.
+    /// Picks the node for a hedged copy, preferring a node that has not received the request. A sticky client keeps its
+    /// current node, because no attempt has failed.
     pub(crate) fn route_copy(&mut self, op: &Op, draws: Draws) -> Peer {
         match self.routing {
             Routing::Own | Routing::OwnFrom(_) | Routing::Node(_) => self.target,
@@ -76,7 +76,7 @@ impl Router {
         }
     }
 
-    /// Moves a sticky client to another node, if the operation gave up after an attempt at the client's current node.
+    /// Switches a sticky client to another node after an operation gave up on the client's current node.
     pub(crate) fn leave(&mut self, op: &Op, draws: Draws) {
         if self.is_sticky() {
             let chosen = self.alternative(op, draws);
@@ -92,7 +92,7 @@ impl Router {
         }
     }
 
-    /// Whether the client follows redirects. Clients bound to one node do not.
+    /// Returns true if the client follows redirects. Clients pinned to one node do not.
     #[inline]
     pub(crate) fn is_free(&self) -> bool {
         !matches!(self.routing, Routing::Own | Routing::OwnFrom(_) | Routing::Node(_))
@@ -109,13 +109,13 @@ impl Router {
         if is_local { &mut self.reads_from } else { &mut self.target }
     }
 
-    /// The current node of a sticky client, or another random node if the latest attempt went there.
+    /// Returns a sticky client's current node, or another random node if the latest attempt already went there.
     fn alternative(&mut self, op: &Op, draws: Draws) -> Peer {
         let current = *self.target(op);
         if op.went_to(current) { self.other(op, draws) } else { current }
     }
 
-    /// A random node other than the current node of a sticky client, if there is one.
+    /// Returns a random node other than a sticky client's current node, unless there is only one node.
     fn other(&mut self, op: &Op, draws: Draws) -> Peer {
         let current = *self.target(op);
         if self.nodes == 1 {
@@ -124,7 +124,8 @@ impl Router {
         Peer::node(draws.other + u32::from(draws.other >= current.index() as u32))
     }
 
-    /// The first node from `start` on without a copy of the latest attempt. If all have one, any but the latest.
+    /// Returns the first node from `start` on that has not received the latest attempt. If all have, avoids only the
+    /// most recent destination.
     fn untried(&self, op: &Op, start: Peer) -> Peer {
         let round = std::iter::successors(Some(start), |node| Some(self.after(*node)));
         let fallback = if start == op.asked { self.after(start) } else { start };

@@ -1,4 +1,4 @@
-//! Scripted clients: each operation with its time, and as much of its content as the script states.
+//! Scripted clients, whose operations and their times are listed by hand.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,39 +7,40 @@ use crate::describe::Describe;
 use crate::time::Span;
 use crate::value::{Call, Key, Operation, Value};
 
-/// One operation of a scripted client. What it leaves out comes from `workload`, by the client's own random draws.
+/// One operation of a scripted client. Omitted fields are drawn at random from `workload`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Scripted {
     /// Time of the operation, since the start of the clients.
     pub at: Span,
-    /// Client of this group, from 0. Default: 0.
+    /// Index of the client within this group, from 0. Default: 0.
     #[serde(default)]
     pub client: u32,
     /// Kind of operation. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none", alias = "operation")]
     #[describe(prefer_alias)]
     pub ask: Option<Ask>,
-    /// Key. Default: drawn from `workload`.
+    /// Key that the operation uses. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<u64>,
     /// Value that the operation writes, appends, inserts or adds. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<i64>,
-    /// Number of the operation whose random draws it takes, from 0. Default: its place among the client's operations.
+    /// Use the random draws of the client's n-th operation, from 0. Default: this operation's index among the client's
+    /// operations.
     #[serde(default, skip_serializing_if = "Option::is_none", alias = "rng_index")]
     #[describe(prefer_alias)]
     pub draws: Option<u64>,
 }
 
 impl Scripted {
-    /// An operation of the group's first client at this time, drawn from `workload`.
+    /// Creates an operation for the group's first client at time `at`, with all other fields drawn from `workload`.
     #[must_use]
     pub fn new(at: Span) -> Scripted {
         Scripted { at, client: 0, ask: None, key: None, value: None, draws: None }
     }
 
-    /// Replaces in a drawn operation what the script states.
+    /// Overrides a generated operation's key and value with the scripted ones, if given.
     pub(crate) fn state(&self, operation: &mut Operation) {
         if let Some(key) = self.key {
             operation.key = Some(Key(key));
@@ -69,7 +70,7 @@ impl Scripted {
     }
 }
 
-/// Checks the script of a group of this many clients.
+/// Validates a script for a group of `clients` clients.
 pub(crate) fn validate(steps: &[Scripted], clients: u32) -> Result<(), String> {
     if let Some(step) = steps.iter().find(|step| step.client >= clients) {
         return Err(format!(
@@ -86,7 +87,7 @@ pub(crate) fn validate(steps: &[Scripted], clients: u32) -> Result<(), String> {
     Ok(())
 }
 
-/// The steps of each client of a group.
+/// Splits a group's script into one list of operations per client.
 pub(crate) fn by_client(steps: &[Scripted], clients: u32) -> Vec<Vec<Scripted>> {
     let mut all = vec![Vec::new(); clients as usize];
     for step in steps {

@@ -20,7 +20,7 @@ use crate::sorted::SortedMap;
 use crate::time::{Span, Time};
 use crate::value::{Call, Key, Operation, Value};
 
-/// All clients.
+/// The state of all clients in a run.
 pub(crate) struct Clients {
     groups: Vec<Group>,
     list: Vec<Client>,
@@ -37,24 +37,25 @@ struct Group {
     patience: Patience,
     /// Index of the group's first client.
     first: usize,
-    /// Unique values of the group's clients.
+    /// Generator of the unique values that the group's clients write.
     unique: Unique,
-    /// Operations by client of the group, if they are scripted.
+    /// The scripted operations of each client in the group, if the load is a script.
     script: Option<Vec<Vec<Scripted>>>,
 }
 
-/// Unique values of clients that share the whole numbers: those above 0, or those below for `Values::Apart`.
+/// Generates unique values by interleaving the integers among clients. Groups with `Values::Apart` share the negative
+/// integers, and all other groups the positive ones.
 #[derive(Clone, Copy)]
 struct Unique {
-    /// Number of clients that share them.
+    /// Number of clients that share this range of integers.
     count: i64,
-    /// Number of clients before this group that do not.
+    /// Number of clients in earlier groups that use the other range.
     others: i64,
     is_apart: bool,
 }
 
 impl Unique {
-    /// For each group, from the number of its clients and whether its values are apart.
+    /// Creates one generator for each client group.
     fn of(groups: &[ClientConfig]) -> Vec<Unique> {
         let clients = |groups: &[ClientConfig], is_apart: bool| -> i64 {
             let own = groups.iter().filter(|group| (group.mix.values == Values::Apart) == is_apart);
@@ -71,7 +72,7 @@ impl Unique {
         groups.iter().enumerate().map(of).collect()
     }
 
-    /// The value of a client's n-th operation.
+    /// Returns the unique value for a client's operation `number`.
     #[inline(always)]
     fn value(self, client: usize, number: u64) -> i64 {
         let value = (number as i64).wrapping_mul(self.count).wrapping_add(client as i64 - self.others + 1);
@@ -79,19 +80,20 @@ impl Unique {
     }
 }
 
-/// One client.
+/// The state of one client.
 pub(crate) struct Client {
     group: usize,
-    /// Number of operations invoked.
+    /// Number of operations invoked so far.
     asked: u64,
     router: Router,
     pub(crate) seq: u32,
     processes: Vec<Process>,
     /// Indexes of idle processes in `processes`.
     idle: Vec<u32>,
-    /// Index in the history at which the client last saw the value of each key, if its workload needs it.
+    /// For each key, the history index of the operation through which the client last saw its value. Tracked only if
+    /// the workload needs it.
     seen: Places,
-    /// The same for an object without a key.
+    /// Like `seen`, for a model with a single object and no keys.
     seen_single: Option<u32>,
     /// Policies that each attempt must pass.
     pub(crate) guards: Guards,
@@ -175,20 +177,20 @@ impl Clients {
         self.streams.block(Purpose::Workload, u64::from(Peer::client(client as u32).raw()), block)
     }
 
-    /// Random draws of the policies for one attempt of one operation.
+    /// Returns the random stream that policies use for one attempt of operation `number`.
     #[inline]
     pub(crate) fn policy(&self, client: usize, number: u64, attempt: u32) -> Rng {
         let block = (number << 10) | u64::from(attempt.min(1023));
         self.streams.block(Purpose::Policy, u64::from(Peer::client(client as u32).raw()), block)
     }
 
-    /// The next operation of a scripted client.
+    /// Returns the next operation of a scripted client.
     fn scripted(&self, client: usize) -> Option<&Scripted> {
         let group = self.group(client);
         group.script.as_ref()?.get(client - group.first)?.get(self.list[client].asked as usize)
     }
 
-    /// Time of a client's first operation, if it has one.
+    /// Returns the time of a client's first operation, if any.
     pub(crate) fn first_ask(&self, client: usize) -> Option<Time> {
         let group = self.group(client);
         if group.script.is_some() {
@@ -198,7 +200,7 @@ impl Clients {
         (at < group.stop).then_some(at)
     }
 
-    /// Time of the client's next operation; `None` if the client has stopped by then.
+    /// Returns the time of a client's next operation, or `None` if the client stops before then.
     #[inline(always)]
     pub(crate) fn next_ask(&self, client: usize, now: Time) -> Option<Time> {
         let group = self.group(client);
@@ -217,7 +219,7 @@ impl Clients {
         !matches!(self.config(client).load, Load::Closed { .. })
     }
 
-    /// Generates the client's next operation after this history, with its number and consistency level.
+    /// Generates a client's next operation. Returns its sequence number, the operation and its consistency level.
     #[inline(always)]
     pub(crate) fn ask(&mut self, client: usize, history: &[Entry]) -> (u64, Operation, Option<Level>) {
         let step = self.scripted(client).cloned();
@@ -258,7 +260,7 @@ impl Clients {
         })
     }
 
-    /// Takes a client's draws, or those of all clients, from these streams from now on.
+    /// Replaces the random streams of one client, or of all clients if `client` is `None`, with those of `other`.
     pub(crate) fn reseed(&mut self, client: Option<Peer>, other: &Streams) {
         match client {
             Some(client) => {
@@ -269,13 +271,13 @@ impl Clients {
         }
     }
 
-    /// Name of the process in the history, unique among all clients.
+    /// Returns the process id used in the history, which is unique across all clients.
     #[inline]
     pub(crate) fn process_id(&self, client: usize, process: u32) -> u32 {
         client as u32 + self.list.len() as u32 * process
     }
 
-    /// The client and process with this name.
+    /// Splits a process id into the client index and the process index. The inverse of `process_id`.
     #[inline]
     pub(crate) fn owner(&self, id: u32) -> (usize, u32) {
         let count = self.list.len() as u32;
@@ -290,7 +292,7 @@ impl Clients {
         let process = &mut state.processes[process as usize];
         process.serial += 1;
         assert!(process.op.is_none(), "a process does one thing after another");
-        // There is nothing to drop, and it is made where it stays.
+        // The slot was `None`. Forgetting it avoids drop code and lets the compiler build the `Op` in place.
         std::mem::forget(process.op.replace(op()));
         if inside && let Some(op) = &mut process.op {
             op.inside = Some(Box::default());
@@ -298,14 +300,15 @@ impl Clients {
         process.serial
     }
 
-    /// The operation with this number, if its process is still working on it.
+    /// Returns the process's pending operation if its serial number is `serial`.
     #[inline]
     pub(crate) fn op(&mut self, client: usize, process: u32, serial: u32) -> Option<&mut Op> {
         let process = self.list[client].processes.get_mut(process as usize)?;
         if process.serial == serial { process.op.as_mut() } else { None }
     }
 
-    /// Whether the client still waits for this attempt, the latest of its operation. Once false, it stays false.
+    /// Returns true if `attempt` is its operation's latest and the client is still waiting for it. Once false, the
+    /// result stays false.
     #[inline]
     pub(crate) fn is_waited_for(&self, attempt: Attempt) -> bool {
         let (client, process) = self.owner(attempt.process);
@@ -313,25 +316,25 @@ impl Clients {
         op.is_some_and(|op| op.attempt == attempt.number && !op.between)
     }
 
-    /// Whether an attempt earlier than this one may have taken effect, as far as the client knew when it sent this one.
+    /// Returns true if an earlier attempt may already have taken effect when the client sent request `id`.
     pub(crate) fn may_repeat(&self, id: &RequestId) -> bool {
         let (client, process) = self.owner(id.process);
         id.attempt > 1 && !self.op_of(client, process, id.serial).is_some_and(|op| op.is_afresh(id.attempt))
     }
 
-    /// Group of a client. All clients of a group are equal.
+    /// Returns the index of a client's group.
     #[inline]
     pub(crate) fn group_of(&self, client: usize) -> usize {
         self.list[client].group
     }
 
-    /// Timeouts of a group's clients.
+    /// Returns the timeout list of a client group.
     #[inline]
     pub(crate) fn patience(&mut self, group: usize) -> &mut Patience {
         &mut self.groups[group].patience
     }
 
-    /// Handles the first timeout of a group: returns the attempt that timed out, and the next timeout that can matter.
+    /// Pops a group's expired timeout. Returns the attempt that timed out, and the next timeout that is not stale.
     pub(crate) fn first_wait(&mut self, group: usize) -> (Option<Attempt>, Option<Wait>) {
         let mut patience = std::mem::take(&mut self.groups[group].patience);
         let due = patience.due(|attempt| self.is_waited_for(attempt));
@@ -339,24 +342,24 @@ impl Clients {
         due
     }
 
-    /// Position of an operation in its client's layers.
+    /// Returns an operation's tokens in its client's policy stack.
     pub(crate) fn inside(&mut self, client: usize, process: u32, serial: u32) -> Option<&mut Inside> {
         self.op(client, process, serial)?.inside.as_deref_mut()
     }
 
-    /// Whether the layers of a client wait for an attempt of this operation.
+    /// Returns true if the client's policy stack is waiting for an attempt of this operation.
     pub(crate) fn awaits(&self, client: usize, process: u32, serial: u32) -> bool {
         let inside = || Some((self.list[client].layers.as_ref()?, self.op_of(client, process, serial)?));
         inside().is_some_and(|(layers, op)| op.inside.as_ref().is_some_and(|own| own.awaits(&layers.stack)))
     }
 
-    /// The layers' token of an attempt that they wait for.
+    /// Returns the token of attempt `number` if the policy stack is still waiting for it.
     pub(crate) fn awaited(&self, client: usize, process: u32, serial: u32, number: u32) -> Option<Layered> {
         let token = self.op_of(client, process, serial)?.inside.as_ref()?.attempt(number)?;
         self.list[client].layers.as_ref().filter(|layers| layers.stack.is_live(token)).map(|_| token)
     }
 
-    /// Registers an attempt that the layers requested and the client has sent.
+    /// Records that the client sent an attempt that its policy stack requested.
     pub(crate) fn sent_inside(
         &mut self,
         client: usize,
@@ -373,7 +376,7 @@ impl Clients {
         }
     }
 
-    /// The next action that a client's layers request.
+    /// Pops the next action that a client's policy stack requested.
     pub(crate) fn next_act(&mut self, client: usize) -> Option<Act> {
         self.list[client].layers.as_mut()?.acts.take().map(|(_, act)| act)
     }
@@ -384,7 +387,7 @@ impl Clients {
         if process.serial == serial { process.op.as_ref() } else { None }
     }
 
-    /// Ends an operation. Its process continues only if the effect of the operation is known.
+    /// Ends an operation. The process is reused only if `known` is true, meaning that the outcome is definite.
     #[inline(always)]
     pub(crate) fn end(&mut self, client: usize, process: u32, known: bool) {
         let state = &mut self.list[client];
@@ -395,7 +398,8 @@ impl Clients {
         }
     }
 
-    /// Attempts sent to a node for which clients still wait; of hedged copies, only the latest.
+    /// Returns the requests to `node` that clients are still waiting for. For a hedged request, only the latest copy
+    /// counts.
     pub(crate) fn waiting_for(&self, node: Peer) -> Vec<RequestId> {
         let clients = self.list.iter().enumerate();
         clients
@@ -411,23 +415,23 @@ impl Clients {
             .collect()
     }
 
-    /// Token to send with the next request for a key.
+    /// Returns the token that the process must send with its next request for `key`.
     #[inline]
     pub(crate) fn token(&self, client: usize, process: u32, key: Option<Key>) -> Option<Token> {
         self.list[client].processes.get(process as usize)?.tokens.get(&key).cloned()
     }
 
-    /// Stores the token that a reply gave a process for its next request for the key.
+    /// Stores a token from a reply, to be sent with the process's next request for `key`.
     pub(crate) fn keep_token(&mut self, client: usize, process: u32, key: Option<Key>, token: Token) {
         self.list[client].processes[process as usize].tokens.insert(key, token);
     }
 
-    /// Pending operations, by client and process.
+    /// Iterates over all pending operations, ordered by client and process.
     pub(crate) fn pending(&self) -> impl Iterator<Item = &Op> {
         self.list.iter().flat_map(|client| client.processes.iter().filter_map(|process| process.op.as_ref()))
     }
 
-    /// Stores where in the history the reply showed the value of an object, if the workload needs it.
+    /// Records which history entry last revealed the value of the operation's key, if the workload needs it.
     #[inline(always)]
     pub(crate) fn remember(&mut self, client: usize, process: u32, serial: u32, answer: &Answer) {
         if !self.group(client).generator.remembers() {
@@ -445,13 +449,13 @@ impl Clients {
         }
     }
 
-    /// Takes the draws for one routing decision.
+    /// Draws the random numbers for one routing decision.
     #[inline(always)]
     pub(crate) fn route_draws(&self, client: usize, rng: &mut Rng) -> Draws {
         self.list[client].router.draw(rng)
     }
 
-    /// A client's router, and the operation with this number if its process is still working on it.
+    /// Returns a client's router and the process's pending operation, if its serial number is `serial`.
     #[inline(always)]
     fn router(&mut self, client: usize, process: u32, serial: u32) -> Option<(&mut Router, &mut Op)> {
         let Client { router, processes, .. } = &mut self.list[client];
@@ -485,7 +489,7 @@ impl Clients {
         Some(to)
     }
 
-    /// Tells the router that an operation ends without a reply. It takes the draws that a retry would have taken.
+    /// Notifies the router that an operation ended without a reply. Uses the random draws that a retry would have used.
     #[inline(never)]
     pub(crate) fn leave(&mut self, client: usize, process: u32, serial: u32) {
         let Some(op) = self.op_of(client, process, serial).filter(|op| op.attempt > 0) else { return };
@@ -495,8 +499,8 @@ impl Clients {
         }
     }
 
-    /// Tells the router which node replied to an operation, or which node a redirect named. Returns whether the client
-    /// follows redirects.
+    /// Points the router at the node that replied or that a redirect named. Returns true if the client follows
+    /// redirects.
     #[inline]
     pub(crate) fn follow(&mut self, client: usize, process: u32, serial: u32, node: Peer) -> bool {
         self.router(client, process, serial).is_some_and(|(router, op)| {
@@ -505,7 +509,7 @@ impl Clients {
         })
     }
 
-    /// Size of a request in bytes.
+    /// Returns the size of a request in bytes.
     #[inline]
     pub(crate) fn request_bytes(&self, client: usize, operation: &Operation) -> u32 {
         let values =
@@ -513,7 +517,7 @@ impl Clients {
         values.saturating_add(64)
     }
 
-    /// Size of a reply in bytes.
+    /// Returns the size of a reply in bytes.
     #[inline(always)]
     pub(crate) fn reply_bytes(&self, client: usize, reply: &Reply) -> u32 {
         let (answer, token) = match reply {
@@ -527,7 +531,7 @@ impl Clients {
     }
 }
 
-/// Value of the object that an operation in the history showed.
+/// Returns the object's value as revealed by a history entry, if the operation succeeded.
 fn shown(entry: &Entry) -> Option<&Value> {
     match &entry.outcome {
         Outcome::Ok(answer) => shown_by(&entry.operation.call, answer),
@@ -535,7 +539,8 @@ fn shown(entry: &Entry) -> Option<&Value> {
     }
 }
 
-/// Value of the object that this reply to a call shows; of a lock, whether this client holds it.
+/// Returns the object's value as revealed by a call and its reply. For a lock, the value says whether this client holds
+/// it.
 #[inline]
 fn shown_by<'a>(call: &'a Call, answer: &'a Answer) -> Option<&'a Value> {
     match (call, answer) {

@@ -1,7 +1,7 @@
-//! Workloads: kinds of operations, keys and values. [`super::load`] defines the arrival times.
+//! Workloads: the operation kinds, keys and values that clients generate. [`super::load`] defines the arrival times.
 //!
-//! A client's n-th operation depends only on the n-th block of the client's own random stream. It therefore depends
-//! neither on earlier replies nor on other clients.
+//! A client's n-th operation is drawn from the n-th block of that client's random stream. The draws are therefore
+//! independent of earlier replies and of other clients.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::random::zipf::Zipf;
 use crate::value::{Call, Key, Micro, Operation, Value};
 use crate::words::in_words;
 
-/// What operations ask for.
+/// An operation kind and the key that it targets.
 pub(crate) type Wanted = (Ask, Option<Key>);
 
 /// Workload of a client group: weighted kinds of operations on a set of keys.
@@ -25,7 +25,7 @@ pub struct Mix {
     /// Key distribution. Default: `Uniform`.
     #[serde(default, rename = "key_distribution", alias = "popularity")]
     pub popularity: Popularity,
-    /// Values that operations write. Default: `Unique`.
+    /// How written values are chosen. Default: `Unique`.
     #[serde(default)]
     pub values: Values,
     /// Size of a written value in bytes, for bandwidth and byte counts. Default: 0.
@@ -33,7 +33,7 @@ pub struct Mix {
     pub value_bytes: u32,
 }
 
-/// Kind of operation in a workload. `values` determines the values that it writes.
+/// Kind of operation in a workload. The workload's `values` setting determines the values written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Ask {
@@ -41,7 +41,7 @@ pub enum Ask {
     Read,
     /// Write a register.
     Write,
-    /// Compare-and-set a register from an expected value to a new one. `values` determines both.
+    /// Compare-and-set a register. The `values` setting determines the expected value and the new value.
     Cas,
     /// Delete a key.
     Delete,
@@ -86,7 +86,7 @@ pub enum Ask {
 }
 
 impl Ask {
-    /// Those that need no settings.
+    /// The operation kinds that have no parameters.
     pub const PLAIN: [Ask; 17] = [
         Ask::Read,
         Ask::Write,
@@ -107,8 +107,8 @@ impl Ask {
         Ask::Lock,
     ];
 
-    /// The call with this value, where it takes one. A compare-and-set expects nothing, and a transaction
-    /// writes it under the first key.
+    /// Builds a call of this kind, using `value` and the list position where needed. A compare-and-set expects nil, and
+    /// a transaction writes to key 0.
     #[inline(always)]
     #[must_use]
     pub fn call(self, value: Value, place: u16) -> Call {
@@ -136,7 +136,7 @@ impl Ask {
     }
 }
 
-/// Values that operations write.
+/// How the values that operations write are chosen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Values {
@@ -146,7 +146,7 @@ pub enum Values {
     /// Random numbers from 0 to n − 1, as in Jepsen's register tests. A compare-and-set then often finds the value that
     /// it expects.
     Below(u32),
-    /// Unique negative values. The `Unique` values of other clients are as without this group.
+    /// Unique negative values. Adding such a group does not change the `Unique` values of other clients.
     #[serde(alias = "UniqueNegative")]
     #[describe(prefer_alias)]
     Apart,
@@ -164,16 +164,16 @@ pub enum Popularity {
 }
 
 impl Mix {
-    /// Operations with their weights, on `keys` equally popular keys. Each write has a value of its own.
+    /// Creates a workload of weighted operations on `keys` uniformly chosen keys. Every write has a unique value.
     #[must_use]
     pub fn new(operations: Vec<(Ask, f64)>, keys: u64) -> Mix {
         Mix { operations, keys, popularity: Popularity::Uniform, values: Values::Unique, value_bytes: 0 }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         let total: f64 = self.operations.iter().map(|(_, weight)| weight).sum();
         if let Some((ask, weight)) = self.operations.iter().find(|(_, w)| !(w.is_finite() && *w >= 0.0)) {
@@ -210,7 +210,7 @@ impl Mix {
     }
 }
 
-/// A workload with its tables, shared by the clients of a group.
+/// Generates operations from a workload, with precomputed sampling tables. Shared by the clients of a group.
 pub(crate) struct Generator {
     mix: Mix,
     total: f64,
@@ -235,7 +235,7 @@ impl Generator {
         (self.mix.keys > 0).then_some(Key(index))
     }
 
-    /// The kind of operation that a number from 0 to 1 stands for.
+    /// Maps a uniform draw in 0..1 to an operation kind, by weight.
     #[inline(always)]
     fn kind(&self, draw: f64) -> Ask {
         let mut left = draw * self.total;
@@ -246,12 +246,13 @@ impl Generator {
         ask.or(self.mix.operations.last()).map_or(Ask::Read, |(ask, _)| *ask)
     }
 
-    /// A kind and a key, as this workload has them.
+    /// Draws an operation kind and a key.
     pub(crate) fn wanted(&self, rng: &mut Rng) -> Wanted {
         (self.kind(rng.unit()), self.key(rng))
     }
 
-    /// Whether [`Generator::wanted`] can lead to different operations. Transactions draw their own keys.
+    /// Returns true if [`Generator::wanted`] has more than one possible result. The key does not count for
+    /// transactions, which draw their own keys.
     pub(crate) fn has_choice(&self) -> bool {
         let mut kinds = self.mix.operations.iter().filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask);
         let Some(first) = kinds.next() else { return false };
@@ -259,7 +260,8 @@ impl Generator {
         kinds.any(|ask| ask != first) || (has_key && self.mix.keys > 1)
     }
 
-    /// Whether clients must store the values that they see.
+    /// Returns true if generating operations requires the last value that a client saw, as for compare-and-set or
+    /// `Lock`.
     pub(crate) fn remembers(&self) -> bool {
         self.mix.operations.iter().any(|(ask, _)| match ask {
             Ask::Cas => !matches!(self.mix.values, Values::Below(_)),
@@ -268,14 +270,13 @@ impl Generator {
         })
     }
 
-    /// Size of a written value in bytes.
+    /// Returns the size of a written value in bytes.
     pub(crate) fn value_bytes(&self) -> u32 {
         self.mix.value_bytes
     }
 
-    /// Generates the operation of a block in a client's stream. `unique` is a number that no other operation of the run
-    /// has. `stated` replaces the kind of operation that is drawn. `seen` returns the value that the client last saw under a
-    /// key.
+    /// Generates one operation from `rng`. `unique` is a number that no other operation of the run has. `stated`
+    /// overrides the drawn kind. `seen` returns the value that the client last saw for a key.
     #[inline(always)]
     pub(crate) fn operation(
         &self,

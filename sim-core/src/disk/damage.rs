@@ -1,4 +1,5 @@
-//! Damage to what a disk holds. The node does not notice; the next boot reads the damaged data.
+//! Silent corruption of durable disk data. The running node does not notice; it reads the corrupted data at its next
+//! boot.
 
 use super::file::{File, size};
 use super::{Disk, FileId, SECTOR};
@@ -6,7 +7,7 @@ use crate::fingerprint::content;
 use crate::random::Rng;
 use crate::units::Bytes;
 
-/// What was durable when a fault began.
+/// A snapshot of the durable data, taken when a stale-sector fault began.
 #[derive(Clone, Debug)]
 pub(super) struct Remembered {
     fault: u32,
@@ -15,7 +16,7 @@ pub(super) struct Remembered {
 }
 
 impl Disk {
-    /// Applies the damage of a fault, and records the fault if the durable data changed.
+    /// Applies a fault's corruption, and records the fault if the durable data changed.
     pub(crate) fn damage_by(&mut self, fault: u32, change: impl FnOnce(&mut Disk)) {
         let digest = |disk: &Disk| content(&disk.files.iter().map(File::durable).collect::<Vec<_>>());
         let before = digest(self);
@@ -25,7 +26,7 @@ impl Disk {
         }
     }
 
-    /// Flips random bits of the durable data; the next boot reads them.
+    /// Flips `bits` random bits of the durable data.
     pub(crate) fn flip(&mut self, bits: u32, rng: &mut Rng) {
         let total: u64 = self.files.iter().map(|file| file.durable_len() as u64).sum();
         for _ in 0..bits {
@@ -43,7 +44,7 @@ impl Disk {
         }
     }
 
-    /// Loses the end of the longest file; the next boot finds it shorter.
+    /// Cuts `bytes` off the end of the longest durable file.
     pub(crate) fn lose_end(&mut self, bytes: Bytes) {
         let Some(file) = self.files.iter_mut().max_by_key(|file| file.durable_len()) else { return };
         let rest = file.durable_len().saturating_sub(size(bytes.0));
@@ -51,7 +52,7 @@ impl Disk {
         file.damaged = true;
     }
 
-    /// Overwrites random sectors of the durable data with others; the next boot reads them.
+    /// Simulates misdirected writes by overwriting random durable sectors with the contents of other sectors.
     pub(crate) fn misdirect(&mut self, sectors: u32, rng: &mut Rng) {
         let sectors_of = |file: &File| file.durable_len().div_ceil(SECTOR);
         let total: usize = self.files.iter().map(sectors_of).sum();
@@ -83,13 +84,13 @@ impl Disk {
         }
     }
 
-    /// Keeps the durable data, part of which [`Disk::bring_back`] returns.
+    /// Snapshots the durable data, so [`Disk::bring_back`] can later restore some of its sectors.
     pub(crate) fn remember(&mut self, fault: u32, rng: Rng) {
         let files = self.files.iter().map(|file| (file.id, file.durable().to_vec())).collect();
         self.remembered.push(Remembered { fault, files, rng });
     }
 
-    /// Gives this share of the sectors the content that they had when the fault began; the next boot reads them.
+    /// Reverts a fraction `share` of the durable sectors to the snapshot taken when the fault began.
     pub(crate) fn bring_back(&mut self, fault: u32, share: f64) {
         let Some(place) = self.remembered.iter().position(|own| own.fault == fault) else { return };
         let Remembered { files, mut rng, .. } = self.remembered.remove(place);
@@ -100,7 +101,7 @@ impl Disk {
                     let begin = (number * SECTOR).min(before.len());
                     let old = &before[begin..before.len().min(begin + sector.len())];
                     sector[..old.len()].copy_from_slice(old);
-                    // Nothing had been written there.
+                    // Zero the bytes beyond the end of the snapshot.
                     sector[old.len()..].fill(0);
                 }
             });
@@ -108,12 +109,12 @@ impl Disk {
         }
     }
 
-    /// Keeps nothing any more: all faults heal.
+    /// Discards all snapshots. Called when all faults heal.
     pub(crate) fn forget(&mut self) {
         self.remembered.clear();
     }
 
-    /// Changes the durable data of a file while the node is down, and so what the next boot reads.
+    /// Edits a file's durable data while the node is down. The node reads the result at its next boot.
     pub(crate) fn damage(&mut self, file: FileId, change: impl FnOnce(&mut Vec<u8>)) {
         let damaged = self.file(file);
         damaged.lasting = true;

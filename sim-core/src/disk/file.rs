@@ -1,36 +1,36 @@
-//! A file of a node's disk: what the node sees, and what of it is durable.
+//! One file on a node's disk, with both its visible contents and its durable contents.
 
 use super::FileId;
 use super::seen::Seen;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Change {
-    /// The `len` bytes that the file has at `offset` were written there.
+    /// A write of `len` bytes at `offset`. The data is still in the file's visible contents.
     Write { offset: u64, len: usize },
-    /// The next `len` bytes of `Disk::kept` were: the file may have others by now.
+    /// A write whose data is the next `len` bytes of `Disk::kept`, because the visible contents may have changed since.
     Kept { offset: u64, len: usize },
-    /// Cut to this length.
+    /// A truncation to `len` bytes.
     Truncate { len: u64 },
 }
 
-/// A file: what the node sees of it, and what a crash would leave.
+/// A file's visible contents, which the node reads, and its durable contents, which survive a crash.
 #[derive(Clone, Debug)]
 pub(super) struct File {
     pub(super) id: FileId,
     pub(super) seen: Seen,
     pub(super) durable: Durable,
-    /// Whether a crash leaves a file at all, if only an empty one.
+    /// True if the file exists after a crash, even if empty.
     pub(super) lasting: bool,
-    /// Whether what is durable was damaged behind the node's back.
+    /// True if a fault has silently corrupted the durable contents.
     pub(super) damaged: bool,
 }
 
-/// What is durable of a file. One that is only ever written at its end need not be kept twice.
+/// A file's durable contents. Append-only files avoid a second copy.
 #[derive(Clone, Debug)]
 pub(super) enum Durable {
-    /// So many of the bytes that the node sees, from the first on: all changes since were made at the end.
+    /// The first n bytes of the visible contents. Valid while all unsynced changes are appends.
     Prefix(usize),
-    /// Something else.
+    /// A separate copy that may differ from the visible contents.
     Own(Seen),
 }
 
@@ -42,7 +42,7 @@ impl File {
         }
     }
 
-    /// How many bytes are durable.
+    /// Returns the length of the durable contents.
     pub(super) fn durable_len(&self) -> usize {
         match &self.durable {
             Durable::Prefix(len) => *len,
@@ -50,7 +50,7 @@ impl File {
         }
     }
 
-    /// What is durable, in bytes of its own.
+    /// Returns the durable contents as a separate copy, making the copy if needed.
     fn own(&mut self) -> &mut Seen {
         if let Durable::Prefix(len) = self.durable {
             self.durable = Durable::Own(Seen::of(self.seen.made()[..len].to_vec()));
@@ -61,12 +61,12 @@ impl File {
         }
     }
 
-    /// Changes what is durable, and nothing of what is seen.
+    /// Edits the durable contents without changing the visible contents.
     pub(super) fn change_durable<T>(&mut self, change: impl FnOnce(&mut Vec<u8>) -> T) -> T {
         self.own().change(change)
     }
 
-    /// Writes anywhere but at the end.
+    /// Performs a write that is not an append.
     pub(super) fn write_within(&mut self, offset: u64, bytes: &[u8]) {
         self.own();
         self.seen.change(|seen| put(seen, offset, bytes));
@@ -78,7 +78,7 @@ impl File {
             return;
         }
         if let Durable::Prefix(durable) = self.durable {
-            // What it was stays behind as what is durable.
+            // Keep the old contents as the durable copy.
             let mut before = std::mem::take(&mut self.seen);
             if len > 0 {
                 self.seen.append(&before.made()[..len]);
@@ -90,7 +90,7 @@ impl File {
         }
     }
 
-    /// Makes a change durable; `kept` are the bytes of a write that the file may not have any more.
+    /// Makes a change durable. `kept` is the data of a `Change::Kept` write.
     #[inline]
     pub(super) fn settle(&mut self, change: Change, kept: &[u8]) {
         self.lasting = true;
@@ -98,7 +98,7 @@ impl File {
             (Durable::Prefix(durable), Change::Write { offset, len } | Change::Kept { offset, len }) => {
                 *durable = size(offset) + len;
             }
-            // It cut nothing off.
+            // The truncation removed nothing, or the file would have a separate durable copy.
             (Durable::Prefix(_), Change::Truncate { .. }) => {}
             (Durable::Own(file), Change::Truncate { len }) => file.truncate(size(len)),
             (Durable::Own(file), Change::Kept { offset, .. }) => settle_apart(file, offset, kept),
@@ -109,7 +109,8 @@ impl File {
         }
     }
 
-    /// Nothing of it waits for a sync: unless it was damaged, what is durable is what is seen.
+    /// Marks all visible contents as durable, unless the durable copy is corrupted. Call only when no change is
+    /// unsynced.
     #[inline]
     pub(super) fn settled(&mut self) {
         if !self.damaged {
@@ -117,7 +118,7 @@ impl File {
         }
     }
 
-    /// The node sees what a crash left.
+    /// Resets the visible contents to the durable contents, as after a crash.
     pub(super) fn revert(&mut self) {
         match std::mem::replace(&mut self.durable, Durable::Prefix(0)) {
             Durable::Prefix(len) => self.seen.truncate(len),
@@ -128,13 +129,13 @@ impl File {
     }
 }
 
-/// Makes a write durable where that has bytes of its own.
+/// Applies a write to a separate durable copy.
 #[cold]
 fn settle_apart(durable: &mut Seen, offset: u64, bytes: &[u8]) {
     durable.change(|durable| put(durable, offset, bytes));
 }
 
-/// A length in memory; what does not fit is longer than any file.
+/// Converts a length to `usize`, saturating on overflow.
 pub(super) fn size(len: u64) -> usize {
     usize::try_from(len).unwrap_or(usize::MAX)
 }

@@ -1,9 +1,9 @@
-//! A node's disk, as files of bytes. A node sees its writes at once, but they are durable only after a later sync
-//! completes; a crash loses the rest.
+//! A node's simulated disk, as files of bytes. Writes are visible at once but durable only after a later sync
+//! completes. A crash loses unsynced writes.
 //!
 //! The disk stores bytes rather than typed records. Disk faults (a torn write, a flipped bit, a stale sector) therefore
-//! damage the data that a model really wrote, and the model has to parse it. Each file keeps its unsynced changes in
-//! order, so a fault can let any of them reach the disk. Appended bytes can be [`Owed`]: they are materialised on the
+//! corrupt the data that a model really wrote, and the model has to parse it. Unsynced changes are kept in order, so a
+//! fault can let any of them reach the disk. Appends can be lazy ([`Owed`]), in which case they are materialized on the
 //! first read.
 
 mod damage;
@@ -26,13 +26,13 @@ use crate::time::{Span, Time};
 use crate::under_way::UnderWay;
 use crate::units::Bandwidth;
 
-/// Size in bytes of a sector, which a disk writes completely or not at all.
+/// Size of a sector in bytes. A sector is written atomically.
 const SECTOR: usize = 512;
 
-/// Number of a file on its node's disk.
+/// Identifies a file on a node's disk.
 pub type FileId = u32;
 
-/// Number of a sync, from 1 up in each life of a node.
+/// Sequence number of a sync. Restarts from 1 at each boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SyncId(pub u32);
 
@@ -58,7 +58,7 @@ pub struct DiskConfig {
 }
 
 impl DiskConfig {
-    /// A disk whose syncs take this long, with unlimited bandwidth.
+    /// Creates settings for a disk with the given sync latency and unlimited bandwidth.
     #[must_use]
     pub fn new(sync: Distribution) -> DiskConfig {
         DiskConfig { sync, bandwidth: None }
@@ -84,30 +84,30 @@ pub struct Disk {
     files: Vec<File>,
     /// Unsynced changes, oldest first.
     unsynced: Fifo<Unsynced>,
-    /// Bytes of unsynced writes that their file may no longer contain, write after write: writes in the middle of a
-    /// file, and all earlier writes to a file that was overwritten or truncated.
+    /// Saved data of unsynced writes that may no longer be in the file's visible contents, concatenated in order.
+    /// Covers overwrites, and all earlier unsynced writes to a file that was overwritten or truncated.
     kept: Fifo<u8>,
     syncs: u32,
     /// Time at which the disk completes its current syncs.
     pub(crate) busy_until: Time,
-    /// Sync slowdowns in force: (fault, factor).
+    /// Active sync slowdown faults: (fault id, factor).
     pub(crate) slow: Vec<(u32, f64)>,
-    /// Pending syncs that a fault has slowed, with their duration without the fault.
+    /// Pending syncs that a fault has slowed, each with its duration without the fault.
     pub(crate) slowed: Vec<(UnderWay, u64, Span)>,
-    /// Sync failures in force: (fault, share of syncs that fail).
+    /// Active sync failure faults: (fault id, share of syncs that fail).
     pub(crate) failing: Vec<(u32, f64)>,
-    /// Syncs reported but not carried out, by the faults in force: (fault, share of syncs).
+    /// Active faults that acknowledge syncs without performing them: (fault id, share of syncs).
     pub(crate) lying: Vec<(u32, f64)>,
-    /// Durable data from before the faults in force that bring it back.
+    /// Snapshots of the durable data, one for each active stale-sector fault.
     remembered: Vec<Remembered>,
     /// Faults that have changed the durable data since the last boot.
     pub(crate) damaged_by: Vec<u32>,
-    /// The latest sync in this life that each fault reported but did not carry out: (fault, sync).
+    /// For each fault, the latest sync since boot that it acknowledged without performing: (fault id, sync).
     lied: Vec<(u32, SyncId)>,
 }
 
 impl Disk {
-    /// Approximate memory of the disk, in bytes.
+    /// Estimates the memory that this disk uses, in bytes.
     pub(crate) fn weight(&self) -> u64 {
         let file = |file: &File| {
             let own = if matches!(file.durable, Durable::Own(_)) { file.durable_len() } else { 0 };
@@ -134,26 +134,26 @@ impl Disk {
         self.files.len() - 1
     }
 
-    /// Bytes of a file as the node sees them; empty if the file does not exist.
+    /// Returns a file's contents including unsynced writes. Empty if the file does not exist.
     #[must_use]
     pub fn read(&self, file: FileId) -> &[u8] {
         self.find(file).map_or(&[], |file| file.seen.bytes())
     }
 
-    /// Length of a file as the node sees it; 0 if the file does not exist.
+    /// Returns a file's length including unsynced writes. 0 if the file does not exist.
     #[must_use]
     #[inline]
     pub fn len(&self, file: FileId) -> usize {
         self.find(file).map_or(0, |file| file.seen.len())
     }
 
-    /// Bytes of a file that would survive a crash.
+    /// Returns the contents of a file that would survive a crash.
     #[must_use]
     pub fn read_durable(&self, file: FileId) -> &[u8] {
         self.find(file).map_or(&[], File::durable)
     }
 
-    /// The files that exist.
+    /// Iterates over the ids of all files.
     pub fn files(&self) -> impl Iterator<Item = FileId> + '_ {
         self.files.iter().map(|file| file.id)
     }
@@ -174,7 +174,7 @@ impl Disk {
         self.note(file, Change::Write { offset, len: bytes.len() });
     }
 
-    /// Appends bytes that `owed` materialises on the first read.
+    /// Appends `len` bytes that `owed` generates on the first read.
     #[inline(always)]
     pub(crate) fn append_later<O: Owed + Send + Sync + 'static>(
         &mut self,
@@ -188,7 +188,7 @@ impl Disk {
         self.note(file, Change::Write { offset, len });
     }
 
-    /// Appends the bytes that `owed` has, at once.
+    /// Appends the `len` bytes of `owed`, generating them immediately.
     pub(crate) fn append_paid(&mut self, file: FileId, owed: &dyn Owed, len: usize) {
         let seen = &mut self.file(file).seen;
         let offset = seen.len() as u64;
@@ -213,7 +213,7 @@ impl Disk {
         self.note(file, Change::Truncate { len });
     }
 
-    /// Copies the unsynced writes of a file before a change overwrites them.
+    /// Saves the data of a file's unsynced writes before an overwrite or truncation destroys it.
     fn keep(&mut self, file: FileId) {
         let is_there =
             |unsynced: &Unsynced| unsynced.file == file && matches!(unsynced.change, Change::Write { .. });
@@ -251,13 +251,13 @@ impl Disk {
         SyncId(self.syncs)
     }
 
-    /// Number of the latest sync in this life.
+    /// Returns the id of the latest sync since boot.
     #[inline]
     pub(crate) fn latest_sync(&self) -> SyncId {
         SyncId(self.syncs)
     }
 
-    /// Number of bytes that a sync writes and the previous one did not.
+    /// Returns the number of bytes written between the start of the previous sync and the start of `sync`.
     pub(crate) fn dirty_bytes(&self, sync: SyncId) -> u64 {
         let first = self.unsynced.partition_point(|unsynced| unsynced.sync < sync.0);
         self.unsynced[first..]
@@ -270,7 +270,7 @@ impl Disk {
             .sum()
     }
 
-    /// Makes all writes durable that preceded the start of this sync.
+    /// Makes all writes durable that were issued before `sync` started.
     #[inline(always)]
     pub(crate) fn complete_sync(&mut self, sync: SyncId) {
         let all = self.unsynced.last().is_none_or(|last| last.sync <= sync.0);
@@ -280,7 +280,7 @@ impl Disk {
         self.complete_some(sync);
     }
 
-    /// Makes all writes durable, as the node sees them.
+    /// Makes all writes durable.
     #[inline(always)]
     fn complete_all(&mut self) {
         self.unsynced.clear();
@@ -289,7 +289,7 @@ impl Disk {
     }
 
     fn complete_some(&mut self, sync: SyncId) {
-        // In the order in which they were made, so the first that is not covered ends it.
+        // Changes are in write order, so the sync covers a prefix of them.
         let done = self.unsynced.iter().take_while(|unsynced| unsynced.sync <= sync.0).count();
         let mut used = 0;
         for Unsynced { file, change, .. } in &self.unsynced[..done] {
@@ -306,7 +306,7 @@ impl Disk {
         }
     }
 
-    /// Power loss: unsynced data is gone.
+    /// Simulates a power loss, which discards all unsynced data.
     pub(crate) fn crash(&mut self) {
         self.unsynced.clear();
         self.kept.clear();
@@ -318,7 +318,7 @@ impl Disk {
         self.files.iter_mut().for_each(File::revert);
     }
 
-    /// Power loss during a write: each unsynced sector either reaches the disk or does not.
+    /// Simulates a power loss with torn writes: a random subset of the unsynced sectors reaches the disk.
     pub(crate) fn tear(&mut self, rng: &mut Rng) {
         let share = rng.unit();
         let mut used = 0;
@@ -359,13 +359,13 @@ impl Disk {
         self.crash();
     }
 
-    /// Draws whether a sync that is reported as done stayed in the disk's cache.
+    /// Decides at random whether a sync is acknowledged without being performed.
     #[inline]
     pub(crate) fn lies(&self, draw: impl FnOnce() -> f64) -> bool {
         !self.lying.is_empty() && draw() < share_of(&self.lying)
     }
 
-    /// Records that the faults in force left this sync in the disk's cache.
+    /// Records that the active faults acknowledged `sync` without performing it.
     #[cold]
     pub(crate) fn note_lie(&mut self, sync: SyncId) {
         let (lying, oldest) = (&self.lying, self.unsynced.first().map_or(u32::MAX, |first| first.sync));
@@ -373,24 +373,24 @@ impl Disk {
         self.lied.extend(lying.iter().map(|(id, _)| (*id, sync)));
     }
 
-    /// The faults that reported data as durable that is still in the disk's cache.
+    /// Returns the faults that acknowledged a sync whose data is still not durable.
     pub(crate) fn open_lies(&self) -> impl Iterator<Item = u32> {
         let is_open = |sync: SyncId| self.unsynced.first().is_some_and(|first| first.sync <= sync.0);
         self.lied.iter().filter(move |(_, sync)| is_open(*sync)).map(|(id, _)| *id)
     }
 
-    /// Whether the disk has no durable data.
+    /// Returns true if the disk has no durable data.
     pub(crate) fn is_blank(&self) -> bool {
         self.files.iter().all(|file| file.durable_len() == 0)
     }
 
-    /// Draws whether a sync fails.
+    /// Decides at random whether a sync fails.
     #[inline]
     pub(crate) fn fails(&self, rng: &mut Rng) -> bool {
         !self.failing.is_empty() && rng.chance(self.failure())
     }
 
-    /// Current probability that a sync fails.
+    /// Returns the current probability that a sync fails.
     #[inline]
     pub(crate) fn failure(&self) -> f64 {
         if self.failing.is_empty() { 0.0 } else { share_of(&self.failing) }
@@ -403,35 +403,35 @@ impl Disk {
         self.crash();
     }
 
-    /// Whether a fault slows the disk.
+    /// Returns true if a slowdown fault is active.
     #[inline]
     pub(crate) fn is_slowed(&self) -> bool {
         !self.slow.is_empty()
     }
 
-    /// Duration of a sync that takes `whole` without faults, under the faults up to `newest`. The largest factor
-    /// applies; factors do not add up.
+    /// Applies the slowdown faults with ids up to `newest` to a sync that normally takes `whole`. Only the largest
+    /// factor applies.
     pub(crate) fn slowed(&self, whole: Span, newest: u32) -> Span {
         let in_force = self.slow.iter().filter(|(id, _)| *id <= newest);
         let factor = in_force.fold(1.0, |most: f64, (_, factor)| most.max(*factor));
         if factor > 1.0 { whole.times(factor) } else { whole }
     }
 
-    /// Process crash: the operating system still flushes all writes.
+    /// Simulates a process crash, after which the operating system still flushes all writes.
     pub(crate) fn flush(&mut self) {
         self.complete_sync(SyncId(u32::MAX));
         self.crash();
     }
 }
 
-/// Probability that at least one of these faults makes a sync fail.
+/// Returns the probability that at least one of these independent faults affects a sync.
 #[cold]
 fn share_of(faults: &[(u32, f64)]) -> f64 {
     1.0 - faults.iter().map(|(_, share)| 1.0 - share).product::<f64>()
 }
 
 impl DiskConfig {
-    /// Duration of a sync of this many bytes without faults, given its drawn base.
+    /// Returns the duration of a sync without faults: the `base` latency plus the transfer time of `bytes`.
     #[inline]
     pub(crate) fn sync_time(&self, base: Span, bytes: impl FnOnce() -> u64) -> Span {
         self.bandwidth.map_or(base, |bandwidth| base.saturating_add(bandwidth.time_for(bytes())))

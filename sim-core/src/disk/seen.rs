@@ -1,5 +1,5 @@
-//! The bytes that a node sees of a file. Those at its end may be owed: they are made when somebody looks at them, which for a log
-//! that nobody reads back is never. Nothing tells them from bytes that were there from the first on.
+//! File contents with lazy appends, which are materialized on the first read. A log that is never read back is never
+//! serialized. Readers cannot distinguish lazy bytes from ordinary ones.
 
 use std::cell::OnceCell;
 use std::fmt::Debug;
@@ -8,20 +8,21 @@ use std::sync::Arc;
 
 use crate::room;
 
-/// What makes bytes that a file is owed.
+/// A source of bytes that were appended to a file lazily.
 pub trait Owed: Debug {
-    /// Writes all that is owed at the end of the file, and owes it no more.
+    /// Appends all pending bytes to `file`, leaving none pending.
     fn pay(&self, file: &mut Vec<u8>);
 }
 
-/// A file's bytes as its node sees them.
+/// A file's contents, possibly ending in lazy bytes that have not been generated yet.
 #[derive(Debug, Default)]
 pub(super) struct Seen {
-    /// How many there are.
+    /// Total length, including lazy bytes.
     len: usize,
-    /// All, or all but the last, which `owed` has.
+    /// The materialized prefix. `owed` generates the rest.
     made: Vec<u8>,
-    /// All, where somebody who may not change them has looked: then `owed` has nothing, and the next change comes here first.
+    /// The full contents, if they were materialized through a shared reference. `owed` is then drained, and the next
+    /// mutation moves these bytes into `made`.
     whole: OnceCell<Vec<u8>>,
     owed: Option<Arc<dyn Owed + Send + Sync>>,
 }
@@ -33,18 +34,18 @@ impl Clone for Seen {
 }
 
 impl Seen {
-    /// These bytes.
+    /// Wraps bytes that are already materialized.
     pub(super) fn of(made: Vec<u8>) -> Seen {
         Seen { len: made.len(), made, whole: OnceCell::new(), owed: None }
     }
 
-    /// How many there are.
+    /// Returns the length, including lazy bytes.
     #[inline]
     pub(super) fn len(&self) -> usize {
         self.len
     }
 
-    /// The bytes.
+    /// Returns the full contents, materializing them into a cache if needed.
     #[inline]
     pub(super) fn bytes(&self) -> &[u8] {
         if self.made.len() == self.len { &self.made } else { self.look() }
@@ -67,11 +68,11 @@ impl Seen {
         let (len, owed) = (file.len(), self.len);
         assert!(
             len == owed,
-            "a file that is owed {owed} bytes in all was made {len}; an `Owed` is for one file, until it is cut"
+            "expected {owed} bytes after lazy appends, found {len}; use one `LazyBytes` per file until it is truncated"
         );
     }
 
-    /// The bytes, made where they stay: for whoever looks often.
+    /// Materializes the contents in place and returns them. Avoids the copy that `bytes` makes.
     #[inline]
     pub(super) fn made(&mut self) -> &[u8] {
         if self.made.len() != self.len {
@@ -80,7 +81,7 @@ impl Seen {
         &self.made
     }
 
-    /// All bytes are made, if they were not, and may be changed: what `change` does.
+    /// Materializes the contents and lets `change` edit them.
     #[inline]
     pub(super) fn change<T>(&mut self, change: impl FnOnce(&mut Vec<u8>) -> T) -> T {
         self.made();
@@ -101,7 +102,7 @@ impl Seen {
         self.made = made;
     }
 
-    /// Adds bytes at the end.
+    /// Appends bytes, after materializing any lazy ones.
     #[inline]
     pub(super) fn append(&mut self, bytes: &[u8]) {
         self.change(|made| {
@@ -110,7 +111,7 @@ impl Seen {
         });
     }
 
-    /// So many bytes more, at the end, are owed by this.
+    /// Appends `len` lazy bytes that `owed` will generate.
     #[inline(always)]
     pub(super) fn owe<O: Owed + Send + Sync + 'static>(&mut self, owed: &Arc<O>, len: usize) {
         let same = self.owed.as_ref().is_some_and(|own| ptr::addr_eq(Arc::as_ptr(own), Arc::as_ptr(owed)));
@@ -120,17 +121,17 @@ impl Seen {
         self.len += len;
     }
 
-    /// Before this owes anything, what others owe is made.
+    /// Materializes the pending bytes, then makes `owed` the source of lazy bytes.
     #[cold]
     fn owe_first(&mut self, owed: Arc<dyn Owed + Send + Sync>) {
         self.made();
         self.owed = Some(owed);
     }
 
-    /// Cuts to this length; what is shorter stays as it is.
+    /// Truncates to `len` bytes. Shorter contents are unchanged.
     pub(super) fn truncate(&mut self, len: usize) {
         if len == 0 {
-            // What nobody looked at need not be made for this.
+            // Drop the lazy bytes without generating them.
             *self = Seen::default();
         } else if len < self.len {
             self.change(|made| made.truncate(len));

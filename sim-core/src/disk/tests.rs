@@ -1,4 +1,4 @@
-//! What a crash leaves of files, and how they are damaged.
+//! Tests of file contents after crashes and corruption.
 
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
@@ -89,7 +89,7 @@ fn numbers_of_a_dead_life_start_again_and_wiping_leaves_nothing() {
     assert_eq!(disk.read(0), b"");
 }
 
-/// The dumb twin: everything is kept twice.
+/// A naive reference disk that stores full copies of the visible and the durable contents.
 #[derive(Clone, Default)]
 struct Twin {
     seen: Vec<(FileId, Vec<u8>)>,
@@ -134,7 +134,7 @@ impl Twin {
         self.syncs = 0;
         self.seen.clone_from(&self.durable);
     }
-    /// Each sector of what was not synced reaches the platter or does not.
+    /// Simulates a torn write: each unsynced sector is persisted or lost at random.
     fn tear(&mut self, rng: &mut Rng) {
         let share = rng.unit();
         for (file, change, _) in std::mem::take(&mut self.unsynced) {
@@ -170,7 +170,7 @@ impl Twin {
     }
 }
 
-/// Bytes that are made when somebody looks.
+/// A source of lazily appended bytes, which are produced on first read.
 #[derive(Debug, Default)]
 struct Later(Mutex<Vec<u8>>);
 
@@ -196,7 +196,7 @@ fn what_is_owed_is_made_when_somebody_looks_and_not_before() {
     disk.append_later(0, &later, 1);
     assert_eq!((disk.len(0), disk.read_durable(0), disk.read(0)), (9, &b"one two "[..], &b"one two 3"[..]));
     assert_eq!(copy.read(0), b"one two ");
-    // Who has another make the rest has the first make its own before.
+    // Switching to another lazy source first materialises the pending bytes of the previous one.
     let other = Arc::new(Later(Mutex::new(b"4".to_vec())));
     later.0.lock().expect("nobody panicked").push(b'5');
     disk.append_later(0, &later, 1);
@@ -204,7 +204,7 @@ fn what_is_owed_is_made_when_somebody_looks_and_not_before() {
     assert_eq!(disk.read(0), b"one two 354");
 }
 
-/// `Context::append_owed`, which programs of 0.1.0 call, leaves the same file and the same syncs.
+/// `Context::append_owed`, kept for programs written against 0.1.0, must give the same file and syncs as a lazy append.
 #[test]
 fn bytes_that_are_made_at_once_are_those_that_are_made_later() {
     let (mut at_once, mut later) = (Disk::default(), Disk::default());
@@ -226,11 +226,11 @@ fn bytes_that_are_made_at_once_are_those_that_are_made_later() {
     assert_eq!((at_once.read(0), later.read(0)), (&b"one "[..], &b"one "[..]));
 }
 
-/// What a file is owed, and how often it had to be paid into a copy or another place.
+/// A lazy byte source that counts how often the file's buffer has moved or been copied.
 #[derive(Debug, Default)]
 struct Moved {
     owed: AtomicUsize,
-    /// Where it was paid last.
+    /// Address of the buffer at the last materialisation.
     last: AtomicUsize,
     times: AtomicUsize,
 }
@@ -246,7 +246,8 @@ impl Owed for Moved {
     }
 }
 
-/// Where what is durable has bytes of its own each sync reads what it covers: that must not copy the file each time.
+/// After corruption or truncation, the durable contents are stored separately and each sync reads the new bytes. That
+/// must not copy the whole file each time.
 #[test]
 fn a_damaged_or_cut_file_is_not_copied_at_every_sync() {
     for damaged in [true, false] {
@@ -278,7 +279,7 @@ fn a_damaged_or_cut_file_is_not_copied_at_every_sync() {
     }
 }
 
-/// A disk, its twin, and what the disk's two files are owed.
+/// A disk under test, its reference implementation, and the lazy byte sources of its two files.
 #[derive(Default)]
 struct Pair {
     disk: Disk,
@@ -287,7 +288,7 @@ struct Pair {
 }
 
 impl Pair {
-    /// Writes of some kind, and syncs.
+    /// Applies a write, truncation or sync, chosen by `what`, to both disks.
     fn write(&mut self, (what, file, at, byte): (u8, u32, usize, u8)) {
         let (disk, twin, bytes) = (&mut self.disk, &mut self.twin, vec![byte; at % 7]);
         let (end, later) = (disk.len(file), &mut self.later[file as usize]);
@@ -303,7 +304,7 @@ impl Pair {
             3 => {
                 disk.truncate(file, at as u64);
                 twin.change(file, Edit::Truncate(at));
-                // What stays behind of it may still be owed by this one.
+                // The remaining bytes may still be pending in the old source, so use a new one.
                 *later = Arc::default();
             }
             4 => {
@@ -326,7 +327,7 @@ impl Pair {
         }
     }
 
-    /// Damage, and ends of a life.
+    /// Applies corruption or a crash, chosen by `what`, to both disks.
     fn suffer(&mut self, (what, file, at, byte): (u8, u32, usize, u8)) {
         let (disk, twin, bytes) = (&mut self.disk, &mut self.twin, vec![byte; at % 7]);
         match what {
@@ -335,7 +336,7 @@ impl Pair {
                 return twin.flip(&mut Rng::from_key(at as u64));
             }
             1 => {
-                // Within one sector and over two.
+                // Write near a sector boundary, so that the write covers one or two sectors.
                 let far = SECTOR - 3 + at % 5;
                 disk.write(file, far as u64, &bytes);
                 twin.change(file, Edit::Write(far, bytes));
@@ -354,7 +355,7 @@ impl Pair {
                 twin.crash();
             }
         }
-        // What was not looked at may be gone with its file.
+        // Unread lazy bytes may have been discarded with their file.
         self.later = Default::default();
     }
 
@@ -386,7 +387,7 @@ proptest::proptest! {
                 _ => pair.write((what, file, at, byte)),
             }
             pair.agree_on_files();
-            // Mostly nobody looks.
+            // Read only occasionally, so that lazy bytes stay pending.
             if byte % 4 == 0 {
                 pair.agree_on_bytes();
             }

@@ -1,4 +1,4 @@
-//! The faults that a plan can inject. Each fault is one variant.
+//! The `Fault` enum, which lists every fault that a scenario can inject.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,45 +9,44 @@ use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::units::{Bandwidth, Bytes, Ratio};
 
-/// Effect on the targets while the fault lasts.
+/// Kind of fault to inject into the targets.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Fault {
-    /// The process stops, and boots again when the fault ends.
+    /// The process crashes, and restarts when the fault ends.
     Crash(Crash),
-    /// The process stops and boots again at once, from the data that its disk had synced.
+    /// The process crashes and restarts at once. Only synced data survives.
     Restart,
-    /// The process pauses, with all its work; messages to it wait. Its clock keeps running.
+    /// The process is suspended, as in a long GC pause. Incoming messages wait, and its clock keeps running.
     Pause,
-    /// All work of the processor takes longer. Of overlapping faults, the largest factor applies and the largest extra
-    /// time.
+    /// All CPU work takes longer. If faults overlap, the largest factor and the largest extra time apply.
     Slow {
         /// Multiplier of each service time. Default: 1.
         #[serde(default = "one")]
         factor: f64,
-        /// Time added to each piece of work, even to work that costs nothing. Default: 0.
+        /// Time added to each handler, even one with no service time. Default: 0.
         #[serde(default)]
         extra: Span,
     },
     /// Messages between groups of nodes are blocked.
     Partition {
-        /// Groups that cannot reach each other.
+        /// How the nodes are split into groups that cannot reach each other.
         shape: Shape,
-        /// Whether clients are cut off too. Default: false. `Halves` and `Minority` cut them off from the smaller side,
-        /// `Groups` from the first group, and all other shapes from the targets.
+        /// Also cut off clients. `Halves` and `Minority` cut them off from the smaller side, `Groups` from the first
+        /// group, and all other shapes from the targets. Default: false.
         #[serde(default)]
         clients: bool,
         /// Share of messages blocked. Default: 100%.
         #[serde(default = "whole")]
         share: Ratio,
-        /// Kind of message blocked. Default: all kinds.
+        /// Block only this kind of message. Default: all kinds.
         #[serde(default, alias = "message_kind")]
         #[describe(prefer_alias)]
         only: Option<String>,
     },
     /// Links to and from the targets lose this share of messages.
     Loss(Ratio),
-    /// Links to and from the targets add this latency. Of overlapping faults, the longest delay applies.
+    /// Links to and from the targets add this latency. If faults overlap, the longest delay applies.
     Delay(Distribution),
     /// Links to and from the targets deliver this share of messages twice.
     Duplicate(Ratio),
@@ -62,72 +61,72 @@ pub enum Fault {
     Bandwidth(Bandwidth),
     /// Links to and from the targets lose messages in bursts.
     BurstLoss(GilbertElliott),
-    /// Links to and from the targets damage this share of messages. A checksum detects the damage, and the message is
-    /// dropped.
+    /// Links to and from the targets corrupt this share of messages. A checksum detects the corruption, so the message
+    /// is dropped.
     Corrupt(Ratio),
-    /// Links to and from the targets drop messages larger than this, as a router does that cannot split them and whose
-    /// error messages are filtered out (an MTU black hole).
+    /// Links to and from the targets silently drop messages larger than this size (an MTU black hole).
     Mtu(Bytes),
     /// The wall clock jumps forwards by this much, and back when the fault ends.
     ClockForward(Span),
     /// The wall clock jumps backwards by this much, and forwards when the fault ends.
     ClockBack(Span),
-    /// The clock runs fast, or slow if the drift is negative. When the fault ends, the wall clock is set right.
+    /// The clock runs fast, or slow if the drift is negative. The wall clock is corrected when the fault ends.
     ClockDrift {
         /// Drift in parts per million. −1,000,000 freezes the clock.
         ppm: f64,
     },
-    /// Disk syncs take longer. Of overlapping faults, the largest factor applies.
+    /// Disk syncs take longer. If faults overlap, the largest factor applies.
     SlowDisk {
         /// Multiplier of the sync time, at least 1.
         factor: f64,
     },
-    /// This share of disk syncs fails. A process that gives up because of it boots again when the fault ends.
+    /// This share of disk syncs fails. A process that halts on such a failure restarts when the fault ends.
     SyncFails(Ratio),
-    /// The disk reports this share of syncs as done although the data is still in its volatile cache. The next sync that
-    /// it carries out writes that data too. A power loss before it loses the data.
+    /// The disk acknowledges this share of syncs while the data is still in its volatile cache. The next real sync
+    /// makes that data durable; a power loss before then loses it.
     SyncLies(Ratio),
-    /// This many random bits on the disk flip. The process can notice at its next boot, if at all.
+    /// This many random bits flip on the disk. The process reads the corrupted data at its next boot.
     BitFlips(u32),
-    /// The end of the longest file on the disk is lost, this many bytes. The process can notice at its next boot, if at
-    /// all.
+    /// The longest file on the disk loses this many bytes from its end. The process reads the shortened file at its
+    /// next boot.
     Truncate(Bytes),
-    /// This many random sectors of 512 bytes are overwritten with the content of other sectors, as by misdirected
-    /// writes. The process can notice at its next boot, if at all.
+    /// Misdirected writes: this many random 512-byte sectors are overwritten with other sectors. The process reads the
+    /// corrupted data at its next boot.
     Misdirect(u32),
-    /// This share of the sectors on the disk gets back the content that it had when the fault began, as after a write
-    /// that was lost. It happens when the fault ends; the process can notice at its next boot, if at all. Needs `lasts`.
+    /// Lost writes: when the fault ends, this share of disk sectors reverts to its contents from when the fault began.
+    /// The process reads the stale data at its next boot. Requires `duration`.
     Stale(Ratio),
-    /// This share of the clients' operations is of one kind and on one key: a hot key. Both are drawn from each group's
-    /// workload when the fault strikes. Needs `target: Clients`.
+    /// A hot key: this share of client operations uses the same kind and key. Both are drawn from each group's workload
+    /// when the fault starts. Requires `target: Clients`.
     HotKey(Ratio),
-    /// The targets do the unusual with this probability at each place where their protocol allows it: a small batch, an
-    /// early timeout, an extra retry. A sound system does not mind. Each place is counted as a mark.
+    /// With this probability, the targets take legal but rare code paths, such as a small batch, an early timeout or an
+    /// extra retry (like FoundationDB's BUGGIFY). A correct system tolerates this. Each path taken is recorded as a
+    /// mark.
     #[serde(alias = "Buggify")]
     #[describe(prefer_alias)]
     Unusual(Ratio),
-    /// The targets lie to other nodes: a Byzantine fault. Their state stays right; what they send does not. Clients get
-    /// true replies.
+    /// A Byzantine fault: the targets send false messages to other nodes. Their own state and their replies to clients
+    /// stay correct.
     Lie {
-        /// Kind of lie.
+        /// Kind of Byzantine behavior.
         #[serde(alias = "kind")]
         #[describe(prefer_alias)]
         how: Lie,
-        /// Share of messages. Default: 100%.
+        /// Share of messages affected. Default: 100%.
         #[serde(default = "whole")]
         share: Ratio,
     },
 }
 
-/// How a node lies to others, in any protocol.
+/// Byzantine behavior that works with any protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Lie {
-    /// One of its last 64 messages, to whomever it went, in place of the true one.
+    /// Replace the message with one of the node's last 64 messages, whichever node that was sent to.
     Replay,
-    /// The name of a random node as the sender.
+    /// Claim that the message comes from a random node.
     Forge,
-    /// The true message to nodes with an even number, and its previous message of the same kind to the others.
+    /// Send the true message to even-numbered nodes, and the previous message of the same kind to the others.
     Equivocate,
 }
 
@@ -135,12 +134,12 @@ pub enum Lie {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Crash {
-    /// Power loss: synced data survives, the rest is lost. The address of the machine still refuses new requests, as it
-    /// does once a machine has started again and its process has not.
+    /// Power loss: only synced data survives. New requests to the node are refused, as when the machine has rebooted
+    /// but the process has not.
     #[default]
     LoseUnsynced,
-    /// Process crash: the operating system still flushes all writes. It also resets the connections of callers that
-    /// wait for a reply.
+    /// Process crash: the operating system still flushes all writes, and resets the connections of callers that are
+    /// waiting for a reply.
     KeepAll,
     /// Power loss during a write: of the unsynced data, random sectors of 512 bytes reach the disk, in any order.
     /// Synced data survives. Files have their new lengths; missing parts read as zeros.
@@ -159,19 +158,19 @@ pub enum Shape {
     Shatter,
     /// Two random halves. With an odd number of nodes, one half is larger by one.
     Halves,
-    /// A largest minority that contains the targets is cut off from the rest. If the targets exceed a minority, the
-    /// first of them form it.
+    /// The largest possible minority, including the targets, is cut off from the rest. If there are too many targets,
+    /// only the first ones are included.
     Minority,
-    /// Two halves that only the first target can reach; it reaches both.
+    /// Two halves that cannot reach each other, with the first target as a bridge that reaches both.
     Bridge,
-    /// Overlapping majorities: each node reaches a majority, and no two reach the same. Nodes form a ring in random
-    /// order, and each reaches its nearest neighbours.
+    /// Overlapping majorities: each node reaches a different majority. Nodes form a ring in random order, and each
+    /// reaches its nearest neighbours.
     MajoritiesRing,
     /// One-way partition: messages from the targets are lost; messages to them arrive.
     Outbound,
     /// One-way partition: messages to the targets are lost; messages from them arrive.
     Inbound,
-    /// Named groups that cannot reach each other. A node in no group reaches every node.
+    /// Explicit groups of node names that cannot reach each other. A node in no group reaches every node.
     Groups(Vec<Vec<String>>),
     /// Clients and the targets cannot reach each other.
     Clients,
@@ -186,7 +185,7 @@ fn whole() -> Ratio {
 }
 
 impl Fault {
-    /// Name of the fault in records and pictures.
+    /// Returns the fault's name as shown in records and charts.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -219,19 +218,19 @@ impl Fault {
         }
     }
 
-    /// A complete partition between nodes. Clients still reach every node.
+    /// Creates a partition that blocks all messages between its groups. Clients still reach every node.
     #[must_use]
     pub fn partition(shape: Shape) -> Fault {
         Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None }
     }
 
-    /// Whether the fault is over as soon as it has struck.
+    /// Returns true if the fault has no duration.
     #[must_use]
     pub fn is_momentary(&self) -> bool {
         matches!(self, Fault::Restart | Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_))
     }
 
-    /// Whether the fault destroys data that was durable.
+    /// Returns true if the fault destroys durable data.
     #[must_use]
     pub fn destroys_data(&self) -> bool {
         matches!(
@@ -244,7 +243,7 @@ impl Fault {
         )
     }
 
-    /// Whether the fault falls on links, which clients have too.
+    /// Returns true if the fault affects network links, including those of clients.
     #[must_use]
     pub fn is_of_links(&self) -> bool {
         matches!(
@@ -261,13 +260,13 @@ impl Fault {
         )
     }
 
-    /// Whether the fault can fall on clients.
+    /// Returns true if the fault can target clients.
     #[must_use]
     pub fn is_of_clients(&self) -> bool {
         self.is_of_links() || matches!(self, Fault::HotKey(_))
     }
 
-    /// Reason why the fault has no effect on any target, if so.
+    /// Returns the setting that makes the fault a no-op, such as "a share of 0", if any.
     pub(crate) fn is_void(&self) -> Option<&'static str> {
         match self {
             Fault::Slow { factor, extra: Span::ZERO } | Fault::SlowDisk { factor } if *factor <= 1.0 => {
@@ -295,21 +294,21 @@ impl Fault {
         }
     }
 
-    /// Whether the fault needs a target to have an effect.
+    /// Returns true if the fault has no effect without a target.
     pub(crate) fn needs_targets(&self) -> bool {
         let whole = [Shape::Halves, Shape::MajoritiesRing, Shape::Minority];
         !matches!(self, Fault::Partition { shape, .. } if whole.contains(shape) || matches!(shape, Shape::Groups(_)))
     }
 
-    /// All faults with a one-sentence description, for listings.
+    /// The name and a one-line description of each fault, for listings.
     pub const CATALOGUE: &'static [(&'static str, &'static str)] = &[
         (
             "Crash",
             "the process stops, and boots again when the fault ends: LoseUnsynced, KeepAll, Torn writes, or Wipe the disk",
         ),
         ("Restart", "the process stops and boots again at once"),
-        ("Pause", "the process stands still; what reaches it waits"),
-        ("Slow", "everything the processor does takes longer: factor, extra"),
+        ("Pause", "the process is suspended; incoming messages wait"),
+        ("Slow", "all CPU work takes longer: factor, extra"),
         (
             "Partition",
             "messages between groups are stopped: Isolate, Shatter, Halves, Minority, Bridge, MajoritiesRing, Outbound, Inbound, Groups, Clients",
@@ -318,7 +317,7 @@ impl Fault {
         ("Delay", "links to and from the target take longer"),
         ("Duplicate", "links to and from the target deliver a share of messages twice"),
         ("Reorder", "links to and from the target hold back a share of messages"),
-        ("Bandwidth", "links to and from the target carry no more than this"),
+        ("Bandwidth", "links to and from the target have limited bandwidth"),
         ("BurstLoss", "links to and from the target lose messages in bursts"),
         ("Corrupt", "links to and from the target damage a share of messages, which are dropped"),
         ("Mtu", "links to and from the target drop large messages"),
@@ -328,19 +327,20 @@ impl Fault {
         ("SlowDisk", "syncs take a multiple of their time"),
         ("SyncFails", "a share of syncs fails"),
         ("SyncLies", "a share of syncs is reported as done, and the data is still in a volatile cache"),
-        ("BitFlips", "bits of what the disk holds flip; the next boot finds them"),
+        ("BitFlips", "random bits flip on the disk; the next boot reads them"),
         ("Truncate", "the end of the longest file is lost"),
         ("Misdirect", "sectors of the disk are overwritten with other sectors"),
-        ("Stale", "sectors of the disk get back what they held when the fault began"),
+        ("Stale", "disk sectors revert to their contents from when the fault began"),
         ("HotKey", "a share of the clients' operations is of one kind and on one key"),
         (
             "Unusual",
-            "the target does the unusual where its protocol allows it: small batches, early timeouts",
+            "the target takes legal but rare code paths: small batches, early timeouts",
         ),
         ("Lie", "the target lies to other nodes: Replay old messages, Forge the sender, or Equivocate"),
     ];
 
-    /// Each fault with other tools that inject it, by their documentation, and the test that shows its effect and its end.
+    /// For each fault: its name, other tools whose documentation lists it, and the test that shows it starting and
+    /// ending.
     pub const ORIGINS: &'static [(&'static str, &'static str, &'static str)] = &[
         ("Crash", "Jepsen, VOPR, FoundationDB, Chaos Mesh, turmoil", "a_crash_loses_memory_and_ends"),
         ("Restart", "Jepsen, VOPR, FoundationDB, moonpool", "a_dead_lifes_timers_do_not_fire_in_the_next"),
@@ -394,10 +394,10 @@ impl Fault {
         ("Lie", "", "a_liar_repeats_itself_and_uses_other_names"),
     ];
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self, names: &Names) -> Result<(), String> {
         match self {
             Fault::Slow { factor, .. } | Fault::SlowDisk { factor }

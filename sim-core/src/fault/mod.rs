@@ -1,8 +1,8 @@
-//! Fault plans: each line states when a fault strikes, its targets, its effect and its duration. Each line draws from
-//! its own random stream, so adding or removing a line leaves the others unchanged.
+//! Fault plans. Each entry of a plan gives a fault's trigger, targets, kind and duration. Each entry has its own random
+//! stream, so adding or removing one does not change the others.
 //!
-//! [`trigger`] defines the times, [`target`] the targets and [`kind`] the effects. `world::inject` applies them to a
-//! running world. A new fault takes a variant in [`kind`], its arm in `world::inject` and a scripted test.
+//! [`trigger`] defines when faults are injected, [`target`] where, and [`kind`] their effects. `world::inject` applies
+//! them during a run. To add a fault, add a variant in [`kind`], a match arm in `world::inject` and a scripted test.
 
 pub mod kind;
 pub mod planned;
@@ -19,6 +19,6 @@ pub use self::target::Target;
 pub use self::trigger::{Event, Trigger};
 pub use crate::frozen::fault_line::FaultLine;
 
-/// The mark of a strike that found nobody to fall on: its targets were down already, `keep_up` spared them, or nobody has the
-/// role.
+/// The mark recorded when a fault finds no target: the targets are already down, `keep_up` spares them, or no node has
+/// the role.
 pub const WITHOUT_TARGET: &str = "fault without a target";

@@ -8,13 +8,13 @@ use crate::random::distribution::Distribution;
 use crate::time::Span;
 use crate::units::Ratio;
 
-/// One line of a fault plan, with an identity for its random draws.
+/// One entry of the fault plan: which fault to inject, when, where and for how long.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct PlannedFault {
-    /// Time or event at which the fault strikes.
+    /// Time or event that triggers the fault.
     pub when: Trigger,
-    /// Nodes or clients that the fault strikes. Default: one random node.
+    /// Nodes or clients to inject the fault into. Default: one random node.
     #[serde(default)]
     pub target: Target,
     /// Fault to inject.
@@ -23,23 +23,24 @@ pub struct PlannedFault {
     #[serde(default, alias = "duration")]
     #[describe(prefer_alias)]
     pub lasts: Option<Distribution>,
-    /// Event that ends the fault, if it comes before the end of `lasts`. Default: none.
+    /// Event that ends the fault early, before `duration` has elapsed. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Event>,
-    /// Probability that a run includes this line. With several such lines, each seed tests a different subset (swarm
+    /// Probability that a run includes this fault. With several such faults, each seed tests a different subset (swarm
     /// testing). Default: 100%.
     #[serde(default = "always", alias = "probability")]
     #[describe(prefer_alias)]
     pub swarm: Ratio,
-    /// Minimum number of nodes left running. Crashes, restarts and pauses spare targets to keep it. Faults that destroy data
-    /// on disks leave as many nodes with a whole copy: one that was not struck, or that has caught up since. Default: 0.
+    /// Minimum number of nodes to keep running; crashes, restarts and pauses skip targets to respect it. Faults that
+    /// destroy disk data leave this many nodes with an intact copy: never damaged, or caught up since. Default: 0.
     #[serde(default, rename = "min_running", alias = "keep_up")]
     pub keep_up: u32,
-    /// Minimum time since the plan's last fault ended. A strike that comes earlier, or during a fault, is left out. Default: 0.
+    /// Minimum time since the last fault of the plan ended. An injection that would come earlier, or during another
+    /// fault, is skipped. Default: 0.
     #[serde(default, skip_serializing_if = "is_zero", rename = "quiet_period", alias = "calm")]
     pub calm: Span,
-    /// Identity of the line. Its random times, targets and durations belong to it, so that they stay when other lines
-    /// are added or removed. Default: the line's place, from 0.
+    /// Id that selects this fault's random stream. Set it to keep the fault's times, targets and durations when other
+    /// faults are added or removed. Default: the fault's index in the list, from 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<u32>,
 }
@@ -53,7 +54,7 @@ fn is_zero(span: &Span) -> bool {
 }
 
 impl PlannedFault {
-    /// A line that strikes these targets once and lasts until all faults heal.
+    /// Creates an entry whose fault lasts until all faults heal.
     #[must_use]
     pub fn new(when: Trigger, target: Target, fault: Fault) -> PlannedFault {
         let FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
@@ -71,7 +72,7 @@ impl PlannedFault {
         }
     }
 
-    /// The same line with this duration.
+    /// Sets a fixed duration for the fault.
     #[must_use]
     pub fn lasting(self, span: Span) -> PlannedFault {
         PlannedFault { lasts: Some(Distribution::Fixed(span)), ..self }
@@ -95,7 +96,7 @@ impl From<PlannedFault> for FaultSpec {
     }
 }
 
-/// The identities of these lines: their own, or their places.
+/// Returns the id of each entry, which defaults to its index.
 #[must_use]
 pub fn identities(lines: &[PlannedFault]) -> Vec<u32> {
     lines.iter().enumerate().map(|(place, line)| line.id.unwrap_or(place as u32)).collect()

@@ -1,4 +1,4 @@
-//! Translates the shape of a partition into pairs of peer sets that cannot communicate.
+//! Translation of a partition's shape into pairs of peer sets that cannot communicate.
 
 use crate::fault::kind::Shape;
 use crate::fault::target::Names;
@@ -6,18 +6,18 @@ use crate::network::cut::PeerSet;
 use crate::peer::Peer;
 use crate::random::Rng;
 
-/// A partition with its random choices made.
+/// A concrete partition, with all random choices resolved.
 pub(crate) struct CutPlan {
-    /// Pairs of sets; no message passes from the first set to the second.
+    /// Blocked directions: no message passes from the first set to the second.
     pub(crate) cuts: Vec<(PeerSet, PeerSet)>,
     /// Groups whose members can still communicate, if the shape has such groups.
     pub(crate) groups: Vec<Vec<Peer>>,
-    /// The same groups as text: `n0 n1 | n2 n3 n4`.
+    /// Description of the partition for display, such as `n0 n1 | n2 n3 n4`.
     pub(crate) detail: String,
 }
 
 impl Shape {
-    /// Computes the partition, and draws the choices that the shape leaves open.
+    /// Resolves the shape to a concrete partition, drawing any random choices from `rng`.
     pub(crate) fn cut(
         &self,
         targets: &[Peer],
@@ -82,7 +82,7 @@ impl Shape {
     }
 }
 
-/// Groups that cannot communicate with each other. An empty one is none.
+/// Builds a partition in which the groups cannot reach each other. Empty groups are ignored.
 fn apart(groups: &[Vec<Peer>], names: &Names) -> CutPlan {
     let groups: Vec<Vec<Peer>> = groups.iter().filter(|group| !group.is_empty()).cloned().collect();
     let mut cuts = Vec::new();
@@ -97,7 +97,7 @@ fn apart(groups: &[Vec<Peer>], names: &Names) -> CutPlan {
     CutPlan { cuts, groups, detail }
 }
 
-/// Two halves that only one node reaches both of.
+/// Builds a partition into two halves that cannot reach each other but can both reach the `bridge` node.
 fn bridge(shuffled: &[Peer], bridge: Option<Peer>, names: &Names) -> CutPlan {
     let rest: Vec<Peer> = shuffled.iter().filter(|node| Some(**node) != bridge).copied().collect();
     let (left, right) = rest.split_at(rest.len() / 2);
@@ -112,7 +112,7 @@ fn one_way(from: Vec<Peer>, to: Vec<Peer>, names: &Names, verb: &str) -> CutPlan
     CutPlan { cuts: vec![(PeerSet::of(from), PeerSet::of(to))], groups: Vec::new(), detail }
 }
 
-/// A ring on which each node reaches its nearest neighbours: as many on either side as make a majority with itself.
+/// Builds a ring in which each node reaches just enough neighbours on each side to form a majority.
 fn ring(order: &[Peer], names: &Names) -> CutPlan {
     let n = order.len();
     let reach = (n / 2).div_ceil(2);

@@ -90,14 +90,14 @@ impl FaultSpec {
         if matches!(self.fault, Fault::HotKey(_)) && self.target != Target::Clients {
             return Err(invalid(
                 "target",
-                "HotKey changes what clients ask for; its target is Clients".into(),
+                "HotKey changes the clients' workload; set `target: Clients`".into(),
             ));
         }
         if self.target == Target::Clients && !self.fault.is_of_clients() {
             return Err(invalid(
                 "target",
                 format!(
-                    "Clients: clients have no process, clock or disk for {} to fall on",
+                    "Clients: clients have no process, clock or disk for {} to affect",
                     self.fault.name()
                 ),
             ));

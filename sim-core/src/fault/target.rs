@@ -1,4 +1,4 @@
-//! Targets of faults.
+//! Fault targets, and their resolution to nodes or clients.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +6,7 @@ use crate::describe::Describe;
 use crate::peer::Peer;
 use crate::random::Rng;
 
-/// Targets of a fault line. Each strike draws random targets anew, from the line's own stream.
+/// Nodes or clients that a fault is injected into. Random targets are drawn again for each injection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Target {
@@ -15,17 +15,17 @@ pub enum Target {
     One,
     /// This many random nodes.
     Some(u32),
-    /// A random largest minority.
+    /// A random minority of the largest possible size.
     Minority,
-    /// A random smallest majority.
+    /// A random majority of the smallest possible size.
     Majority,
     /// All nodes.
     All,
     /// Nodes by name.
     Nodes(Vec<String>),
-    /// Running nodes that hold this role: `Role("leader")`.
+    /// All running nodes with this role, as in `Role("leader")`.
     Role(String),
-    /// One random node that does not hold this role.
+    /// One random node without this role.
     NotRole(String),
     /// Nodes of a zone or region.
     Zone(String),
@@ -33,9 +33,9 @@ pub enum Target {
     Group(String),
     /// The node whose event triggered the fault. Requires the trigger `On` or `InOrder`.
     Cause,
-    /// The running node whose copy of the data is the latest. Requires a model that tells how far its nodes are.
+    /// The running node with the most up-to-date data. Requires a model that reports its nodes' progress.
     Latest,
-    /// One node after another, by index, and then the first again.
+    /// The next node at each injection, round-robin by index.
     InTurn,
     /// All clients.
     Clients,
@@ -43,7 +43,7 @@ pub enum Target {
     OneOf(Vec<String>),
 }
 
-/// Names that targets can refer to, for validation and resolution.
+/// The node, zone and group names of a cluster, used to validate and resolve fault targets.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     /// Node names by index.
@@ -57,13 +57,13 @@ pub struct Names {
 }
 
 impl Names {
-    /// Name of a peer.
+    /// Returns a peer's name.
     pub(crate) fn name(&self, peer: Peer) -> String {
         let named = if peer.is_client() { None } else { self.nodes.get(peer.index()) };
         named.cloned().unwrap_or_else(|| peer.to_string())
     }
 
-    /// Names of some peers in order. Lists of more than 20 are truncated.
+    /// Formats the names of `peers`, sorted by index. Lists of more than 20 are truncated.
     pub(crate) fn list(&self, peers: &[Peer]) -> String {
         let mut sorted = peers.to_vec();
         sorted.sort_unstable();
@@ -71,13 +71,13 @@ impl Names {
         if sorted.len() > 20 { format!("{shown} … ({} in all)", sorted.len()) } else { shown }
     }
 
-    /// The node with this name.
+    /// Looks up a node by name.
     #[must_use]
     pub fn node(&self, name: &str) -> Option<Peer> {
         self.nodes.iter().position(|node| node == name).map(|index| Peer::node(index as u32))
     }
 
-    /// The node or client with this name; `c0` is the first client.
+    /// Looks up a node or client by name. Clients are named `c0`, `c1` and so on.
     #[must_use]
     pub fn peer(&self, name: &str) -> Option<Peer> {
         let client = || {
@@ -93,10 +93,10 @@ fn in_zone(place: &str, zone: &str) -> bool {
 }
 
 impl Target {
-    /// Checks that all names exist.
+    /// Checks that the target's names and counts fit the cluster.
     ///
     /// # Errors
-    /// The name that does not exist, with those that do.
+    /// The message gives the invalid name or count, and the valid choices.
     pub fn validate(&self, names: &Names) -> Result<(), String> {
         let count = names.nodes.len();
         match self {
@@ -123,8 +123,8 @@ impl Target {
         }
     }
 
-    /// Resolves the target to peers at this moment. `role` returns the role of a running node, `turn` counts the strikes of the
-    /// line.
+    /// Resolves the target to concrete peers. `role` returns a running node's role. `turn` counts the earlier
+    /// injections of this fault.
     pub(crate) fn resolve<'a>(
         &self,
         names: &Names,
@@ -173,7 +173,7 @@ impl Target {
             }
             Target::Cause => cause.into_iter().collect(),
             Target::Latest => {
-                // Of equals, the first.
+                // Ties go to the lowest index.
                 let told = everyone().filter(|node| progress(*node) > 0);
                 told.max_by_key(|node| (progress(*node), std::cmp::Reverse(*node))).into_iter().collect()
             }
@@ -185,7 +185,7 @@ impl Target {
     }
 }
 
-/// Error text for an unknown name, with the known names.
+/// Formats an error for an unknown name, listing the known names.
 pub(crate) fn unknown(what: &str, name: &str, known: &[String]) -> String {
     let mut known: Vec<&str> = known.iter().map(String::as_str).filter(|known| !known.is_empty()).collect();
     known.dedup();

@@ -1,20 +1,20 @@
-//! Whether the roles, marks and kinds of messages that a fault plan names are words of the protocol. A word that no node
-//! ever uses would strike nobody, or wait for ever, and nothing would tell.
+//! Validation of the roles, marks and message kinds that a fault plan names. Without it, a misspelled name would
+//! silently target no node or never trigger.
 
 use crate::fault::{Event, Fault, FaultSpec, Target};
 use crate::node::Words;
 use crate::world::ConfigError;
 
-/// A name that no node uses.
+/// The error for a role, mark or message kind that the model does not define.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownWord {
-    /// The field, and what is wrong with it.
+    /// The field's path and the error message.
     pub error: ConfigError,
-    /// The names that could have been meant.
+    /// The valid names, for suggestions.
     pub names: Vec<String>,
 }
 
-/// The marks that clients make, whatever the protocol.
+/// The marks that clients record with any protocol.
 const CLIENT_MARKS: [&str; 6] = [
     "breaker closed",
     "breaker opened",
@@ -25,10 +25,10 @@ const CLIENT_MARKS: [&str; 6] = [
 ];
 
 impl Words {
-    /// Checks all names in a fault plan. Paths begin with `faults[i]`.
+    /// Validates all names in a fault plan. Error paths begin with `faults[i]`.
     ///
     /// # Errors
-    /// The first name that no node uses.
+    /// Returns the first name that the model does not define.
     pub fn check_fault_specs(&self, lines: &[FaultSpec]) -> Result<(), UnknownWord> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }
@@ -44,10 +44,10 @@ impl Words {
         line.until.iter().try_for_each(|event| self.check_event(&format!("{path}.until"), event))
     }
 
-    /// Checks the name in an event.
+    /// Validates the role, mark or message kind that an event names.
     ///
     /// # Errors
-    /// No node uses it.
+    /// Fails if the model does not define the name.
     pub fn check_event(&self, path: &str, event: &Event) -> Result<(), UnknownWord> {
         match event {
             Event::Becomes(name) => self.check_role(path, name),
@@ -59,18 +59,18 @@ impl Words {
         }
     }
 
-    /// Checks the name of a role.
+    /// Validates a role name.
     ///
     /// # Errors
-    /// No node has this role.
+    /// Fails if no node can have this role.
     pub fn check_role(&self, path: &str, name: &str) -> Result<(), UnknownWord> {
         known(path, name, "has the role", self.roles.iter())
     }
 
-    /// Checks the name of a mark; clients have marks too.
+    /// Validates a mark name.
     ///
     /// # Errors
-    /// Neither nodes nor clients make this mark.
+    /// Fails if neither nodes nor clients record this mark.
     pub fn check_mark(&self, path: &str, name: &str) -> Result<(), UnknownWord> {
         known(path, name, "makes the mark", self.marks.iter().chain(&CLIENT_MARKS))
     }

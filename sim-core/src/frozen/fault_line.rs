@@ -17,9 +17,9 @@ use crate::world::World;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FaultLine {
-    /// Time or event at which the fault strikes.
+    /// Time or event that triggers the fault.
     pub when: Trigger,
-    /// Nodes or clients that the fault strikes. Default: one random node.
+    /// Nodes or clients to inject the fault into. Default: one random node.
     #[serde(default)]
     pub target: Target,
     /// Fault to inject.
@@ -27,18 +27,18 @@ pub struct FaultLine {
     /// Duration of the fault. Default: until all faults heal, at the end of `run.duration`.
     #[serde(default, alias = "duration")]
     pub lasts: Option<Distribution>,
-    /// Probability that a run includes this line. With several such lines, each seed tests a different subset (swarm
+    /// Probability that a run includes this fault. With several such faults, each seed tests a different subset (swarm
     /// testing). Default: 100%.
     #[serde(default = "always", alias = "probability")]
     pub swarm: Ratio,
-    /// Minimum number of nodes left running. Crashes, restarts and pauses spare targets to keep it. Faults that destroy data
-    /// on disks leave as many nodes with a whole copy: one that was not struck, or that has caught up since. Default: 0.
+    /// Minimum number of nodes to keep running; crashes, restarts and pauses skip targets to respect it. Faults that
+    /// destroy disk data leave this many nodes with an intact copy: never damaged, or caught up since. Default: 0.
     #[serde(default, rename = "min_running", alias = "keep_up")]
     pub keep_up: u32,
 }
 
 impl FaultLine {
-    /// A line that strikes these targets once and lasts until all faults heal.
+    /// Creates an entry whose fault lasts until all faults heal.
     #[must_use]
     pub fn new(when: Trigger, target: Target, fault: Fault) -> FaultLine {
         FaultLine { when, target, fault, lasts: None, swarm: Ratio::ONE, keep_up: 0 }

@@ -1,16 +1,15 @@
-//! How many messages each stream of fates has seen.
+//! Message counters, one per link or per sender. A message's number selects its block of random draws.
 //!
-//! A small cluster's links are counted in a dense square (of which only the pages in use take memory), those of its clients in a row
-//! for each client, and all others in an open-addressed table of the links in use. All count the same, so the choice cannot be seen
-//! from outside.
+//! Links of a small cluster use a dense matrix, in which only touched pages take memory. Client links use one row per
+//! client. All other links use an open-addressing hash table. The representation does not affect results.
 
 use crate::network::Draws;
 use crate::peer::Peer;
 use crate::random::mix;
 
-/// Up to this many nodes, the square is dense.
+/// Largest number of nodes for which the dense matrix is used.
 const DENSE: u32 = 1024;
-/// Rows are as long as there are nodes; in either direction so many counters at most are in them.
+/// Maximum number of counters in the client rows, per direction. Each row has one counter per node.
 const IN_ROWS: u64 = 1 << 16;
 
 pub(super) enum Counters {
@@ -30,7 +29,7 @@ impl Counters {
         }
     }
 
-    /// Fetches what a message from this node will need into the caches, if it hangs on the node alone.
+    /// Prefetches the sender's counter into the CPU cache. Does nothing with per-link counters.
     #[inline(always)]
     pub(super) fn fetch(&self, from: Peer) {
         if let Counters::Senders { nodes, .. } = self {
@@ -38,13 +37,13 @@ impl Counters {
         }
     }
 
-    /// The number of this message in its stream, from 0.
+    /// Returns the message's sequence number in its stream, from 0, and increments the counter.
     #[inline(always)]
     pub(super) fn next(&mut self, from: Peer, to: Peer) -> u64 {
         let counter = match self {
             Counters::Links { side, dense, calls, sparse } => {
                 if from.raw() < *side && to.raw() < *side {
-                    // In 64 bits it cannot overflow, and need not be checked.
+                    // 64-bit arithmetic cannot overflow here, so the compiler omits the overflow check.
                     &mut dense[(u64::from(from.raw()) * u64::from(*side) + u64::from(to.raw())) as usize]
                 } else {
                     of_others(*side, calls, sparse, from, to)
@@ -64,7 +63,7 @@ impl Counters {
     }
 }
 
-/// The counter of a link that is not in the square: a client's, or one of a large cluster.
+/// Returns the counter of a link outside the dense matrix: a client link, or a link of a large cluster.
 #[inline(never)]
 fn of_others<'a>(
     side: u32,
@@ -75,7 +74,7 @@ fn of_others<'a>(
 ) -> &'a mut u32 {
     let (rows, client, node) = if from.is_client() { (requests, from, to) } else { (replies, to, from) };
     if node.raw() < side && client.is_client() {
-        // In 64 bits, whatever the machine.
+        // Use 64 bits so that 32-bit targets do not overflow.
         let place = client.index() as u64 * u64::from(side) + node.index() as u64;
         if place < IN_ROWS {
             let place = place as usize;
@@ -93,10 +92,10 @@ fn grow(counters: &mut Vec<u32>, index: usize) {
     counters.resize(index + 1, 0);
 }
 
-/// Counters by a 64-bit key: linear probing, at most two thirds full.
+/// A hash table of counters with 64-bit keys. Uses linear probing and a load factor of at most 2/3.
 #[derive(Default)]
 pub(super) struct Table {
-    /// (key + 1, counter); a first half of 0 is free.
+    /// (key + 1, counter). A stored key of 0 marks a free slot.
     slots: Vec<(u64, u32)>,
     used: usize,
 }
@@ -126,7 +125,8 @@ impl Table {
     }
 }
 
-/// Where the key is, or where it belongs. The length is a power of two and a slot is free.
+/// Returns the slot that contains `key`, or the free slot where it belongs. The table's length must be a power of two,
+/// with at least one free slot.
 #[inline]
 fn find(slots: &[(u64, u32)], key: u64) -> usize {
     let mask = slots.len() - 1;
@@ -149,7 +149,7 @@ mod tests {
         let mut large = Counters::new(Draws::PerLink, 10_000);
         let mut twin = std::collections::BTreeMap::new();
         for i in 0..40_000u32 {
-            // Some clients are beyond the rows: of ten counters each there are 6,553 in them.
+            // The dense table holds 6,553 rows of ten counters, so some of these clients fall outside it.
             let client = Peer::client(i % 5 * 2_000);
             let (node, other) = (Peer::node(i * 31 % 10), Peer::node(i * 17 % 10));
             let (from, to) = match i % 7 {

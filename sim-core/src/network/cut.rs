@@ -1,21 +1,21 @@
-//! Partitions: which peers cannot reach which, while a fault lasts.
+//! Active network partitions, and the checks that block messages across them.
 
 use crate::peer::Peer;
 use crate::random::Rng;
 
-/// A set of peers: some nodes and clients, or everyone.
+/// A set of nodes and clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PeerSet {
     /// All nodes and clients.
     Everyone,
     /// All clients.
     Clients,
-    /// These, sorted.
+    /// An explicit list of peers, sorted.
     These(Vec<Peer>),
 }
 
 impl PeerSet {
-    /// A set of these peers.
+    /// Creates a set from a list of peers.
     #[must_use]
     pub fn of(mut peers: Vec<Peer>) -> PeerSet {
         peers.sort_unstable();
@@ -23,7 +23,7 @@ impl PeerSet {
         PeerSet::These(peers)
     }
 
-    /// Whether there are nodes in it, and whether there are clients, in a world of so many clients.
+    /// Returns [contains a node, contains a client], for a run with `clients` clients.
     fn members(&self, clients: u32) -> [bool; 2] {
         match self {
             PeerSet::Everyone => [true, clients > 0],
@@ -32,7 +32,7 @@ impl PeerSet {
         }
     }
 
-    /// Whether the peer is in it.
+    /// Returns true if the set contains `peer`.
     #[inline]
     #[must_use]
     pub fn contains(&self, peer: Peer) -> bool {
@@ -44,21 +44,21 @@ impl PeerSet {
     }
 }
 
-/// One partition: nothing passes from the first set to the second.
+/// One direction of a partition, which blocks messages from `from` to `to`.
 #[derive(Clone, Debug)]
 pub(crate) struct Cut {
     pub(crate) id: u32,
     pub(crate) from: PeerSet,
     pub(crate) to: PeerSet,
-    /// Only messages of this kind are stopped, where one is named.
+    /// If set, only messages of this kind are blocked.
     pub(crate) kind: Option<String>,
-    /// The share of messages stopped.
+    /// Share of messages blocked.
     pub(crate) share: f64,
-    /// Whether it has stopped a message.
+    /// True once this rule has blocked a message.
     pub(crate) has_blocked: bool,
 }
 
-/// All partitions in force.
+/// The blocking rules of all active partitions.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cuts(Vec<Cut>);
 
@@ -73,7 +73,7 @@ impl Cuts {
     pub(crate) fn remove(&mut self, id: u32) {
         self.0.retain(|cut| cut.id != id);
     }
-    /// Whether a fault keeps anyone from anyone. Clients do not speak to each other.
+    /// Returns true if fault `id` blocks any link that exists. There are no links between clients.
     pub(crate) fn parts_anyone(&self, id: u32, clients: u32) -> bool {
         let parts = |cut: &Cut| {
             let ([from_nodes, from_clients], [to_nodes, to_clients]) =
@@ -82,22 +82,24 @@ impl Cuts {
         };
         self.0.iter().any(|cut| cut.id == id && parts(cut))
     }
-    /// Whether a fault in force has stopped a message.
+    /// Returns true if the active fault `id` has blocked a message.
     pub(crate) fn has_blocked(&self, id: u32) -> bool {
         self.0.iter().any(|cut| cut.id == id && cut.has_blocked)
     }
-    /// Whether a message of this kind is stopped; `chance` is the message's own draw. Messages to oneself never are.
+    /// Returns true if a partition blocks this message. `chance` is the message's random draw. A message from a node to
+    /// itself is never blocked.
     pub(crate) fn blocks(&mut self, from: Peer, to: Peer, kind: &str, chance: u64) -> bool {
         self.block(from, to, |cut| {
             let hit = cut.share >= 1.0 || Rng::from_key(chance ^ u64::from(cut.id)).chance(cut.share);
             hit && cut.kind.as_deref().is_none_or(|only| only == kind)
         })
     }
-    /// Whether something in flight is stopped on arrival: a whole cut, of any kind of message.
+    /// Returns true if a message already in flight is blocked on arrival. Only partitions that block all messages do
+    /// that.
     pub(crate) fn blocks_arrival(&mut self, from: Peer, to: Peer) -> bool {
         self.block(from, to, |cut| cut.share >= 1.0 && cut.kind.is_none())
     }
-    /// Whether any cut on this link applies. Each one that does records it.
+    /// Returns true if any rule on this link satisfies `applies`, and sets `has_blocked` on each rule that does.
     fn block(&mut self, from: Peer, to: Peer, applies: impl Fn(&Cut) -> bool) -> bool {
         let mut is_blocked = false;
         for cut in &mut self.0 {

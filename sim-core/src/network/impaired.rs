@@ -1,7 +1,8 @@
-//! A message's fate in the general case: loss, duplication, corruption, order, bandwidth, and the faults on top.
+//! The slow path of message delivery: loss, duplication, corruption, reordering and bandwidth limits, from link
+//! settings and from faults.
 //!
-//! A message that a fault delays, holds back or queues is remembered until it has arrived. When the fault ends, the message
-//! goes on as its link is then, and arrives sooner. Of several faults that delay a message the longest delay counts.
+//! A message that a fault delays is tracked until it arrives. If the fault ends first, the arrival is recomputed
+//! without the fault and moves earlier. If several faults delay a message, the longest delay applies.
 
 use indexmap::IndexMap;
 
@@ -12,42 +13,43 @@ use crate::time::{Span, Time};
 use crate::under_way::{LAST, UnderWay};
 use crate::units::{Bandwidth, Bytes};
 
-/// What a message may meet on its link, with the faults on top.
+/// The effective parameters of a link for one message, after applying the active faults.
 struct Odds {
-    /// How long the link takes once the message is on the wire.
+    /// Latency after the message has been transmitted onto the wire.
     latency: Span,
-    /// The chance that it is not lost.
+    /// Probability that the message is not lost.
     keep: f64,
-    /// The chance that it is not doubled.
+    /// Probability that the message is not duplicated.
     single: f64,
-    /// The chance that it is damaged.
+    /// Probability that the message is corrupted.
     corrupt: f64,
-    /// The largest message that passes.
+    /// Maximum message size.
     mtu: Option<Bytes>,
     bandwidth: Option<Bandwidth>,
-    /// The message's draws after that of its latency.
+    /// The message's random stream, positioned after the latency draw.
     rng: Rng,
 }
 
-/// A message that a fault holds up.
+/// An in-flight message that a fault is delaying.
 pub(super) struct Late {
     link: (Peer, Peer),
     bytes: u32,
     kind: &'static str,
-    /// The message's draws.
+    /// The message's random stream, kept to recompute its latency.
     rng: Rng,
-    /// Its way onto the wire.
+    /// Progress of the message's transmission onto the wire.
     wire: UnderWay,
-    /// When the message before it arrives.
+    /// Arrival time of the previous message on an ordered link.
     behind: Time,
     arrives: Time,
-    /// A second copy arrives no sooner than this.
+    /// Earliest arrival time of the duplicate, if there is one.
     again: Option<Time>,
-    /// Its entries on the event queue: none if it was lost.
+    /// Event queue entries (tie-breaker, time) of the message and its duplicate. Both are `None` if the message was
+    /// lost.
     entries: [Option<(u64, Time)>; 2],
 }
 
-/// An entry of the event queue that is due sooner: its tie word, when it was due, and when it is.
+/// An event queue entry that must move earlier: (tie-breaker, old time, new time).
 pub(crate) type Sooner = (u64, Time, Time);
 
 impl Overlay {
@@ -55,19 +57,19 @@ impl Overlay {
         self.id <= newest && (self.set.contains(from) || self.set.contains(to))
     }
 
-    /// Whether it changes when messages arrive.
+    /// Returns true if the fault can delay messages.
     fn holds_up(&self) -> bool {
         matches!(self.change, LinkChange::Delay(_) | LinkChange::Reorder { .. } | LinkChange::Bandwidth(_))
     }
 }
 
 impl Network {
-    /// What the link and those faults do that had struck up to `newest`.
+    /// Computes a link's effective parameters under the faults with ids up to `newest`.
     fn odds(&self, rng: &Rng, link: (Peer, Peer), kind: &str, newest: u32) -> Odds {
         let mut rng = rng.clone();
         let placed = self.placement.link(&self.config, link.0, link.1);
         let config = placed.config;
-        // The latency is the block's first draw, so that impairments switched on leave it where it is.
+        // Latency is always the first draw, so enabling an impairment does not change it.
         let mut latency = config.latency_of(kind).sample(&mut rng).saturating_add(placed.distance);
         let (mut keep, mut single) = (1.0 - config.loss.get(), 1.0 - config.duplicate.get());
         let (mut corrupt, mut mtu) = (config.corrupt.get(), config.mtu);
@@ -77,14 +79,14 @@ impl Network {
             match &overlay.change {
                 LinkChange::Loss(p) => keep *= 1.0 - p,
                 LinkChange::Delay(delay) => {
-                    // Keyed by the fault, so that another fault on the same link moves nothing.
+                    // Each fault has a separate key, so adding another fault on this link does not change the draw.
                     let mut own = Rng::from_key(rng.peek(lane::FAULTS) ^ overlay.luck);
                     extra = extra.max(delay.sample(&mut own));
                 }
                 LinkChange::Duplicate(p) => single *= 1.0 - p,
                 LinkChange::Corrupt(p) => corrupt = 1.0 - (1.0 - corrupt) * (1.0 - p),
                 LinkChange::Mtu(most) => mtu = Some(mtu.map_or(*most, |own: Bytes| own.min(*most))),
-                // Bursts depend on the messages before.
+                // Burst loss is stateful, so `spared_by_bursts` handles it.
                 LinkChange::BurstLoss(_) => {}
                 LinkChange::Reorder { chance, by } => {
                     reorder = 1.0 - (1.0 - reorder) * (1.0 - chance);
@@ -102,7 +104,7 @@ impl Network {
         Odds { latency, keep, single, corrupt, mtu, bandwidth, rng }
     }
 
-    /// The fate of a message, its link and the faults in force looked at in full.
+    /// Decides a message's delivery, considering all link settings and active faults.
     pub(super) fn fate_impaired(
         &mut self,
         draws: Rng,
@@ -118,10 +120,10 @@ impl Network {
         fate
     }
 
-    /// Records which faults contributed to the fate of a message.
+    /// Records which faults affected the delivery of a message.
     fn credit_faults(&mut self, mut rng: Rng, link: (Peer, Peer), (bytes, kind): (u32, &str), fate: Fate) {
         let config = self.placement.link(&self.config, link.0, link.1).config;
-        // The lanes follow the draws of the latency.
+        // Repeat the latency draw, because the lanes are positioned after it.
         let _ = config.latency_of(kind).sample(&mut rng);
         let draw = |lane| rng.peek_unit(lane);
         let arrives = !matches!(fate, Fate::Drop(_));
@@ -144,7 +146,7 @@ impl Network {
                     fate == Fate::Drop(Drop::Corrupted) && draw(lane::CORRUPT) >= config.corrupt.get()
                 }
                 LinkChange::Duplicate(_) => has_copy && draw(lane::DUPLICATE) < 1.0 - config.duplicate.get(),
-                // On an ordered link, a message that is lost still holds up those behind it.
+                // On an ordered link, a lost message still delays the messages after it.
                 LinkChange::Delay(_) => arrives || config.in_order,
                 LinkChange::Reorder { .. } => {
                     (arrives || config.in_order) && draw(lane::REORDER) < 1.0 - in_order
@@ -227,7 +229,7 @@ impl Network {
         }
     }
 
-    /// The chance that no fault loses the message in a burst.
+    /// Advances the burst-loss faults on a link, and returns the probability that none of them drops the message.
     fn spared_by_bursts(&mut self, link: (Peer, Peer), rng: &Rng, newest: u32) -> f64 {
         let mut spared = 1.0;
         for overlay in self.overlays.iter().filter(|overlay| overlay.concerns(link, newest)) {
@@ -248,7 +250,7 @@ impl Network {
         self.late.push(late);
     }
 
-    /// The message whose fate was asked last is on the event queue, with this tie word, due then.
+    /// Records the event queue entry (tie-breaker and time) of the most recent delayed message.
     pub(crate) fn enqueued(&mut self, tie: u64, at: Time) {
         let free =
             self.late.last_mut().and_then(|late| late.entries.iter_mut().find(|entry| entry.is_none()));
@@ -257,7 +259,8 @@ impl Network {
         }
     }
 
-    /// Ends a fault of links. What it held up goes on as if it had never been, but not before `now`.
+    /// Ends a link fault. Recomputes the arrivals that it delayed, to no earlier than `now`, and returns the queue
+    /// entries to move.
     #[cold]
     pub(crate) fn end(&mut self, id: u32, now: Time) -> Vec<Sooner> {
         let mut sooner = Vec::new();
@@ -268,7 +271,7 @@ impl Network {
             return sooner;
         }
         let mut late = std::mem::take(&mut self.late);
-        // When each link is free, and when the last message before the next one arrives.
+        // For each link: when its wire becomes free, and when the previous message arrives.
         let mut links: IndexMap<(Peer, Peer), (Time, Time)> = IndexMap::new();
         for message in late.iter_mut().filter(|late| ended.concerns(late.link, late.wire.newest)) {
             let odds = self.odds(&message.rng, message.link, message.kind, message.wire.newest);

@@ -11,10 +11,10 @@ use crate::units::{Bandwidth, Bytes, Ratio};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LinkConfig {
-    /// One-way latency. Each message draws its own, so messages overtake each other unless `in_order` is set.
+    /// One-way latency, drawn for each message. Messages can overtake each other unless `in_order` is set.
     pub latency: Distribution,
-    /// Latency by kind of message, in place of `latency`, for published latencies that differ by message. The model
-    /// names the kinds (`write`, `append`); `request` and `reply` are those of clients.
+    /// Latencies that override `latency` for particular kinds of message: (kind, latency). The model defines the kinds,
+    /// such as `write` or `append`. Client messages are `request` and `reply`.
     #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "latency_by_kind")]
     #[describe(prefer_alias)]
     pub kinds: Vec<(String, Distribution)>,
@@ -24,7 +24,7 @@ pub struct LinkConfig {
     /// Losses in bursts, on top of `loss`. Default: none.
     #[serde(default)]
     pub burst: Option<GilbertElliott>,
-    /// Share of messages delivered twice. The second copy draws its own latency. Default: 0.
+    /// Share of messages delivered twice. The duplicate has an independent latency. Default: 0.
     #[serde(default)]
     pub duplicate: Ratio,
     /// Share of messages held back, so that later ones overtake them. Default: 0.
@@ -46,7 +46,7 @@ pub struct LinkConfig {
     /// Maximum message size (MTU). The link drops larger messages. Default: unlimited.
     #[serde(default)]
     pub mtu: Option<Bytes>,
-    /// Whether messages arrive in the order sent, as on one TCP connection. Default: false.
+    /// Deliver messages in the order sent, as on one TCP connection. Default: false.
     #[serde(default)]
     pub in_order: bool,
 }
@@ -68,7 +68,7 @@ pub struct GilbertElliott {
 }
 
 impl LinkConfig {
-    /// A link that only adds this latency.
+    /// Creates a link with the given latency and no impairments.
     #[must_use]
     pub fn with_latency(latency: Distribution) -> LinkConfig {
         LinkConfig {
@@ -87,7 +87,7 @@ impl LinkConfig {
         }
     }
 
-    /// The latency of a kind of message.
+    /// Returns the latency distribution for a kind of message.
     #[inline(always)]
     #[must_use]
     pub fn latency_of(&self, kind: &str) -> &Distribution {
@@ -97,13 +97,13 @@ impl LinkConfig {
         self.kinds.iter().find(|(name, _)| name == kind).map_or(&self.latency, |(_, latency)| latency)
     }
 
-    /// Whether the link keeps state between messages.
+    /// Returns true if the link needs state between messages: for burst loss, bandwidth or ordering.
     #[must_use]
     pub fn has_state(&self) -> bool {
         self.burst.is_some() || self.bandwidth.is_some() || self.in_order
     }
 
-    /// Whether the link can do more to a message than delay it.
+    /// Returns true if the link has any setting besides latency that affects delivery.
     #[must_use]
     pub fn impaired(&self) -> bool {
         self.has_state()
@@ -111,10 +111,10 @@ impl LinkConfig {
             || [self.loss, self.duplicate, self.reorder, self.corrupt].iter().any(|share| share.get() > 0.0)
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         self.latency.validate().map_err(|why| format!("latency: {why}"))?;
         for (i, (kind, latency)) in self.kinds.iter().enumerate() {
@@ -124,7 +124,7 @@ impl LinkConfig {
             }
         }
         if self.reorder.get() > 0.0 && self.reorder_by == Span::ZERO {
-            return Err("reorder: it needs reorder_by, up to how long messages are held back".into());
+            return Err("reorder: it needs reorder_by, the maximum time that a message is held back".into());
         }
         if self.queue.is_some() && self.bandwidth.is_none() {
             return Err("queue: it needs bandwidth, for which messages wait".into());
@@ -138,12 +138,12 @@ impl LinkConfig {
 pub(crate) struct LinkState {
     pub(super) busy_until: Time,
     pub(super) last_arrival: Time,
-    /// Whether bursts of loss are in their bad state.
+    /// True while the Gilbert-Elliott loss model is in its bad state.
     pub(super) bad: bool,
 }
 
 impl GilbertElliott {
-    /// Advances a link's state by one message and returns the share lost.
+    /// Advances the model by one message and returns the current loss probability.
     pub(crate) fn advance(&self, bad: &mut bool, draw: f64) -> f64 {
         let leave = if *bad { self.to_good } else { self.to_bad };
         if draw < leave.get() {
@@ -154,7 +154,7 @@ impl GilbertElliott {
 }
 
 impl LinkState {
-    /// Time that the message spends in the queue and on the wire; `None` if the queue is full.
+    /// Queues a message for transmission and returns its queueing plus transmission time. `None` if the queue is full.
     pub(crate) fn queue(
         &mut self,
         bandwidth: Option<Bandwidth>,
@@ -172,7 +172,7 @@ impl LinkState {
         Some(whole)
     }
 
-    /// Latency that keeps the message behind all earlier ones.
+    /// Returns the latency, raised if needed so the message arrives no earlier than previous ones.
     pub(crate) fn in_order(&mut self, now: Time, latency: Span) -> Span {
         self.last_arrival = self.last_arrival.max(now + latency);
         self.last_arrival.since(now)

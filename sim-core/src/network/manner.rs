@@ -1,4 +1,4 @@
-//! What links do, worked out once from their configuration, so that a message's fate asks for no more than it must.
+//! Link settings compiled into fast paths, so that simple links skip most per-message work.
 
 use crate::network::NetworkConfig;
 use crate::network::link::LinkConfig;
@@ -6,14 +6,15 @@ use crate::random::distribution::Distribution;
 use crate::random::quick::LogNormalTable;
 use crate::units::Ratio;
 
-/// What a kind of link does, worked out once.
+/// The code path that a link's settings require, computed once.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Manner {
-    /// It only delays.
+    /// The link only adds latency.
     Delay,
-    /// It delays, loses and duplicates: draws of 53 bits below these are kept, and left single.
+    /// The link also loses or duplicates messages. A 53-bit draw below `keep` means not lost, and one below `single`
+    /// means not duplicated.
     Loss { keep: u64, single: u64 },
-    /// More than that.
+    /// The link has other impairments and needs the slow path.
     More,
 }
 
@@ -33,28 +34,28 @@ impl Manner {
     }
 }
 
-/// How many draws of 53 bits are below a number in 0..1, as [`Rng::peek_unit`] makes numbers of them: a comparison of
-/// whole numbers instead of one of fractions, with the same outcome for every draw.
+/// Converts a probability to a threshold for 53-bit integer draws. Comparing with it gives exactly the same result as
+/// comparing [`Rng::peek_unit`] with the probability.
 fn draws_below(number: f64) -> u64 {
     libm::ceil(number * 9_007_199_254_740_992.0) as u64
 }
 
-/// What all links do, worked out once.
+/// Precomputed settings for the fast path, used when all links are identical and simple.
 #[derive(Debug)]
 pub(super) struct Plain {
     pub(super) latency: Latency,
-    /// Which draws are kept and which left single, if it is not all: as in [`Manner::Loss`].
+    /// The thresholds `keep` and `single` of [`Manner::Loss`]. `None` if links neither lose nor duplicate.
     pub(super) loss: Option<(u64, u64)>,
 }
 
-/// How latencies are drawn.
+/// A latency distribution, specialized for fast sampling.
 #[derive(Debug)]
 pub(super) enum Latency {
-    /// They are equally likely: the least, and how many there are.
+    /// A uniform distribution: the minimum in nanoseconds, and the number of possible values.
     Uniform(u64, u64),
-    /// Log-normal.
+    /// A log-normal distribution, sampled from a table.
     LogNormal(LogNormalTable),
-    /// As the configuration says.
+    /// Any other distribution, sampled from the link's settings.
     Other,
 }
 

@@ -1,10 +1,10 @@
-//! The network decides the fate of each message on its directed link. No other module draws random numbers for the
-//! network.
+//! The simulated network, which decides whether and when each message is delivered. No other module draws random
+//! numbers for the network.
 //!
-//! A message's fate depends only on the link's random stream and the message's number on the link. Traffic of other
-//! nodes or a changed loss rate therefore leaves it unchanged. Links with equal settings share one [`LinkConfig`]. The
-//! network stores a message counter for each link, and more state only for bandwidth, order or bursts. Memory grows
-//! with the number of links in use, not with the square of the number of nodes.
+//! A message's delivery depends only on its link's random stream and its sequence number on that link. Traffic on other
+//! links, or a different loss rate, therefore does not change its draws. Links with equal settings share one
+//! [`LinkConfig`]. Each link has a message counter, and more state only for bandwidth, ordering or burst loss. Memory
+//! grows with the number of links in use, not with the square of the number of nodes.
 
 mod counters;
 pub mod cut;
@@ -31,38 +31,38 @@ use crate::random::{Purpose, Rng, Streams};
 use crate::record::NetworkCounts;
 use crate::time::{Span, Time};
 
-/// Random stream that decides the fate of each message.
+/// Scope of the random streams that decide each message's latency and loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum Draws {
-    /// One stream per directed link. The n-th message from a to b has the same fate, whatever else a sends. Costs one
-    /// counter for each link in use.
+    /// One stream per directed link. The n-th message from a to b gets the same draws, whatever else a sends. Costs one
+    /// counter per link in use.
     #[default]
     PerLink,
-    /// One stream per sender. The n-th message of a has the same fate, whatever its receiver. Costs no memory; use it
-    /// for clusters with too many links for a counter each.
+    /// One stream per sender. A sender's n-th message gets the same draws, whatever its receiver. Needs no memory per
+    /// link; use it for very large clusters.
     PerSender,
 }
 
 /// Settings of the network.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NetworkConfig {
-    /// Link between two peers where no topology applies.
+    /// Settings of every link that the topology does not cover.
     pub link: LinkConfig,
     /// Zones and regions, with the distances between them.
     pub topology: Option<Topology>,
-    /// Random stream that decides the fate of each message.
+    /// Scope of the random streams that decide each message's latency and loss.
     pub draws: Draws,
 }
 
-/// Fate of a message.
+/// The network's decision on whether and when a message is delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// Delivered after this long.
+    /// Delivered once, with this latency.
     Deliver(Span),
-    /// Delivered twice, after these times.
+    /// Delivered twice, with these latencies.
     Twice(Span, Span),
-    /// Delivered after the first time, and again after the second if there is one. Both come sooner if the fault that
-    /// delays the message ends before.
+    /// Delayed by a fault: the latency, and that of a duplicate if there is one. Both shrink if the fault ends before
+    /// the arrival.
     Late(Span, Option<Span>),
     /// Not delivered.
     Drop(Drop),
@@ -79,50 +79,51 @@ pub enum Drop {
     Overflow,
     /// Corrupted in transit and dropped by the checksum.
     Corrupted,
-    /// Dropped by a change of the scenario ([`crate::change`]).
+    /// Dropped by a `Drop` intervention in the scenario ([`crate::change`]).
     ByChange,
 }
 
-/// A running network.
+/// The network's runtime state.
 pub struct Network {
     config: NetworkConfig,
     placement: Placement,
     counters: Counters,
     states: indexmap::IndexMap<(Peer, Peer), LinkState>,
-    /// Changes to links by the faults in force.
+    /// Active link faults, applied on top of the link settings.
     pub(crate) overlays: Vec<Overlay>,
-    /// Links on which a fault loses messages in bursts, by fault, and whether each is in its bad state.
+    /// State of burst-loss faults, by (sender, receiver, fault id). True in the bad state.
     bursts: indexmap::IndexMap<(Peer, Peer, u32), bool>,
     /// Messages delayed by link faults, in the order sent.
     late: Vec<Late>,
-    /// Length of `late` at which the network removes delivered messages from it.
+    /// Length of `late` at which delivered messages are next purged from it.
     late_max: usize,
-    /// Partitions in force.
+    /// Active partitions.
     pub(crate) cuts: Cuts,
-    /// Counts of all messages so far, by fate.
+    /// Counts of all messages so far, by delivery outcome.
     pub counts: NetworkCounts,
     /// Bytes sent from one region to another.
     pub(crate) bytes_between_regions: u64,
-    /// Link treatment by [`Placed::kind`]: the link without a topology, then those of a topology.
+    /// Compiled link settings, indexed by [`Placed::kind`]: the default link, then links within a zone, within a region
+    /// and between regions.
     manners: [Manner; 4],
-    /// Set if all links are equal and only delay, lose and duplicate messages.
+    /// The fast path, available if all links are identical and only delay, lose or duplicate messages.
     plain: Option<Plain>,
-    /// Single messages, if the run changes or lists any.
+    /// Per-message tracking, present if the run overrides or lists individual messages.
     pub(crate) singles: Option<Box<Singles>>,
-    /// Whether nodes talk over connections, which discard the second copy of a message.
+    /// True if nodes communicate over connections, which discard duplicate messages.
     pub(crate) is_connected: bool,
 }
 
-/// Change of some links by a fault: worse than configured, while the fault lasts.
+/// An active fault that degrades some links, on top of their settings.
 #[derive(Clone, Debug)]
 pub(crate) struct Overlay {
     pub(crate) id: u32,
-    /// Key of the fault's own draws.
+    /// Key of this fault's random draws.
     pub(crate) luck: u64,
     /// The fault applies to links from and to these peers.
     pub(crate) set: cut::PeerSet,
     pub(crate) change: LinkChange,
-    /// Whether it has changed the fate of a message.
+    /// True once the fault has affected a message's delivery.
     pub(crate) has_affected: bool,
 }
 
@@ -139,8 +140,8 @@ pub(crate) enum LinkChange {
     Mtu(crate::units::Bytes),
 }
 
-/// Lanes in a message's block of draws, after that of its latency. Each draw has a fixed lane, so an unused draw costs
-/// nothing and moves no other.
+/// Fixed offsets of a message's random draws, counted after the latency draw. With fixed offsets, an unused draw costs
+/// nothing and does not shift the others.
 mod lane {
     pub(super) const LOSS: u64 = 0;
     pub(super) const DUPLICATE: u64 = 1;
@@ -153,7 +154,7 @@ mod lane {
 }
 
 impl Network {
-    /// A network between peers at the locations in `placement`.
+    /// Creates a network between peers at the locations in `placement`.
     #[must_use]
     pub fn new(config: NetworkConfig, placement: Placement, nodes: u32) -> Network {
         let flat = Manner::of(&config.link);
@@ -180,7 +181,7 @@ impl Network {
         }
     }
 
-    /// Decides the fate of a client's request, or of the reply to it.
+    /// Decides the delivery of a client request or reply.
     #[inline(never)]
     pub(crate) fn fate_of_call(
         &mut self,
@@ -194,7 +195,7 @@ impl Network {
         self.fate(streams, from, to, bytes, || kind, now)
     }
 
-    /// Decides the fate of a message and counts it. Computes the kind of the message only where the fate depends on it.
+    /// Decides the delivery of a message and counts it. Calls `kind` only if the decision needs it.
     #[inline(always)]
     pub(crate) fn fate(
         &mut self,
@@ -224,7 +225,7 @@ impl Network {
         self.lose_or_repeat(rng, latency, odds, (from, to), kind)
     }
 
-    /// Loss and duplication of a message on a link that does no more than that.
+    /// Applies loss and duplication on a link that has no other impairments.
     #[inline(always)]
     fn lose_or_repeat(
         &mut self,
@@ -244,7 +245,7 @@ impl Network {
         self.duplicate(rng, latency, peers, kind())
     }
 
-    /// A message is delivered twice.
+    /// Draws the latency of a duplicate, and returns both deliveries.
     #[cold]
     #[inline(never)]
     fn duplicate(&mut self, mut rng: Rng, latency: Span, (from, to): (Peer, Peer), kind: &str) -> Fate {
@@ -255,7 +256,8 @@ impl Network {
         Fate::Twice(latency, latency.max(again))
     }
 
-    /// Fate of a message where links differ, faults are in force, or the run changes or lists single messages.
+    /// Decides the delivery of a message when the fast path does not apply: links differ, faults are active, or
+    /// individual messages are tracked.
     #[inline(never)]
     fn fate_placed(
         &mut self,
@@ -308,7 +310,7 @@ impl Network {
         self.lose_or_repeat(rng, latency, odds, (from, to), || kind)
     }
 
-    /// Whether a fault in force has changed the fate of a message.
+    /// Returns true if the active fault `id` has affected a message's delivery.
     pub(crate) fn was_affected_by(&self, id: u32) -> bool {
         self.cuts.has_blocked(id)
             || self.overlays.iter().any(|overlay| overlay.id == id && overlay.has_affected)
@@ -320,7 +322,7 @@ impl Network {
         self.counters.fetch(from);
     }
 
-    /// Whether a partition that began after the message was sent blocks its arrival.
+    /// Returns true if a partition that began after the message was sent blocks its arrival.
     #[inline]
     pub(crate) fn blocks_arrival(&mut self, from: Peer, to: Peer) -> bool {
         !self.cuts.is_empty() && self.cuts.blocks_arrival(from, to)

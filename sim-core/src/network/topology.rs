@@ -1,7 +1,7 @@
-//! Locations of peers: zones in regions, and the distances between them.
+//! Network topology: regions, their zones, and the latencies between them.
 //!
-//! Messages between regions take the shortest route over the given round-trip times, which can have several hops. The
-//! tables hold one distance per pair of regions, so they stay small for any number of peers.
+//! Messages between regions take the shortest route over the given round-trip times, possibly in several hops.
+//! Latencies are stored per pair of regions, so the tables stay small for any number of peers.
 
 use indexmap::IndexMap;
 use petgraph::graphmap::DiGraphMap;
@@ -13,7 +13,7 @@ use crate::network::link::LinkConfig;
 use crate::peer::Peer;
 use crate::time::Span;
 
-/// Regions, their zones, and the distances between them.
+/// Regions, their zones, and the latencies between them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Topology {
@@ -21,10 +21,10 @@ pub struct Topology {
     pub regions: IndexMap<String, Vec<String>>,
     /// Link between two peers in the same zone.
     pub within_zone: LinkConfig,
-    /// Link between two zones of the same region. Default: as `within_zone`.
+    /// Link between two zones of the same region. Default: the same as `within_zone`.
     #[serde(default)]
     pub within_region: Option<LinkConfig>,
-    /// Link between regions, without its distance: jitter as `latency`, loss and so on.
+    /// Link between regions. Its `latency` is jitter, added to the base latency from `rtt`.
     pub between_regions: LinkConfig,
     /// Round-trip times between pairs of regions, in either order. Messages take the shortest route over these pairs,
     /// at half the round-trip time of each hop.
@@ -35,31 +35,31 @@ pub struct Topology {
     pub one_way: Vec<(String, String, Span)>,
 }
 
-/// Number of a zone, in the order of the file.
+/// Index of a zone, in the order of the scenario file.
 pub type Place = u16;
 
-/// The link between two locations.
+/// The settings and base latency of the link between two peers.
 pub(crate) struct Placed<'a> {
     pub(crate) config: &'a LinkConfig,
     pub(crate) distance: Span,
-    /// Index of the link's kind in the network.
+    /// Class of the link: 0 without a topology, 1 within a zone, 2 within a region, 3 between regions.
     pub(crate) kind: usize,
 }
 
-/// Location of each peer, and the distances between locations.
+/// The zone of each peer, and the latencies between regions.
 #[derive(Clone, Debug, Default)]
 pub struct Placement {
     nodes: Vec<Place>,
     clients: Vec<Place>,
-    /// Region of each zone.
+    /// Region index of each zone.
     regions: Vec<u16>,
-    /// One-way latencies between regions, row by row.
+    /// Matrix of one-way latencies between regions, in row-major order.
     distances: Vec<Span>,
     region_count: usize,
 }
 
 impl Topology {
-    /// Regions with their zones, whose distances come later: `rtt` and `one_way` are empty.
+    /// Creates a topology with empty `rtt` and `one_way` lists, for the caller to fill in.
     #[must_use]
     pub fn new(
         regions: IndexMap<String, Vec<String>>,
@@ -70,7 +70,7 @@ impl Topology {
         Topology { regions, within_zone, within_region: None, between_regions, rtt, one_way }
     }
 
-    /// Names of all zones, as `region/zone`, by number.
+    /// Returns the names of all zones as `region/zone`, in index order.
     #[must_use]
     pub fn places(&self) -> Vec<String> {
         let mut names = Vec::new();
@@ -83,7 +83,7 @@ impl Topology {
         names
     }
 
-    /// The zone with this name: `region/zone`, or a region for its first zone.
+    /// Looks up a zone by its name `region/zone`. A region's name selects its first zone.
     #[must_use]
     pub fn place(&self, name: &str) -> Option<Place> {
         let places = self.places();
@@ -92,26 +92,25 @@ impl Topology {
         exact.or_else(first).map(|index| index as Place)
     }
 
-    /// The links within a zone, between zones of a region, and between regions, in the order of [`Placed::kind`], from
-    /// 1 up.
+    /// Returns the link settings within a zone, within a region and between regions: [`Placed::kind`] 1, 2 and 3.
     pub(crate) fn kinds(&self) -> [&LinkConfig; 3] {
         let within_region = self.within_region.as_ref().unwrap_or(&self.within_zone);
         [&self.within_zone, within_region, &self.between_regions]
     }
 
-    /// All link settings of the topology.
+    /// Iterates over all link settings of the topology.
     pub(crate) fn links(&self) -> impl Iterator<Item = &LinkConfig> {
         [Some(&self.within_zone), self.within_region.as_ref(), Some(&self.between_regions)]
             .into_iter()
             .flatten()
     }
 
-    /// One-way latencies between regions by the shortest route, row by row.
+    /// Computes the matrix of one-way latencies between regions by shortest route, in row-major order.
     ///
     /// # Errors
-    /// An unknown region in `rtt` or `one_way`, or two regions without a route between them.
+    /// Fails if `rtt` or `one_way` names an unknown region, or if two regions have no route between them.
     pub fn distances(&self) -> Result<Vec<Span>, String> {
-        // Edges weigh twice the way, so that half of an odd round-trip time is rounded once.
+        // Edge weights are twice the one-way latency, so halving rounds only once per route.
         let mut graph: DiGraphMap<u16, u64> = DiGraphMap::new();
         for index in 0..self.regions.len() as u16 {
             graph.add_node(index);
@@ -145,7 +144,7 @@ impl Topology {
         Ok(distances)
     }
 
-    /// The numbers of two regions.
+    /// Returns the indexes of two distinct regions.
     fn pair(&self, field: &str, a: &String, b: &String) -> Result<(u16, u16), String> {
         let find = |name: &String| {
             self.regions.get_index_of(name).ok_or_else(|| format!("{field}: there is no region \"{name}\""))
@@ -159,10 +158,10 @@ impl Topology {
         Ok((a_index as u16, b_index as u16))
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.regions.is_empty() {
             return Err("regions: there are none".into());
@@ -180,7 +179,7 @@ impl Topology {
         }
         for (i, (a, b, _)) in self.one_way.iter().enumerate() {
             if self.one_way[..i].iter().any(|(x, y, _)| x == a && y == b) {
-                return Err(format!("one_way: the way from {a} to {b} is given twice"));
+                return Err(format!("one_way: the route from {a} to {b} is given twice"));
             }
         }
         for link in self.links() {
@@ -191,16 +190,16 @@ impl Topology {
 }
 
 impl Placement {
-    /// All peers in one location.
+    /// Creates a placement with all peers in one zone.
     #[must_use]
     pub fn flat() -> Placement {
         Placement::default()
     }
 
-    /// Peers at these locations, by node index and by client index. Lists that are too short repeat.
+    /// Creates a placement from the zone of each node and each client. Lists that are too short repeat cyclically.
     ///
     /// # Errors
-    /// The errors of [`Topology::validate`].
+    /// Fails if [`Topology::validate`] does.
     pub fn new(topology: &Topology, nodes: Vec<Place>, clients: Vec<Place>) -> Result<Placement, String> {
         topology.validate()?;
         let mut regions = Vec::new();
@@ -216,26 +215,26 @@ impl Placement {
         })
     }
 
-    /// Location of a peer.
+    /// Returns a peer's zone.
     #[must_use]
     pub fn place(&self, peer: Peer) -> Place {
         let list = if peer.is_client() { &self.clients } else { &self.nodes };
         if list.is_empty() { 0 } else { list[peer.index() % list.len()] }
     }
 
-    /// Region index of a location.
+    /// Returns the index of a zone's region.
     #[must_use]
     pub fn region(&self, place: Place) -> usize {
         self.regions.get(usize::from(place)).map_or(0, |region| usize::from(*region))
     }
 
-    /// Whether two peers are in different regions.
+    /// Returns true if two peers are in different regions.
     #[inline]
     pub(crate) fn is_between_regions(&self, from: Peer, to: Peer) -> bool {
         self.region_count > 1 && self.region(self.place(from)) != self.region(self.place(to))
     }
 
-    /// The link between two peers.
+    /// Looks up the link between two peers.
     #[inline]
     pub(crate) fn link<'a>(&self, config: &'a NetworkConfig, from: Peer, to: Peer) -> Placed<'a> {
         let Some(topology) = &config.topology else {
@@ -311,7 +310,7 @@ mod tests {
         let mut topology = three_regions();
         topology.one_way.push(("east".into(), "west".into(), Span::ms(70)));
         let distances = topology.distances().expect("valid");
-        // east, west, far: only what leaves the east for the west, or passes that way, is longer.
+        // The regions are east, west and far. Only routes that go from east to west get longer.
         let ms = |from: usize, to: usize| distances[3 * from + to];
         assert_eq!((ms(0, 1), ms(1, 0)), (Span::ms(70), Span::ms(30)));
         assert_eq!((ms(0, 2), ms(2, 0)), (Span::ms(120), Span::ms(80)));

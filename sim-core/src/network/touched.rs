@@ -1,5 +1,5 @@
-//! Single messages: changes to them on top of the fate that their link gives them, and a list of those that links lost
-//! or duplicated.
+//! Overrides for individual messages (drop, delay, duplicate), applied after the link's own decision. Also logs the
+//! messages that links lost or duplicated.
 
 use indexmap::IndexMap;
 
@@ -7,40 +7,40 @@ use super::{Drop, Fate, Network};
 use crate::peer::Peer;
 use crate::time::{Span, Time};
 
-/// The messages of a run, counted by link and kind. Only runs that change or list single messages have this.
+/// Numbers each message by link and kind. Exists only in runs that override or list individual messages.
 #[derive(Debug, Default)]
 pub(crate) struct Singles {
     counts: IndexMap<(Peer, Peer, &'static str), u64>,
     pub(crate) touches: Vec<Touch>,
-    /// Messages that links lost or duplicated, if the run lists them.
+    /// The messages that links lost or duplicated, if the run records them.
     pub(crate) noted: Option<Vec<Noted>>,
 }
 
-/// A change to one message.
+/// An override of one message's delivery.
 #[derive(Debug)]
 pub(crate) struct Touch {
     pub(crate) message: Single,
     pub(crate) act: Act,
-    /// Time at which the message was sent.
+    /// Time at which the override applied, which is when the message was sent. `None` until then.
     pub(crate) applied: Option<Time>,
-    /// Number of the change in the record.
+    /// Index of the intervention in the run record.
     pub(crate) line: usize,
 }
 
-/// One message of a run.
+/// Identifies one message of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Single {
     pub(crate) from: Peer,
     pub(crate) to: Peer,
     pub(crate) kind: String,
-    /// Its number among those of its kind on its link, from 1.
+    /// Sequence number among the messages of this kind on this link, from 1.
     pub(crate) number: u64,
 }
 
-/// A message that its link lost or duplicated.
+/// A message that its link lost or duplicated, with the override that would reproduce this.
 pub(crate) type Noted = (Single, Act);
 
-/// What happens to the message.
+/// The action that an override applies to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Act {
     Drop,
@@ -50,7 +50,7 @@ pub(crate) enum Act {
 }
 
 impl Act {
-    /// Name of the change, as in scenario files.
+    /// Returns the name used in scenario files.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Act::Drop => "Drop",
@@ -62,14 +62,14 @@ impl Act {
 }
 
 impl Network {
-    /// Counts single messages from the start of the run.
+    /// Returns the message tracker, enabling it if needed. Enable it before the first message is sent.
     pub(crate) fn singles(&mut self) -> &mut Singles {
-        // The fast way for equal links does not look at messages one by one.
+        // Disable the fast path, which bypasses per-message tracking.
         self.plain = None;
         self.singles.get_or_insert_default()
     }
 
-    /// The fate of a message in a run that changes or lists single messages.
+    /// Numbers a message, logs its loss or duplication, and applies any overrides to its delivery.
     #[cold]
     #[inline(never)]
     pub(super) fn single_out(
@@ -97,14 +97,14 @@ impl Network {
         fate
     }
 
-    /// The fate of a message with one change to it. What the link itself loses stays lost.
+    /// Applies one override to a delivery. A message that the link dropped stays dropped.
     fn changed(&mut self, fate: Fate, act: Act) -> Fate {
         let (after, again) = match fate {
             Fate::Drop(_) => return fate,
             Fate::Deliver(after) => (after, None),
             Fate::Twice(after, again) => (after, Some(again)),
             Fate::Late(after, again) => {
-                // The change outlives the fault that delays the message.
+                // Stop tracking the message, so the end of the delaying fault does not undo the override.
                 self.late.pop();
                 (after, again)
             }
@@ -130,7 +130,8 @@ impl Network {
     }
 }
 
-/// The change that does the same as the link did. Messages that a partition blocks are the fault's.
+/// Returns the override that reproduces a link's loss or duplication. `None` for a blocked message, which the partition
+/// fault reproduces.
 fn done_by_link(fate: &Fate) -> Option<Act> {
     match fate {
         Fate::Drop(Drop::Lost | Drop::Overflow | Drop::Corrupted) => Some(Act::Drop),

@@ -1,52 +1,54 @@
-//! What is due later: entries in buckets by the first digit in which their instants differ from the present.
+//! The radix heap of the event queue. Each entry is bucketed by the most significant digit in which its time differs
+//! from the base time.
 //!
-//! A digit has four bits, or eight where many entries are pending: an entry is then moved half as often, and there is work enough
-//! for so many buckets.
+//! A digit has 4 bits, or 8 bits when many entries are pending. Wide digits halve the number of moves per entry, but
+//! only pay off with enough entries to fill the buckets.
 
 use super::{Entry, sort};
 use crate::time::Time;
 
-/// The bits of a digit, as a power of two, where few are pending and where many are.
+/// log2 of the bits per digit: `NARROW` when few entries are pending, `WIDE` when many are.
 const NARROW: u32 = 2;
 const WIDE: u32 = 3;
-/// The most levels there are, and the words that the digits of one are told by.
+/// Maximum number of levels, and the number of 64-bit words in each level's occupancy bitmap.
 const LEVELS: usize = 16;
 const WORDS: usize = 4;
-/// A bucket of no more entries than this is sorted whole.
+/// A bucket with at most this many entries is sorted instead of split.
 const RUN: usize = 32;
-/// The same where many are pending.
+/// Like `RUN`, for wide digits.
 const LONG_RUN: usize = 256;
-/// Where many are pending, buckets are taken together until there are so many entries.
+/// With wide digits, consecutive buckets are added to the sorted run until it has this many entries.
 const GATHER: usize = 192;
-/// A queue of no more entries than this is one run.
+/// A queue with at most this many entries is moved into the sorted run entirely.
 const SMALL: usize = 16;
-/// From this many entries on there are many; until there are an eighth of it.
+/// Number of entries at which digits become wide. They become narrow again below an eighth of this.
 pub(super) const MANY: usize = 4096;
 
-/// The memory of a bucket of no more entries than this is kept for others.
+/// An emptied bucket's allocation is reused if its capacity is at most this many entries.
 const KEPT: usize = 4096;
 
-/// Entries that are due after the run.
+/// The entries that are due later than those in the queue's sorted run.
 #[derive(Debug)]
 pub(super) struct Buckets {
-    /// Nothing is earlier; its digits say which bucket an entry is in.
+    /// Lower bound on the times of all entries. An entry's bucket is determined relative to it.
     base: u64,
-    /// The bits of a digit, as a power of two.
+    /// log2 of the bits per digit.
     width: u32,
     many: usize,
-    /// Bucket (l, d) holds what differs from `base` first in digit l, which is d. Made when first needed.
+    /// Bucket (l, d) has the entries whose highest digit that differs from `base` is digit l, with value d. Allocated
+    /// on first use.
     buckets: Vec<Vec<Entry>>,
-    /// The memory of buckets that have been emptied, for those of their level that fill next: time goes through ever new
-    /// buckets, and those of one level grow to much the same size.
+    /// Allocations of emptied buckets, by level, for reuse. Time keeps moving into new buckets, and those of one level
+    /// grow to similar sizes.
     spare: [Vec<Vec<Entry>>; LEVELS],
-    /// Which digits of a level are not empty.
+    /// For each level, a bitmap of its non-empty buckets.
     digits: [[u64; WORDS]; LEVELS],
-    /// Which levels are not empty.
+    /// Bitmap of the non-empty levels.
     levels: u16,
 }
 
 impl Buckets {
-    /// None; from `many` pending on, digits are wide.
+    /// Creates an empty heap that switches to wide digits at `many` entries.
     pub(super) fn new(many: usize) -> Buckets {
         Buckets {
             base: 0,
@@ -59,17 +61,17 @@ impl Buckets {
         }
     }
 
-    /// Whether many are pending.
+    /// Returns true if digits are 8 bits wide, because many entries are pending.
     pub(super) fn is_wide(&self) -> bool {
         self.width == WIDE
     }
 
-    /// The base moves up to here: no entry may differ from it in a lower digit than before.
+    /// Advances the base time. The caller must ensure that every entry still belongs in its current bucket.
     pub(super) fn rebase(&mut self, base: u64) {
         self.base = base;
     }
 
-    /// The bits of a digit.
+    /// Returns the number of bits per digit.
     #[inline]
     fn bits(&self) -> u32 {
         1 << self.width
@@ -91,12 +93,12 @@ impl Buckets {
         }
     }
 
-    /// All entries.
+    /// Iterates over all entries, in no particular order.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Entry> {
         self.buckets.iter().flatten()
     }
 
-    /// Takes out an entry later than the base.
+    /// Removes the entry with this time and tie-breaker, if present.
     pub(super) fn remove(&mut self, at: u64, tie: u64) -> Option<Entry> {
         let level = ((at ^ self.base).checked_ilog2()? >> self.width) as usize;
         let digit = (at >> (level << self.width)) as usize & ((1 << self.bits()) - 1);
@@ -111,7 +113,7 @@ impl Buckets {
         Some(entry)
     }
 
-    /// Gives a bucket memory, or more of it.
+    /// Slow path of `add`: allocates or grows the bucket, then pushes the entry.
     #[cold]
     #[inline(never)]
     fn add_large(&mut self, index: usize, entry: Entry) {
@@ -126,8 +128,8 @@ impl Buckets {
         self.buckets[index].push(entry);
     }
 
-    /// Takes back the memory of a bucket that has been emptied. What is large is given back, or in time every bucket
-    /// would keep as much as the largest ever needed.
+    /// Recycles an emptied bucket's allocation. Large allocations are freed, or every bucket would eventually be as
+    /// large as the largest.
     #[inline]
     fn free(&mut self, index: usize) {
         let bucket = std::mem::take(&mut self.buckets[index]);
@@ -136,14 +138,14 @@ impl Buckets {
         }
     }
 
-    /// The first digit of a level that is not empty.
+    /// Returns the lowest digit of a level whose bucket is non-empty.
     #[inline]
     fn first_digit(&self, level: usize) -> Option<usize> {
         let words = self.digits[level].iter().enumerate().find(|(_, word)| **word != 0);
         words.map(|(place, word)| place * 64 + word.trailing_zeros() as usize)
     }
 
-    /// This bucket is empty.
+    /// Marks a bucket as empty in the bitmaps.
     #[inline]
     fn clear(&mut self, level: usize, digit: usize) {
         self.digits[level][digit / 64] &= !(1 << (digit % 64));
@@ -152,8 +154,8 @@ impl Buckets {
         }
     }
 
-    /// Moves what is due next, if that is at `until` or before, to the run, sorted. Answers the last instant of which the run
-    /// holds everything there is. `len` are pending altogether.
+    /// Moves the earliest entries into `run`, sorted, if any is due by `until`. Returns the time up to which `run` then
+    /// has all entries. `len` is the size of the whole queue.
     pub(super) fn next(&mut self, until: u64, len: usize, run: &mut Vec<Entry>) -> Option<u64> {
         while self.levels != 0 {
             let level = self.levels.trailing_zeros() as usize;
@@ -164,7 +166,8 @@ impl Buckets {
             if least > until {
                 return None;
             }
-            // Only where the base is about to move: the run's end need be no boundary of other digits.
+            // Change the digit width only when the base is about to move, because the run's end may not align with the
+            // new digits.
             if self.fit(len) {
                 continue;
             }
@@ -172,7 +175,8 @@ impl Buckets {
                 self.take_all(run);
                 return Some(u64::MAX);
             }
-            // The base moves to the start of what is there, whose common digits need no bucket of their own.
+            // Advance the base to the common prefix of the bucket's entries, which skips levels in which they all
+            // agree.
             let shift = (least ^ most).checked_ilog2().map_or(0, |bit| bit >> self.width << self.width);
             self.base = least >> shift << shift;
             self.clear(level, digit);
@@ -204,13 +208,14 @@ impl Buckets {
         None
     }
 
-    /// Moves a bucket to the end of the run, sorted.
+    /// Sorts a bucket and appends it to `run`.
     fn take(&mut self, index: usize, run: &mut Vec<Entry>) {
         sort::move_sorted(&mut self.buckets[index], run);
         self.free(index);
     }
 
-    /// Moves the buckets of a level that come next to a run up to `end`, until it is of some length; where it ends then.
+    /// Appends the next buckets of `level` to `run` until it has about `GATHER` entries. Returns the run's new end
+    /// time.
     fn gather(&mut self, level: usize, mut end: u64, run: &mut Vec<Entry>) -> u64 {
         while run.len() < GATHER
             && let Some(digit) = self.first_digit(level)
@@ -226,7 +231,7 @@ impl Buckets {
         end
     }
 
-    /// Moves everything to the run, sorted: each bucket's entries are later than those of the buckets before it.
+    /// Moves all entries into `run`, sorted. Buckets are already in time order, so each is sorted separately.
     fn take_all(&mut self, run: &mut Vec<Entry>) {
         while self.levels != 0 {
             let level = self.levels.trailing_zeros() as usize;
@@ -237,7 +242,7 @@ impl Buckets {
         }
     }
 
-    /// Digits of another width, if so many ask for it. Answers whether they are.
+    /// Rebuilds the buckets with another digit width if `len` requires it. Returns true if it did.
     fn fit(&mut self, len: usize) -> bool {
         let width = if len >= self.many { WIDE } else { NARROW };
         if width == self.width || (self.is_wide() && len >= self.many / 8) {

@@ -1,16 +1,16 @@
-//! A new entry put where it belongs in a sorted run, one place of which is free.
+//! Insertion of an entry into a sorted slice that has one free slot.
 //!
-//! Three ways: for short runs, and for longer ones from the first on or from the last.
+//! There are three variants: a branch-free one for short slices, and scans from the front and from the back for longer
+//! ones.
 
 use std::hint::select_unpredictable;
 
 use super::{Entry, key};
 use crate::time::Time;
 
-/// The last place is free, and the run is short.
+/// Inserts into a short slice whose last slot is free.
 ///
-/// Where the entry belongs cannot be predicted: each of the others is looked at and written, whether it moves or not, and the
-/// processor goes on with what comes first meanwhile.
+/// The position is unpredictable, so this rewrites every slot with conditional moves and avoids branch mispredictions.
 #[inline(always)]
 pub(super) fn evenly(run: &mut [Entry], at: u64, tie: u64, slot: u32, target: u32) {
     let new = key(at, tie);
@@ -39,10 +39,10 @@ pub(super) fn evenly(run: &mut [Entry], at: u64, tie: u64, slot: u32, target: u3
     *last = entry(moving);
 }
 
-/// The last place is free: what is later moves up, the last first.
+/// Inserts into a slice whose last slot is free, shifting later entries toward the back.
 #[inline(always)]
 pub(super) fn from_the_last(mut run: &mut [Entry], at: u64, tie: u64, slot: u32, target: u32) {
-    // Entries are rarely due at the same instant.
+    // Compare times first, because ties are rare.
     while let [.., earlier, place] = &mut *run
         && (earlier.at.0 > at || (earlier.at.0 == at && earlier.tie > tie))
     {
@@ -55,7 +55,7 @@ pub(super) fn from_the_last(mut run: &mut [Entry], at: u64, tie: u64, slot: u32,
     }
 }
 
-/// The first place is free: what is earlier moves down, the first first.
+/// Inserts into a slice whose first slot is free, shifting earlier entries toward the front.
 #[inline(always)]
 pub(super) fn from_the_first(mut run: &mut [Entry], at: u64, tie: u64, slot: u32, target: u32) {
     while let [place, later, ..] = &mut *run
@@ -76,7 +76,7 @@ mod tests {
     use crate::time::Time;
 
     proptest::proptest! {
-        /// The twin is a sorted list.
+        /// Compares with a sorted list.
         #[test]
         fn each_does_what_sorting_does(
             keys in proptest::collection::btree_set((0u64..6, 0u64..6), 1..20),

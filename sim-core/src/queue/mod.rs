@@ -1,13 +1,13 @@
-//! The event queue: a monotone radix heap (Ahuja, Mehlhorn, Orlin & Tarjan 1990), and in front of it a sorted run of what is
-//! due soon.
+//! The event queue: a monotone radix heap (Ahuja, Mehlhorn, Orlin & Tarjan 1990), with a sorted run of the earliest
+//! entries in front of it.
 //!
-//! Simulated time only grows, which is what a radix heap needs: an entry moves at most once for each digit in which its instant
-//! differs from the present, always in long sequential passes, and not at all once its bucket is small enough to be sorted
-//! whole. A queue of a few entries is the sorted run alone. Entries due at the same instant are ordered by their tie word, exactly
-//! as a sorted list would have them; the twin in the tests is that list.
+//! A radix heap works because simulated time never decreases. An entry moves at most once for each digit in which its
+//! time differs from the present, in sequential passes. It stops moving once its bucket is small enough to sort. A
+//! small queue uses only the sorted run. Entries with equal times are ordered by their tie-breaker; the tests compare
+//! the queue with a plain sorted list.
 //!
-//! `buckets` holds what is due later, `sort` makes a run of a bucket, `insert` puts into it what comes after that. What is
-//! no longer wanted mostly stays, and whoever takes it out knows that it is stale; `Queue::remove` is for what changes its time.
+//! `buckets` stores the later entries, `sort` turns a bucket into a run, and `insert` adds to the run. Cancelled
+//! entries usually stay in the queue, and the consumer skips them as stale. `Queue::remove` is for rescheduling.
 
 mod buckets;
 mod insert;
@@ -19,21 +19,21 @@ use std::collections::BinaryHeap;
 use self::buckets::Buckets;
 use crate::time::Time;
 
-/// A key and what it stands for. Entries compare by (at, tie): the total order of events.
+/// An entry of the event queue. Entries compare by (`at`, `tie`), which defines the total order of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Entry {
-    /// When it is due.
+    /// Time at which the event is due.
     pub at: Time,
-    /// Who decides between simultaneous entries: (source, the source's own sequence number).
+    /// Tie-breaker for simultaneous events: the source peer and its sequence number, packed together.
     pub tie: u64,
-    /// Where the event is.
+    /// Index of the slot that stores the event's payload.
     pub slot: u32,
-    /// Whom it is for, if that is known here.
+    /// The event's target, if it is encoded in the entry.
     pub target: u32,
 }
 
 impl Entry {
-    /// The order as one number.
+    /// Returns the sort key as one integer.
     #[inline]
     fn key(&self) -> u128 {
         key(self.at.0, self.tie)
@@ -45,32 +45,33 @@ fn key(at: u64, tie: u64) -> u128 {
     u128::from(at) << 64 | u128::from(tie)
 }
 
-/// A run of more entries than this takes no new ones.
+/// Length at which the sorted run stops accepting direct insertions.
 const INSERT: usize = 32;
-/// A run of no more entries than this is gone through whole when one is added.
+/// Maximum run length for branch-free insertion.
 const FEW: usize = 8;
 
-/// What belongs before the last of so many is put among these from the first on.
+/// An entry that belongs within this many slots of the run's head is inserted from the front.
 const NEAR: usize = 12;
-/// The room that is made before a run for what is due among its first.
+/// Number of free slots created before the run's head for insertions from the front.
 const ROOM: usize = 16;
 
-/// So many wait beside a long run before it is sent back to the buckets.
+/// Maximum size of the `late` heap before a long run is moved back into the buckets.
 const LATE: usize = 64;
 
-/// What is pending, by (at, tie).
+/// A priority queue of pending events, ordered by (`at`, `tie`).
 #[derive(Debug)]
 pub struct Queue {
-    /// What is due soonest, ascending; those before `head` have been taken.
+    /// The earliest entries, sorted ascending. Those before `head` have been popped.
     run: Vec<Entry>,
     head: usize,
-    /// What belongs to a long run, but came after that was sorted. Empty if the run is.
+    /// Entries in the run's time range that were pushed when the run was too long for insertion. Empty if the run is
+    /// empty.
     late: BinaryHeap<Reverse<Entry>>,
-    /// When the first of those is due; the end of time if there is none.
+    /// Time of the earliest entry in `late`, or `u64::MAX` if it is empty.
     late_at: u64,
-    /// What is due then or before belongs to the run, what is due later to the buckets.
+    /// Entries due at or before this time go into the run, and later ones into the buckets.
     end: u64,
-    /// The instant of the last entry taken.
+    /// Time of the last entry popped.
     last: u64,
     buckets: Buckets,
     len: usize,
@@ -83,7 +84,7 @@ impl Default for Queue {
 }
 
 impl Queue {
-    /// An empty queue, for which `many` entries are many.
+    /// Creates an empty queue that switches to wide radix digits at `many` entries.
     fn new(many: usize) -> Queue {
         let (run, late, buckets) = (Vec::new(), BinaryHeap::new(), Buckets::new(many));
         Queue { run, head: 0, late, late_at: u64::MAX, end: u64::MAX, last: 0, buckets, len: 0 }
@@ -92,10 +93,10 @@ impl Queue {
     /// Adds an entry.
     ///
     /// # Panics
-    /// If it is due before the last entry taken: time only grows.
+    /// Panics if the entry is due before the last entry popped.
     #[inline(always)]
     pub fn push(&mut self, entry: Entry) {
-        // By its parts from here on, so that the entry never has to be put together in memory on its way.
+        // Pass the fields separately, so they stay in registers.
         let Entry { at: Time(at), tie, slot, target } = entry;
         assert!(at >= self.last, "an event was scheduled in the past");
         self.len += 1;
@@ -108,12 +109,12 @@ impl Queue {
         }
     }
 
-    /// Adds to the run, where it belongs.
+    /// Inserts an entry into the sorted run.
     #[inline(always)]
     fn insert(&mut self, at: u64, tie: u64, slot: u32, target: u32) {
         let new = key(at, tie);
         if self.head > 0 && self.run.get(self.head).is_some_and(|first| new < first.key()) {
-            // There is room before it.
+            // The entry is the new minimum, and the slot before the head is free.
             self.head -= 1;
             self.run[self.head] = Entry { at: Time(at), tie, slot, target };
             return;
@@ -134,18 +135,19 @@ impl Queue {
         }
     }
 
-    /// Makes room before the run.
+    /// Adds free slots before the run's head.
     #[cold]
     #[inline(never)]
     fn make_room(&mut self) {
-        // These are only there to be written over.
+        // Placeholders that will be overwritten.
         let first = self.run[0];
         self.run.splice(..0, [first; ROOM]);
         self.head = ROOM;
     }
 
-    /// The run has no room. If that is so because it is long, the entry waits beside it; or, where it is of more than one
-    /// instant and few are pending or many wait already, all but the present instant is sent back to the buckets.
+    /// Slow path of `push` when the run cannot take the entry. A short run is compacted. With a long run, the entry
+    /// goes into `late` if the run covers a single instant, or if digits are wide and `late` has space. Otherwise all
+    /// future entries move back into the buckets.
     #[cold]
     #[inline(never)]
     fn overflow(&mut self, at: u64, tie: u64, slot: u32, target: u32) {
@@ -160,7 +162,7 @@ impl Queue {
             self.late_at = self.late_at.min(at);
             return self.late.push(Reverse(entry));
         }
-        // The base may move to the present: nothing in the buckets differs from it in a lower digit.
+        // Advancing the base to the present is safe, because no entry changes its bucket.
         self.buckets.rebase(self.last);
         self.end = self.last;
         let mut moving = std::mem::take(&mut self.run);
@@ -178,7 +180,7 @@ impl Queue {
         self.run = moving;
     }
 
-    /// Takes the least entry if it is due at `until` or before.
+    /// Pops the earliest entry if it is due at or before `until`.
     #[inline]
     pub fn pop_until(&mut self, until: Time) -> Option<Entry> {
         loop {
@@ -191,8 +193,8 @@ impl Queue {
         }
     }
 
-    /// Takes the least entry of the run if it is due at `until` or before. There may be one in the buckets if there is
-    /// none here: see [`Queue::advance`].
+    /// Pops the earliest entry of the sorted run if it is due at or before `until`. After `None`, the buckets may still
+    /// have one; see [`Queue::advance`].
     #[inline]
     pub(crate) fn pop_soon(&mut self, until: Time) -> Option<Entry> {
         let first = self.run.get(self.head)?;
@@ -200,7 +202,7 @@ impl Queue {
             let first = *first;
             return self.pop_either(first, until);
         }
-        // By its parts, which then need no place in memory.
+        // Copy field by field, so the values stay in registers.
         let entry = Entry { at: first.at, tie: first.tie, slot: first.slot, target: first.target };
         if entry.at > until {
             return None;
@@ -214,7 +216,7 @@ impl Queue {
         Some(entry)
     }
 
-    /// The run has been taken: what waits beside it takes its place.
+    /// Replaces the exhausted run with the entries of `late`.
     #[inline(always)]
     fn refill(&mut self) {
         self.run.clear();
@@ -231,7 +233,7 @@ impl Queue {
         self.late_at = u64::MAX;
     }
 
-    /// Takes the lesser of the run's first entry and the one beside it.
+    /// Pops the earlier of the run's head and the top of `late`.
     #[cold]
     fn pop_either(&mut self, first: Entry, until: Time) -> Option<Entry> {
         let beside = self.late.peek().map_or(first, |Reverse(entry)| *entry);
@@ -253,7 +255,7 @@ impl Queue {
         Some(least)
     }
 
-    /// Refills an empty run with what is due next, if that is at `until` or before; answers whether it did.
+    /// Refills an empty run from the buckets if an entry is due by `until`. Returns true if it did.
     pub(crate) fn advance(&mut self, until: Time) -> bool {
         if self.head < self.run.len() {
             return false;
@@ -267,7 +269,7 @@ impl Queue {
         }
     }
 
-    /// Takes out the entry with this instant and tie word, if it is pending.
+    /// Removes the entry with this time and tie-breaker, if present.
     #[cold]
     pub(crate) fn remove(&mut self, at: Time, tie: u64) -> Option<Entry> {
         let removed = if at.0 > self.end {
@@ -292,25 +294,25 @@ impl Queue {
         removed
     }
 
-    /// All that is pending, in no order.
+    /// Iterates over all pending entries, in no particular order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Entry> {
         let late = self.late.iter().map(|Reverse(entry)| entry);
         self.run[self.head..].iter().chain(late).chain(self.buckets.iter())
     }
 
-    /// What is due soon, in order: the part of the run that has not been taken.
+    /// Returns the remaining entries of the sorted run, earliest first.
     #[inline]
     pub(crate) fn soon(&self) -> &[Entry] {
         &self.run[self.head..]
     }
 
-    /// How many are pending.
+    /// Returns the number of pending entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether nothing is pending.
+    /// Returns true if no entry is pending.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len == 0
@@ -326,11 +328,11 @@ mod tests {
 
     #[derive(Clone, Debug)]
     enum Step {
-        /// This many with these ties, one after another, each so much later than the one before.
+        /// Pushes one entry per tie-breaker: (first delay, tie-breakers, gap between entries).
         Push(u64, Vec<u64>, u64),
-        /// Up to this many, due within so long.
+        /// Pops due entries: (time horizon, maximum count).
         Pop(u64, usize),
-        /// This one of those pending, to so long from the present.
+        /// Reschedules a pending entry: (index, new delay from now).
         Move(usize, u64),
     }
 
@@ -348,7 +350,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The dumb twin: a list that is sorted at every step.
+        /// Compares with a list that is sorted after every step.
         #[test]
         fn it_does_what_a_sorted_list_does(steps in steps(), many in prop_oneof![0usize..20, 20usize..400, Just(MANY)]) {
             let (mut queue, mut list, mut now, mut slot) = (Queue::new(many), Vec::<Entry>::new(), 0u64, 0u32);
@@ -386,8 +388,8 @@ mod tests {
         }
     }
 
-    /// The width of digits must not change where the base does not move with it: what was gathered from several wide digits is no
-    /// single narrow one.
+    /// The radix digit width may change only when the base moves too. Entries gathered from several wide buckets do not
+    /// fit one narrow bucket.
     #[test]
     fn it_stops_where_few_are_left_and_goes_on() {
         let mut queue = Queue::new(MANY);

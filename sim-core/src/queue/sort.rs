@@ -1,17 +1,17 @@
-//! How a bucket becomes part of the run: its entries are spread over places by their instants, which mostly puts them in order,
-//! and then each is moved past those before it that are later. A few are put in order by counting those before each.
+//! Sorting of a bucket into the queue's sorted run. A counting sort by time nearly orders the entries, and an insertion
+//! sort finishes. Small buckets use a rank sort instead.
 
 use super::Entry;
 
-/// The places that entries are spread over, as bits.
+/// log2 of the number of bins in the counting sort.
 const PLACE_BITS: u32 = 8;
 const PLACES: usize = 1 << PLACE_BITS;
-/// So many entries are a few.
+/// Largest bucket that uses the rank sort.
 const FEW: usize = 20;
-/// More than so many at one place are not sorted one by one.
+/// If any bin has more entries than this, use a general sort instead of insertion sort.
 const CROWD: u32 = 12;
 
-/// Moves entries to the end of a run whose entries are all earlier, in order.
+/// Drains `bucket` and appends its entries to `run`, sorted. All entries of `run` must be earlier.
 pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     let from = run.len();
     if bucket.len() <= FEW {
@@ -30,7 +30,7 @@ pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
         crowd = crowd.max(*start);
         sum += std::mem::replace(start, sum);
     }
-    // These are only there to be written over.
+    // Placeholders that will be overwritten.
     run.extend_from_slice(bucket);
     let moved = &mut run[from..];
     for entry in bucket.drain(..) {
@@ -45,11 +45,11 @@ pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     }
 }
 
-/// The same for a few: each goes to the place that the number of those before it tells. Their order cannot be predicted, so
-/// nothing hangs on a branch.
+/// Rank sort for small buckets: each entry's position is the number of smaller entries. It avoids unpredictable
+/// branches.
 fn move_few(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     let from = run.len();
-    // These are only there to be written over.
+    // Placeholders that will be overwritten.
     run.extend_from_slice(bucket);
     let moved = &mut run[from..];
     for (i, entry) in bucket.iter().enumerate() {
@@ -63,7 +63,7 @@ fn move_few(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     bucket.clear();
 }
 
-/// Sorts what is nearly in order.
+/// Insertion sort, which is fast for nearly sorted input.
 fn insert_each(entries: &mut [Entry]) {
     for next in 1..entries.len() {
         let entry = entries[next];
@@ -84,7 +84,7 @@ mod tests {
     use proptest::prelude::{Just, any, prop_oneof};
 
     proptest::proptest! {
-        /// The twin is the standard library's.
+        /// Compares with the standard library's sort.
         #[test]
         fn it_does_what_sorting_does(
             spread in prop_oneof![Just(1u64), 1u64..100, 1u64..1_000_000, Just(u64::MAX)],

@@ -1,7 +1,7 @@
-//! Distributions of durations in scenario files, for latencies, service times and timeouts.
+//! Probability distributions of durations, used in scenario files for latencies, service times and timeouts.
 //!
-//! Samples use the inverse transform over `libm`, with the same number of draws for every value. Values are therefore
-//! equal on every platform, and random streams stay aligned. Golden vectors in the tests pin them.
+//! Sampling uses the inverse transform with `libm` and a fixed number of random draws. Values are therefore equal on
+//! every platform, and random streams stay aligned. Golden vectors in the tests pin them.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,9 +18,9 @@ pub enum Distribution {
     Fixed(Span),
     /// Uniform distribution from `min` to `max`.
     Uniform {
-        /// Minimum.
+        /// Shortest duration.
         min: Span,
-        /// Maximum.
+        /// Longest duration.
         max: Span,
     },
     /// Normal distribution, with negative samples set to zero.
@@ -39,29 +39,29 @@ pub enum Distribution {
     },
     /// Log-normal distribution, by its median and the standard deviation of its logarithm.
     LogNormal {
-        /// Median.
+        /// Median duration.
         median: Span,
         /// Standard deviation of the natural logarithm: 0.5 gives a light tail, 2 a heavy one.
         sigma: f64,
     },
     /// Exponential distribution.
     Exponential {
-        /// Mean.
+        /// Mean duration.
         mean: Span,
     },
     /// Pareto distribution (type I): P(X > x) = (scale/x)^shape for x ≥ scale.
     Pareto {
-        /// Minimum.
+        /// Shortest duration.
         scale: Span,
         /// Tail exponent, above 0. At 1 and below, the mean is infinite.
         shape: f64,
     },
     /// Mixture of distributions: (weight, distribution).
     Mixture(Vec<(f64, Distribution)>),
-    /// Measured quantiles with linear interpolation: (share, duration). Shares must rise, and durations must not fall.
-    /// Samples below the first share take its duration; those above the last share take the last.
+    /// Measured quantiles with linear interpolation: (share, duration). Shares must increase, and durations must not
+    /// decrease. Outside the given shares, the nearest duration applies.
     Quantiles(Vec<(Ratio, Span)>),
-    /// Fixed duration plus a random one: propagation delay plus jitter.
+    /// A fixed duration plus a random one, such as propagation delay plus jitter.
     Shifted {
         /// Fixed part.
         by: Span,
@@ -74,7 +74,7 @@ impl Distribution {
     /// Zero duration.
     pub const ZERO: Distribution = Distribution::Fixed(Span::ZERO);
 
-    /// Draws a duration. Uses two draws for each level of mixture, otherwise one; `Shifted` adds none.
+    /// Samples a duration. A mixture consumes two random draws, and every other distribution one. `Shifted` adds none.
     #[inline(always)]
     pub fn sample(&self, rng: &mut Rng) -> Span {
         match self {
@@ -90,7 +90,7 @@ impl Distribution {
         }
     }
 
-    /// Draws from the distributions that need more than a multiplication.
+    /// Samples the less common distributions, which are kept out of the fast path of `sample`.
     fn sample_rest(&self, rng: &mut Rng) -> Span {
         match self {
             Distribution::Fixed(_) | Distribution::Uniform { .. } | Distribution::Exponential { .. } => {
@@ -106,7 +106,7 @@ impl Distribution {
             Distribution::Pareto { scale, shape } => scale.times(libm::pow(rng.open_unit(), -1.0 / shape)),
             Distribution::Mixture(parts) => {
                 let choice = rng.unit();
-                // One draw for the value, whichever part it falls to: the inner stream hangs on it alone.
+                // Seed an inner stream with one draw, so the number of draws is the same for every component.
                 let mut inner = Rng::from_key(rng.bits());
                 pick(parts, choice).map_or(Span::ZERO, |part| part.sample(&mut inner))
             }
@@ -115,7 +115,7 @@ impl Distribution {
         }
     }
 
-    /// Minimum of the distribution. Normal, log-normal and exponential samples can be almost zero.
+    /// Returns the smallest possible sample. Zero for normal, log-normal and exponential distributions.
     #[must_use]
     pub fn least(&self) -> Span {
         match self {
@@ -135,8 +135,8 @@ impl Distribution {
         }
     }
 
-    /// Mean; `None` where it is infinite (`Pareto` with a shape of 1 or less). For `Normal` it is the mean before
-    /// negative samples are set to zero, for `Quantiles` that of the interpolation.
+    /// Returns the mean, or `None` if it is infinite (`Pareto` with a shape of 1 or less). For `Normal`, this is the
+    /// mean before negative samples are set to zero. For `Quantiles`, it is the mean of the interpolation.
     #[must_use]
     pub fn mean(&self) -> Option<Span> {
         Some(match self {
@@ -168,7 +168,7 @@ impl Distribution {
         })
     }
 
-    /// The distribution whose samples are `factor` times as long.
+    /// Returns this distribution with all samples multiplied by `factor`.
     #[must_use]
     pub fn times(&self, factor: f64) -> Distribution {
         match self {
@@ -201,10 +201,10 @@ impl Distribution {
         }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
             Distribution::Uniform { min, max } if min > max => {
@@ -243,7 +243,7 @@ impl Distribution {
                 if rising {
                     Ok(())
                 } else {
-                    Err("Quantiles: shares must rise, and lengths must not fall".into())
+                    Err("Quantiles: shares must increase, and durations must not decrease".into())
                 }
             }
             Distribution::Shifted { of, .. } => of.validate(),
@@ -252,7 +252,7 @@ impl Distribution {
     }
 }
 
-/// The component of a mixture that a number in 0..1 selects.
+/// Selects a mixture's component by weight, given a uniform `choice` in 0..1.
 fn pick(parts: &[(f64, Distribution)], choice: f64) -> Option<&Distribution> {
     let total: f64 = parts.iter().map(|(weight, _)| weight).sum();
     let mut left = choice * total;
@@ -265,7 +265,7 @@ fn pick(parts: &[(f64, Distribution)], choice: f64) -> Option<&Distribution> {
     parts.last().map(|(_, part)| part)
 }
 
-/// Duration at share `u`, by linear interpolation.
+/// Returns the duration at quantile `u`, by linear interpolation.
 fn interpolate(points: &[(Ratio, Span)], u: f64) -> Span {
     let after = points.partition_point(|(share, _)| share.get() <= u);
     let Some(&(_, last)) = points.last() else { return Span::ZERO };
@@ -280,7 +280,7 @@ fn interpolate(points: &[(Ratio, Span)], u: f64) -> Span {
     Span::from_ns_f64(l0.0 as f64 + along * (l1.0 - l0.0) as f64)
 }
 
-/// Mean of the interpolation: trapezoids between the points, constants outside them.
+/// Returns the mean of the interpolated quantile function: trapezoids between the points, constants outside them.
 fn quantiles_mean(points: &[(Ratio, Span)]) -> Span {
     let (Some(first), Some(last)) = (points.first(), points.last()) else { return Span::ZERO };
     let ends = first.0.get() * first.1.0 as f64 + (1.0 - last.0.get()) * last.1.0 as f64;

@@ -1,12 +1,12 @@
-//! Keyed random streams. `(seed, purpose, entity)` names a stream; a stream's n-th block of draws never depends on
-//! how many draws any other entity made, so a node, a client, a fault or an observer more moves nobody else's.
+//! Keyed random streams. Each `(seed, purpose, entity)` has an independent stream, so adding a node, client, fault or
+//! observer does not change anyone else's draws.
 //!
-//! The root of every key is ChaCha8 over the seed. The streams themselves are counter-based: a draw is a keyed
-//! mixing of (block, lane), which costs a few nanoseconds, needs no state but the counter, and lets a draw that is
-//! not used cost nothing while the ones after it stay where they are.
+//! Keys are derived from the seed with ChaCha8. The streams are counter-based: a draw is a keyed hash of (block, lane),
+//! where the lane is the draw's position in its block. A draw takes a few nanoseconds and needs no state but the
+//! counter. Unused draws cost nothing and do not shift later ones.
 //!
-//! Not covered: `rand_distr` and `rand`'s samplers, whose values may change between versions and build
-//! features; see [`distribution`] for ours.
+//! We avoid the samplers of `rand` and `rand_distr`, whose values may change between versions and build features. See
+//! [`distribution`] for ours.
 
 pub mod distribution;
 mod normal;
@@ -18,47 +18,47 @@ use rand_chacha::rand_core::{Rng as _, SeedableRng};
 
 use crate::peer::Peer;
 
-/// What a stream is for. The number is part of the key: never renumber one.
+/// The purpose of a random stream. The discriminant selects the stream's key, so never renumber a variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Purpose {
-    /// A node's own draws: election timeouts, gossip targets.
+    /// Draws by a node's protocol, such as election timeouts and gossip targets.
     Node = 0,
-    /// The fate of messages on a directed link.
+    /// Latency and loss of messages on a directed link.
     Link = 1,
-    /// What a client asks and when.
+    /// A client's operations and their arrival times.
     Workload = 2,
-    /// A client's retry policy: jitter, the choice of a node.
+    /// A client's retry jitter and choice of node.
     Policy = 3,
-    /// A node's disk: latencies, what a crash tears.
+    /// A node's disk: sync latencies and torn writes.
     Disk = 4,
-    /// A node's clock.
+    /// A node's clock offset and drift.
     Clock = 5,
-    /// A line of the fault plan.
+    /// Times, targets and durations of one entry of the fault plan.
     Fault = 6,
     /// A node's service times.
     Processor = 7,
-    /// The order of simultaneous events, where it is explored.
+    /// The order of simultaneous events, if the run randomizes it.
     TieBreak = 8,
-    /// What a scenario draws before the run: swarm subsets, randomised settings.
+    /// Choices made before the run starts: swarm subsets and randomized settings.
     Scenario = 9,
 }
 
 const PURPOSES: usize = 10;
 
-/// The keys of all streams of one run: two words for each purpose, drawn by ChaCha8 from the seed.
+/// The keys of all random streams of a run: two words per purpose, derived from the seed with ChaCha8.
 #[derive(Clone, Debug)]
 pub struct Streams {
     keys: [[u64; 2]; PURPOSES],
-    /// Entities that draw from another seed.
+    /// Key overrides for entities that have been reseeded.
     replaced: Option<Box<Replaced>>,
 }
 
-/// Keys of single entities: purpose, entity, key.
+/// Per-entity key overrides: (purpose, entity, key).
 type Replaced = Vec<(Purpose, u64, [u64; 2])>;
 
 impl Streams {
-    /// The streams of a seed.
+    /// Derives the stream keys from a seed.
     #[must_use]
     pub fn new(seed: u64) -> Streams {
         let mut root = ChaCha8Rng::seed_from_u64(seed);
@@ -69,12 +69,12 @@ impl Streams {
         Streams { keys, replaced: None }
     }
 
-    /// Gives all entities the draws that they have in other streams.
+    /// Reseeds all entities with the keys of `other`.
     pub(crate) fn replace_all(&mut self, other: &Streams) {
         *self = other.clone();
     }
 
-    /// Gives one entity, for these purposes, the draws that it has in other streams.
+    /// Reseeds one entity with the keys of `other`, for the given purposes.
     pub(crate) fn replace(&mut self, purposes: &[Purpose], entity: u64, other: &Streams) {
         let replaced = self.replaced.get_or_insert_default();
         for &purpose in purposes {
@@ -90,20 +90,20 @@ impl Streams {
         other.next().unwrap_or(self.keys[purpose as usize])
     }
 
-    /// The stream of one entity, from its first block.
+    /// Returns a peer's stream for `purpose`, starting at its first block.
     #[must_use]
     pub fn of(&self, purpose: Purpose, peer: Peer) -> Rng {
         self.block(purpose, u64::from(peer.raw()), 0)
     }
 
-    /// The stream of a directed link, at the block of its `count`-th message.
+    /// Returns the draws for message number `count` on a directed link.
     #[inline]
     #[must_use]
     pub fn link(&self, from: Peer, to: Peer, count: u64) -> Rng {
         self.block(Purpose::Link, (u64::from(from.raw()) << 32) | u64::from(to.raw()), count)
     }
 
-    /// One block of an entity's stream: draws from here on are lanes of this block.
+    /// Returns a generator for one block of an entity's stream. Blocks are independent of each other.
     #[inline]
     #[must_use]
     pub fn block(&self, purpose: Purpose, entity: u64, block: u64) -> Rng {
@@ -116,14 +116,14 @@ impl Streams {
     }
 }
 
-/// A stream of random numbers: a key and the number of draws made. Sixteen bytes.
+/// A counter-based random number generator: a key and the number of draws so far, 16 bytes in all.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rng {
     key: u64,
     lane: u64,
 }
 
-/// The two halves of the 128-bit product, folded by exclusive or.
+/// Multiplies to 128 bits and XORs the two halves of the product.
 #[inline]
 pub(crate) fn fold(a: u64, b: u64) -> u64 {
     let product = u128::from(a).wrapping_mul(u128::from(b));
@@ -138,7 +138,7 @@ pub(crate) fn mix(mut x: u64) -> u64 {
     x ^ (x >> 31)
 }
 
-/// What [`mix`] made this number of.
+/// The inverse of [`mix`].
 pub(crate) fn unmix(mut x: u64) -> u64 {
     x = (x ^ (x >> 31) ^ (x >> 62)).wrapping_mul(0x3196_42b2_d24d_8ec3);
     x = (x ^ (x >> 27) ^ (x >> 54)).wrapping_mul(0x96de_1b17_3f11_9089);
@@ -146,21 +146,21 @@ pub(crate) fn unmix(mut x: u64) -> u64 {
 }
 
 impl Rng {
-    /// A stream by a bare key, for tests and for code outside a run.
+    /// Creates a generator from a raw key, for tests and for code outside a run.
     #[must_use]
     pub fn from_key(key: u64) -> Rng {
         Rng { key: mix(key), lane: 0 }
     }
 
-    /// The next 64 random bits.
+    /// Returns the next 64 random bits.
     #[inline]
     pub fn bits(&mut self) -> u64 {
-        // SplitMix64 from a keyed starting point: the lane is a Weyl sequence, the finaliser a full avalanche.
+        // SplitMix64 with a keyed start: a Weyl sequence over the counter, followed by the avalanching finalizer.
         self.lane = self.lane.wrapping_add(1);
         mix(self.key.wrapping_add(self.lane.wrapping_mul(0x9e37_79b9_7f4a_7c15)))
     }
 
-    /// The bits of the `n`-th draw from here, which stays to be made; 0 is the next.
+    /// Returns the bits of a future draw without consuming it. `n` = 0 is the next draw.
     #[inline]
     #[must_use]
     pub fn peek(&self, n: u64) -> u64 {
@@ -168,44 +168,44 @@ impl Rng {
         mix(self.key.wrapping_add(lane.wrapping_mul(0x9e37_79b9_7f4a_7c15)))
     }
 
-    /// The `n`-th draw from here as a number in 0..1.
+    /// Like `peek`, but returns a uniform number in 0..1.
     #[inline]
     #[must_use]
     pub fn peek_unit(&self, n: u64) -> f64 {
         (self.peek(n) >> 11) as f64 * (1.0 / 9_007_199_254_740_992.0)
     }
 
-    /// Passes over `n` draws.
+    /// Skips `n` draws.
     #[inline]
     pub fn skip(&mut self, n: u64) {
         self.lane = self.lane.wrapping_add(n);
     }
 
-    /// A number in 0..n, by multiplication (bias below n / 2⁶⁴); 0 if `n` is 0. Always one draw.
+    /// Returns a uniform integer in 0..n, or 0 if `n` is 0. Consumes one draw. The bias is below n / 2⁶⁴.
     #[inline]
     pub fn below(&mut self, n: u64) -> u64 {
         ((u128::from(self.bits()) * u128::from(n)) >> 64) as u64
     }
 
-    /// A number in 0..1, with 53 random bits. Always one draw.
+    /// Returns a uniform number in 0..1 with 53 random bits. Consumes one draw.
     #[inline]
     pub fn unit(&mut self) -> f64 {
         (self.bits() >> 11) as f64 * (1.0 / 9_007_199_254_740_992.0)
     }
 
-    /// A number strictly between 0 and 1, for inverse transforms. Always one draw.
+    /// Returns a uniform number strictly between 0 and 1, for inverse transform sampling. Consumes one draw.
     #[inline]
     pub fn open_unit(&mut self) -> f64 {
         ((self.bits() >> 11) as f64 + 0.5) * (1.0 / 9_007_199_254_740_992.0)
     }
 
-    /// True with probability `p`. Always one draw.
+    /// Returns true with probability `p`. Consumes one draw.
     #[inline]
     pub fn chance(&mut self, p: f64) -> bool {
         self.unit() < p
     }
 
-    /// Shuffles a slice (Fisher–Yates); `len − 1` draws.
+    /// Shuffles a slice (Fisher–Yates). Consumes `len − 1` draws.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for i in (1..items.len()).rev() {
             let j = self.below(i as u64 + 1) as usize;
@@ -255,8 +255,8 @@ mod tests {
 
     #[test]
     fn bounded_numbers_are_uniform() {
-        // Chi-square over 10 cells, 100,000 draws across as many one-draw streams (the network's own pattern):
-        // 9 degrees of freedom, 99.9th percentile 27.9.
+        // Chi-square test of 100,000 single-draw streams, as the network uses them, over 10 cells. With 9 degrees of
+        // freedom, the 99.9th percentile is 27.9.
         let streams = Streams::new(42);
         let mut cells = [0u32; 10];
         for i in 0..100_000 {

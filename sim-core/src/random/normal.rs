@@ -1,6 +1,8 @@
-//! The quantile function of the standard normal distribution, by Wichura's algorithm AS 241 (PPND16; Applied
-//! Statistics 37, 1988), accurate to about one part in 10¹⁶. An inverse transform keeps a draw monotone in its
-//! uniform number, so that policies compared on the same stream stay coupled.
+//! The quantile function of the standard normal distribution, by Wichura's algorithm AS 241 (PPND16; Applied Statistics
+//! 37, 1988). It is accurate to about one part in 10¹⁶.
+//!
+//! Inverse transform sampling makes each sample monotone in its uniform draw, so policies compared on the same seed see
+//! correlated values.
 
 /// Evaluates a polynomial whose coefficients are given from the highest power down.
 #[inline]
@@ -69,7 +71,7 @@ const TAIL_BOTTOM: [f64; 8] = [
     1.0,
 ];
 
-/// The standard normal quantile of `p`, for `p` strictly between 0 and 1.
+/// Returns the standard normal quantile of `p`, which must be strictly between 0 and 1.
 pub(super) fn quantile(p: f64) -> f64 {
     let q = p - 0.5;
     if q.abs() <= 0.425 {

@@ -1,15 +1,16 @@
-//! Zipf-distributed ranks by the inverse of an exact cumulative table: one draw a value, monotone in it.
+//! Sampling of Zipf-distributed ranks by inverting an exact cumulative table. Each sample takes one draw and is
+//! monotone in it.
 
 use crate::random::Rng;
 
-/// Ranks 0..n with probability proportional to 1 / (rank + 1)^exponent. Eight bytes an item.
+/// A sampler of ranks 0..n with probability proportional to 1 / (rank + 1)^exponent. Uses eight bytes per rank.
 #[derive(Clone, Debug)]
 pub struct Zipf {
     cumulative: Vec<f64>,
 }
 
 impl Zipf {
-    /// The table for `n` items (at least one is kept) and an exponent that is not negative.
+    /// Builds the table for `n` ranks (at least one). `exponent` must not be negative.
     #[must_use]
     pub fn new(n: u64, exponent: f64) -> Zipf {
         let mut sum = 0.0;
@@ -25,7 +26,7 @@ impl Zipf {
         Zipf { cumulative }
     }
 
-    /// A rank; 0 is the most frequent. Always one draw.
+    /// Samples a rank, where 0 is the most frequent. Consumes one draw.
     pub fn sample(&self, rng: &mut Rng) -> u64 {
         let u = rng.unit();
         let rank = self.cumulative.partition_point(|&c| c <= u);

@@ -1,4 +1,4 @@
-//! What a node shows of itself after each of its steps: few fields, in the protocol's own terms.
+//! Snapshots of a node's state for display: a few named fields that the model reports after each step.
 
 use std::fmt::{self, Display, Write};
 
@@ -6,13 +6,14 @@ use crate::terminology::conventions;
 use crate::time::Time;
 use crate::value::Key;
 
-/// The most bytes of a value; what is longer is cut.
+/// Maximum length of a field's value in bytes. Longer values are truncated.
 const VALUE_MAX: usize = 160;
 
 /// The suffix that shows people a committed log entry.
 pub(crate) const COMMITTED: &str = " ✓";
 
-/// The fields of one node at one moment. Models fill it after each step, so what they put in should be small and cheap.
+/// The displayable state of one node at one moment. Models fill it after every step, so keep the fields small and cheap
+/// to format.
 #[derive(Clone, Debug, Default)]
 pub struct Glance {
     keys: Vec<Option<Key>>,
@@ -83,54 +84,55 @@ impl LogEntry {
 }
 
 impl Glance {
-    /// An empty one. `keys` are the objects of interest, for stores that hold many.
+    /// Creates an empty snapshot. `keys` selects the objects that a key-value store should report.
     #[must_use]
     pub fn new(keys: Vec<Option<Key>>) -> Glance {
         Glance { keys, ..Glance::default() }
     }
 
-    /// The same for a look that costs more: at what nodes should agree on, and at entries of a log, however old.
+    /// Requests a more expensive snapshot that also has the values on which nodes should agree, and the log entries in
+    /// `entries`, however old.
     #[must_use]
     pub fn detailed(self, entries: Vec<u64>) -> Glance {
         Glance { is_detailed: true, entries, ..self }
     }
 
-    /// The entries of interest.
+    /// Returns the indexes of the log entries that the model should report.
     #[must_use]
     pub fn entries(&self) -> &[u64] {
         &self.entries
     }
 
-    /// The objects of interest.
+    /// Returns the keys of the objects that the model should report.
     #[must_use]
     pub fn keys(&self) -> &[Option<Key>] {
         &self.keys
     }
 
-    /// True time.
+    /// Returns the true simulation time of the snapshot.
     #[must_use]
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// A field with one value: `commit`.
+    /// Adds a single-valued field, such as `commit`.
     pub fn put(&mut self, name: &'static str, value: impl Display) {
         self.add(name, String::new(), value, false);
     }
 
-    /// The same for a field whose changes are worth a stop: for whom a server voted.
+    /// Adds a single-valued field whose changes are key events in a replay, such as a server's vote.
     pub fn headline(&mut self, name: &'static str, value: impl Display) {
         self.add(name, String::new(), value, true);
     }
 
-    /// What all nodes should agree on, such as who is a member. Only a detailed look has it.
+    /// Adds a value on which all nodes should agree, such as the membership. Ignored unless the snapshot is detailed.
     pub fn agreement(&mut self, name: &'static str, value: impl Display) {
         if self.is_detailed {
             self.agreements.push((name, value.to_string()));
         }
     }
 
-    /// What all nodes should agree on, as this one knows it.
+    /// Returns this node's view of the values on which all nodes should agree.
     #[must_use]
     pub fn agreements(&self) -> &[(&'static str, String)] {
         &self.agreements
@@ -160,13 +162,13 @@ impl Glance {
         }
     }
 
-    /// The value of an object.
+    /// Adds the value of a stored object.
     pub fn object(&mut self, key: Option<Key>, value: impl Display) {
         let item = key.map_or_else(|| "object".to_string(), |key| format!("x{key}"));
         self.add("value", item, value, false);
     }
 
-    /// The fields in their order: name, which of several (empty where there is one), value.
+    /// Iterates over the fields in order as (name, item, value). The item is empty for a single-valued field.
     pub fn fields(&self) -> impl Iterator<Item = (&'static str, &str, &str)> {
         self.fields.iter().map(|field| (field.name, field.item.as_str(), field.value.as_str()))
     }
@@ -177,7 +179,7 @@ impl Glance {
         &self.fields
     }
 
-    /// The names of the fields whose changes are worth a stop, in the same order.
+    /// Iterates over the names of the fields added with `headline`, in order.
     pub fn headlines(&self) -> impl Iterator<Item = &'static str> {
         self.fields.iter().filter(|field| field.is_headline).map(|field| field.name)
     }
@@ -190,7 +192,7 @@ impl Glance {
         is_headline: bool,
     ) -> &mut Field {
         let mut text = Short(String::new());
-        // An error only says that there is no more room.
+        // An error only means that the value was truncated.
         let _ = write!(text, "{value}");
         let (content_bytes, last) = (text.0.len(), self.fields.len());
         self.fields.push(Field { name, item, value: text.0, is_headline, content_bytes, ..Field::default() });
@@ -198,7 +200,7 @@ impl Glance {
     }
 }
 
-/// A text that takes no more than [`VALUE_MAX`] bytes, an ellipsis aside.
+/// A string writer that truncates at [`VALUE_MAX`] bytes and then appends an ellipsis.
 struct Short(String);
 
 impl Write for Short {

@@ -1,8 +1,8 @@
-//! A run as data that a program can step through: what happened, event by event, and what each node showed of itself.
+//! Recordings of a run for step-by-step replay: its events, and the nodes' state after each.
 //!
-//! [`Recorder`] is the observer that makes it. Everything is kept in columns, one a property, with an entry for each event:
-//! that is small, and a page reads it without building objects. Nothing here judges or prints. A recording covers a
-//! [`Part`] of a run and says which, for a run may have millions of events.
+//! The [`Recorder`] observer produces a recording. The data is columnar, with one entry per event in each column, so it
+//! is compact and a web page can read it without building objects. A run may have millions of events, so a recording
+//! covers only a [`Part`] of it.
 
 mod annotations;
 mod glance;
@@ -21,86 +21,86 @@ pub use self::glance::{Field, Glance, LogEntry};
 pub use self::recorder::Recorder;
 pub use self::tracks::Track;
 
-/// Which part of a run is recorded.
+/// The time range and event limit of a recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
-    /// The first instant.
+    /// Start of the range, inclusive.
     pub from: Time,
-    /// The last instant.
+    /// End of the range, inclusive.
     pub until: Time,
-    /// The most events; the recording ends with the instant at which they are reached.
+    /// Event limit. Once it is reached, the recording ends after the remaining events of the same instant.
     pub events: usize,
 }
 
-/// The most nodes of a run that is recorded.
+/// Maximum number of nodes in a run that can be recorded.
 pub const NODES_MAX: u32 = 1_000;
 
-/// What happened in a part of a run.
+/// The events and node states of a time range of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Recording {
-    /// The first instant that it covers.
+    /// Start of the recorded range, inclusive.
     pub from: Time,
-    /// The last instant that it covers.
+    /// End of the recorded range, inclusive.
     pub until: Time,
-    /// Whether events after `until` were left out.
+    /// True if the event limit cut the recording short at `until`.
     pub is_cut: bool,
-    /// The texts that columns point to. The first is empty.
+    /// String table that the columns index into. Entry 0 is the empty string.
     pub texts: IndexSet<String>,
-    /// What happened, in order.
+    /// The events, in order.
     pub events: Events,
-    /// The fields that nodes show: their names, and the item of those that hold several.
+    /// The state fields that nodes report, as (name, item). The item is empty for a single-valued field.
     pub fields: IndexSet<(String, String)>,
-    /// The names of the fields whose changes are worth a stop.
+    /// Names of the state fields whose changes are key events in a replay.
     pub headlines: IndexSet<String>,
-    /// What each node showed, field by field.
+    /// For each node, the history of each of its state fields.
     pub nodes: Vec<Vec<Track>>,
-    /// How many messages had been sent before `from`: sender, receiver, kind, count.
+    /// Counts of the messages sent before `from`: (sender, receiver, kind, count).
     pub sent_before: Vec<(i64, i64, u32, u32)>,
 }
 
-/// Events in columns. Instants and lines are differences to the event before, so that most numbers are small. A peer is 0
-/// for none, i + 1 for the node with index i, and −(i + 1) for a client.
+/// Events in columnar form. Times and line numbers are delta-encoded to keep them small. A peer is encoded as 0 for
+/// none, i + 1 for node i, and −(i + 1) for client i.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Events {
-    /// The number of its line in the run's trace, less that of the event before.
+    /// The event's line number in the run's trace, minus that of the previous event.
     pub line: Vec<u64>,
-    /// Nanoseconds since the event before; of the first, since the start of the run.
+    /// Nanoseconds since the previous event. For the first event, since the start of the run.
     pub at: Vec<u64>,
-    /// Its kind, in the trace's word: a text.
+    /// The event's kind as named in the trace, as an index into `Recording::texts`.
     pub what: Vec<u32>,
-    /// Where it happened.
+    /// The node or client at which the event happened.
     pub who: Vec<i64>,
-    /// The other party.
+    /// The other peer of a message, request or reply.
     pub peer: Vec<i64>,
-    /// How many events back the one is that caused it; 0 for none.
+    /// Distance back to the event that caused this one, in events. 0 if there is none.
     pub cause: Vec<u32>,
-    /// A word on it: a message's or a timer's kind, a role, a mark, the reason of a loss. A text.
+    /// A short label, such as a message kind, role, mark or outcome, as an index into `Recording::texts`.
     pub word: Vec<u32>,
-    /// Its content in words, where it is not that of its cause. A text.
+    /// The event's content, as an index into `Recording::texts`. Empty if it would repeat the content of its cause.
     pub text: Vec<u32>,
-    /// Of an operation, an attempt, a request or a reply: the operation's place in the history, from 1. Of a fault: its place
-    /// among the record's faults, from 1. Of a status: the epoch. Of a message that is sent: its number among those of its
-    /// kind on its link, from 1.
+    /// A number that depends on the event's kind. Operations, attempts, requests and replies: position in the history.
+    /// Faults: position in the record's faults. Sent messages: sequence number by link and kind. All these count from 1.
+    /// Status changes: the epoch.
     pub number: Vec<u64>,
-    /// Of what is sent: after how many nanoseconds it reached the other party first, plus 1; 0 if it did not.
+    /// For a sent message: 1 plus the nanoseconds until its first arrival, or 0 if it never arrived.
     pub arrived: Vec<u64>,
 }
 
 impl Events {
-    /// How many there are.
+    /// Returns the number of events.
     #[must_use]
     pub fn len(&self) -> usize {
         self.at.len()
     }
 
-    /// Whether there are none.
+    /// Returns true if there are no events.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.at.is_empty()
     }
 }
 
-/// A peer as columns hold it.
+/// Encodes a peer for the columns of `Events`.
 fn code(peer: Option<Peer>) -> i64 {
     match peer {
         None => 0,

@@ -1,7 +1,7 @@
-//! The observer that records a run.
+//! The observer that records a run for replay.
 //!
-//! It follows causes as the trace does, and counts faults, operations and messages from the run's start on, so that a
-//! part in the middle of a run has the same numbers as the whole.
+//! It tracks causes in the same way as the trace. It numbers faults, operations and messages from the start of the run,
+//! so a partial recording uses the same numbers as a full one.
 
 use std::ops::ControlFlow;
 
@@ -22,10 +22,10 @@ use crate::trace::links::Links;
 use crate::trace::{Head, life_word};
 use crate::words::in_few_words;
 
-/// The most characters of a message's content.
+/// Maximum length of a message's description, in characters.
 const TEXT_MAX: usize = 240;
 
-/// Records a part of a run. `look` puts into a [`Glance`] what a node shows.
+/// An observer that records a range of a run. The `look` callback writes a node's state into a [`Glance`].
 pub struct Recorder<L> {
     part: Part,
     look: L,
@@ -35,25 +35,26 @@ pub struct Recorder<L> {
     nodes: Vec<Tracks>,
     entries: Entries,
     now: Time,
-    /// The last event's instant and line.
+    /// Time and trace line number of the last recorded event.
     last: (Time, u64),
-    /// The line before the first that is recorded, and for each later line the event that stands for it, from 1.
+    /// The trace line just before the first recorded one. `events` maps each later line to its event number, from 1.
     base: Option<u64>,
     events: Vec<u32>,
-    /// The event whose effects are told.
+    /// Number of the event whose effects are being recorded.
     step: u32,
-    /// How many operations have begun; the running one of each process; the latest two that each process sent, by serial.
+    /// Number of operations invoked. `running` has each process's current operation, and `sent` its last two as
+    /// (serial, operation).
     operations: u64,
     running: SortedMap<u32, u64>,
     sent: SortedMap<u32, [(u32, u64); 2]>,
-    /// How many faults have struck; those in force by line of the plan and time.
+    /// Number of faults injected. `struck` has the numbers of the active ones, by plan entry and start time.
     faults: u64,
     struck: SortedMap<(usize, Time), u64>,
-    /// How many messages of each kind each link has carried.
+    /// Number of messages sent, by sender, receiver and kind.
     carried: SortedMap<(i64, i64, u32), u32>,
 }
 
-/// An event before it is put into columns.
+/// One event, before it is split into columns.
 #[derive(Default)]
 struct Row<'a> {
     what: &'static str,
@@ -65,7 +66,7 @@ struct Row<'a> {
 }
 
 impl<L> Recorder<L> {
-    /// Records this part of a run. `glance` is empty and knows the objects of interest.
+    /// Creates a recorder for the range `part`. `glance` is an empty snapshot that selects the objects to report.
     pub fn new(part: Part, glance: Glance, look: L) -> Recorder<L> {
         let mut made = Recording { from: part.from, until: part.until, ..Recording::default() };
         made.texts.insert(String::new());
@@ -91,7 +92,7 @@ impl<L> Recorder<L> {
         }
     }
 
-    /// Something reached the other party; only its first arrival counts.
+    /// Records a message's arrival time. Only the first arrival counts.
     fn reached(&mut self, at: Time) {
         let event = self.event_of(self.links.origin());
         let Some(event) = (event as usize).checked_sub(1) else { return };
@@ -102,7 +103,7 @@ impl<L> Recorder<L> {
         }
     }
 
-    /// What was recorded, of a run that ended at this instant.
+    /// Returns the recording of a run that ended at `ended`.
     #[must_use]
     pub fn finish(self, ended: Time) -> Recording {
         let mut made = self.made;
@@ -137,15 +138,15 @@ impl<L> Recorder<L> {
         }
     }
 
-    /// The event that stands for a line, from 1; 0 if it was before this part.
+    /// Returns the event number (from 1) of a trace line, or 0 if the line precedes the recording.
     fn event_of(&self, line: Option<u64>) -> u32 {
         let place = line.zip(self.base).and_then(|(line, base)| line.checked_sub(base + 1));
         place.and_then(|place| self.events.get(place as usize)).copied().unwrap_or(0)
     }
 
-    /// Adds an event.
+    /// Appends an event to the columns.
     fn push(&mut self, head: Head, row: Row<'_>) {
-        // At the start of a run nodes boot one after the other, and not because of each other.
+        // The initial boots are consecutive, but do not cause each other.
         let is_first = row.what == "boot" && self.now == Time::ZERO;
         let cause = if is_first { 0 } else { self.event_of(head.cause) };
         let (what, word, text) = (self.text(row.what), self.text(row.word), self.text(&row.text));
@@ -166,7 +167,7 @@ impl<L> Recorder<L> {
         self.events.push(number);
     }
 
-    /// A line that is no event of its own: its step stands for it.
+    /// Maps a trace line that is not recorded as an event to the event of its step.
     fn skip(&mut self) {
         if self.base.is_some() {
             self.events.push(self.step);
@@ -188,7 +189,7 @@ impl<L> Recorder<L> {
         running
     }
 
-    /// The operation of an attempt.
+    /// Returns the number of the operation that an attempt belongs to.
     fn asked(&self, id: RequestId) -> u64 {
         let latest = self.sent.get(&id.process).copied().unwrap_or_default();
         latest.iter().find(|(serial, _)| *serial == id.serial).map_or(0, |(_, operation)| *operation)
@@ -200,7 +201,7 @@ impl<L> Recorder<L> {
         self.faults
     }
 
-    /// What happens, as a row; numbers are counted whether it is recorded or not.
+    /// Converts an event to a row. Updates the counters even if the event is outside the recorded range.
     fn row<'h, N: Machine>(&mut self, happening: &'h Happening<'_, N>, is_wanted: bool) -> Row<'h> {
         let words = |value: &dyn std::fmt::Debug| {
             if is_wanted { in_few_words(value, TEXT_MAX) } else { String::new() }
@@ -257,7 +258,8 @@ impl<L> Recorder<L> {
         }
     }
 
-    /// An effect as a row; `None` for one that its step stands for.
+    /// Converts an effect to a row. Returns `None` for effects that are not recorded separately, such as setting a
+    /// timer.
     fn effect<N: Machine>(
         &mut self,
         node: Peer,
@@ -300,7 +302,7 @@ impl<L> Recorder<L> {
         })
     }
 
-    /// Looks at a node after an event.
+    /// Takes a snapshot of a node after an event, and records the fields that changed.
     fn see<N: Machine>(&mut self, node: Peer, state: &N, event: u32)
     where
         L: FnMut(&N, &mut Glance),

@@ -1,28 +1,28 @@
-//! What a node showed over time: for each field the events at which its value changed.
+//! Time series of node state: for each field, the events at which its value changed.
 
 use serde::Serialize;
 
 use crate::sorted::SortedMap;
 
-/// The text of a value that is gone.
+/// String table index that means the field is absent.
 const GONE: u32 = 0;
 
-/// The values of one field of one node.
+/// The history of one state field of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Track {
-    /// The field's place among [`Recording::fields`](super::Recording::fields).
+    /// Index into [`Recording::fields`](super::Recording::fields).
     pub field: u32,
-    /// The events at which it changed, each less the one before.
+    /// The events at which the value changed, delta-encoded.
     pub at: Vec<u32>,
-    /// The texts that it changed to; 0 where the node no longer shows the field.
+    /// The new value at each change, as an index into the string table. 0 if the field disappeared.
     pub value: Vec<u32>,
 }
 
-/// All tracks of a node while they grow.
+/// Builder for the tracks of one node.
 #[derive(Debug, Default)]
 pub(super) struct Tracks {
     tracks: SortedMap<u32, (Track, u32)>,
-    /// The fields of the latest look, and of the one that is under way.
+    /// The fields in the previous snapshot. `seen` has those of the current snapshot.
     shown: Vec<u32>,
     seen: Vec<u32>,
 }
@@ -38,13 +38,13 @@ impl Tracks {
         }
     }
 
-    /// A field has this value since an event.
+    /// Records a field's value as of `event`.
     pub(super) fn see(&mut self, field: u32, event: u32, value: u32) {
         self.change(field, event, value);
         self.seen.push(field);
     }
 
-    /// A look is over: what was not seen is gone.
+    /// Finishes a snapshot, marking the fields that it did not report as absent.
     pub(super) fn end_look(&mut self, event: u32) {
         let gone = std::mem::take(&mut self.shown);
         for field in &gone {

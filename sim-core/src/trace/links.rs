@@ -1,7 +1,7 @@
-//! Which line of a trace each line comes of.
+//! Causality tracking, which finds the cause of each trace line.
 //!
-//! Messages, replies, requests and syncs are followed by their names on the event queue, timers by what they are (a node has none
-//! twice), operations by their process, and the end of a fault by its begin.
+//! Messages, replies, requests and syncs are matched by their event queue id. Timers are matched by node and value,
+//! which is unique. Operations are matched by process, and the end of a fault by its start.
 
 use std::collections::VecDeque;
 
@@ -14,29 +14,29 @@ use crate::peer::Peer;
 use crate::sorted::SortedMap;
 use crate::time::Time;
 
-/// The lines that others may come of.
+/// Assigns trace line numbers, and remembers the lines that can cause later ones.
 #[derive(Default)]
 pub(crate) struct Links {
-    /// How many lines there are.
+    /// Number of lines so far.
     lines: u64,
-    /// The line told last, if what comes next may come of it.
+    /// The most recent line, if it can be the cause of the next.
     last: Option<u64>,
-    /// The line of which the present event comes.
+    /// The line that caused the current event.
     origin: Option<u64>,
-    /// The lines that put on its way what is still there, by its name.
+    /// For each scheduled event's id, the line that scheduled it.
     ways: SortedMap<u64, u64>,
-    /// The name of the present event, until it is told.
+    /// Id of the current event, until its line is emitted.
     name: Option<u64>,
-    /// The effects of the latest step that have not been carried out; whether each arms a timer, which needs no name.
+    /// The latest step's effects that have not been executed yet: (line, sets a timer). Timers need no event id.
     effects: VecDeque<(u64, bool)>,
     is_arming: bool,
-    /// The effect by which a node stops itself.
+    /// The line of a pending `Halt` effect.
     halts: Option<u64>,
-    /// Armed timers: node and content.
+    /// The line that set each pending timer, by node and timer hash.
     timers: SortedMap<(Peer, u64), u64>,
     /// The latest line of each process's operation.
     operations: SortedMap<u32, u64>,
-    /// The beginnings of faults: line of the plan and time.
+    /// The line at which each active fault began, by plan entry and start time.
     faults: SortedMap<(usize, Time), u64>,
 }
 
@@ -46,7 +46,7 @@ impl Links {
         Head { id: self.lines, cause, operation }
     }
 
-    /// The next line, about something that happens.
+    /// Allocates the next line for an event and determines its cause.
     pub(crate) fn happening<N: Machine>(&mut self, happening: &Happening<'_, N>) -> Head {
         let next = self.lines + 1;
         if let Some(name) = self.name.take() {
@@ -58,7 +58,7 @@ impl Links {
                 Work::Boot | Work::Faster | Work::Slower { .. } => (self.last, None),
                 Work::Message { .. } | Work::Request(_) | Work::Synced(..) => (self.origin, None),
             },
-            // Lost where it was sent, or where it arrived.
+            // A message is dropped either when it is sent or when it arrives.
             Happening::Dropped { .. } => (self.last.or(self.origin), None),
             Happening::Invoked(entry) => {
                 self.operations.insert(entry.process, next);
@@ -81,7 +81,7 @@ impl Links {
         head
     }
 
-    /// The next line, about an effect of the step that was told last.
+    /// Allocates the next line for an effect of the latest step.
     pub(crate) fn effect<M, T: std::hash::Hash>(&mut self, node: Peer, effect: &Effect<M, T>) -> Head {
         let head = self.line(self.last, None);
         self.effects.push_back((head.id, matches!(effect, Effect::Arm { .. })));
@@ -93,7 +93,7 @@ impl Links {
         head
     }
 
-    /// The line that put on its way what arrived last.
+    /// Returns the line that scheduled the most recently arrived event.
     pub(crate) fn origin(&self) -> Option<u64> {
         self.origin
     }
@@ -113,7 +113,7 @@ impl Links {
                 self.effects.clear();
                 (self.last, self.is_arming) = (None, false);
                 self.origin = self.ways.get(&name).copied();
-                // One that waits for the processor arrives once more.
+                // Keep the entry for now, because an event that waits for the CPU arrives a second time.
                 self.name = self.origin.and(Some(name));
             }
             Link::Reached(_) => {}

@@ -1,6 +1,8 @@
-//! In a large world every event finds its message and its node outside the caches. What is due soon is known, so it is fetched
-//! before it is due, while other events happen. On the run it has no effect. Of a node and of a message that is the first cache line,
-//! which for small ones is all. Where there is no such instruction (wasm) nothing is fetched.
+//! Prefetching for large clusters, where an event's message and node are rarely in the CPU cache.
+//!
+//! The next events are known, so the engine prefetches the first cache line of their messages and nodes while it
+//! handles earlier events. This does not affect results. On targets without a prefetch instruction (wasm), it does
+//! nothing.
 
 use crate::machine::Machine;
 use crate::peer::Peer;
@@ -8,20 +10,20 @@ use crate::queue::Entry;
 use crate::world::World;
 use crate::world::pending::{MESSAGE, TIMER};
 
-/// From this many nodes on a world is large.
+/// Minimum number of nodes for which prefetching is enabled.
 pub(super) const LARGE: usize = 4096;
-/// So many events before it is due, an event is fetched.
+/// Prefetch distance, in events.
 const AHEAD: usize = 16;
 
 impl<N: Machine> World<N> {
-    /// The queue has a new run: fetches the first of it.
+    /// Prefetches the first events after the queue has refilled its sorted run.
     pub(super) fn fetch_first(&self) {
         if self.fetches_ahead {
             self.queue.soon().iter().take(AHEAD).for_each(|entry| self.fetch(entry));
         }
     }
 
-    /// An entry of the queue's run has been taken: fetches one that follows it.
+    /// Prefetches the event `AHEAD` positions from now. Call after each pop.
     #[inline(always)]
     pub(super) fn fetch_next(&self) {
         if self.fetches_ahead
@@ -31,13 +33,13 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Fetches what a message or a timer will look at first. An index out of bounds fetches nothing of use, and does no harm.
+    /// Prefetches the data that a message or timer event reads first. Out-of-bounds indexes are harmless.
     #[inline(always)]
     fn fetch(&self, entry: &Entry) {
         let kind = entry.slot >> 30;
         if kind == MESSAGE >> 30 {
             self.messages.fetch(entry.slot & !MESSAGE);
-            // Who gets a message mostly sends one.
+            // A node that receives a message usually sends one too.
             self.network.fetch(Peer::from_raw(entry.target));
         }
         if kind == MESSAGE >> 30 || kind == TIMER >> 30 {

@@ -1,4 +1,4 @@
-//! The clients at work, the end of an operation: answers, and what is written into the history.
+//! Client handling of replies: completing operations and recording their outcomes in the history.
 
 use std::ops::ControlFlow;
 
@@ -12,7 +12,7 @@ use crate::peer::Peer;
 use crate::world::{Flow, Kind, World};
 
 impl<N: Machine> World<N> {
-    /// An answer reaches its client.
+    /// Delivers a reply to its client.
     pub(super) fn reply_arrives<O: Observer<N>>(&mut self, tie: u64, slot: u32, observer: &mut O) -> Flow {
         let (id, reply, from) = self.replies.take(slot);
         if self.network.blocks_arrival(from, id.client) {
@@ -45,7 +45,7 @@ impl<N: Machine> World<N> {
         self.done(client, process, id.serial, answer, from, observer)
     }
 
-    /// An answer by which the operation did not happen.
+    /// Handles an unsuccessful reply: a failure, redirect, rejection or connection reset.
     #[inline(never)]
     fn turned_away<O: Observer<N>>(
         &mut self,
@@ -66,7 +66,7 @@ impl<N: Machine> World<N> {
             Reply::Redirect(Some(node)) if current && op.redirects < FREE_REDIRECTS => {
                 op.cleared(id.attempt);
                 op.redirects += 1;
-                // A redirected copy remains in its group, so that it does not earn further copies.
+                // A redirected hedge stays in its hedge group, so it does not trigger additional copies.
                 let is_copy = !op.hedged_at.is_empty();
                 op.on_their_way -= 1;
                 let is_last = op.on_their_way == 0;
@@ -87,7 +87,8 @@ impl<N: Machine> World<N> {
                 if live {
                     op.on_their_way -= 1;
                 }
-                // The last of its copies, which without hedges is the latest attempt.
+                // Retry only when no hedged copy is left in flight. Without hedging, that means the latest attempt has
+                // failed.
                 if live && op.on_their_way == 0 {
                     return self.try_again(client, process, id.serial, why, observer);
                 }
@@ -96,7 +97,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// An operation happened.
+    /// Completes an operation successfully.
     #[inline(always)]
     fn done<O: Observer<N>>(
         &mut self,
@@ -122,7 +123,7 @@ impl<N: Machine> World<N> {
         self.end_operation(client, process, serial, Outcome::Ok(answer), Some(from), observer)
     }
 
-    /// A client's guards hear how its latest attempt ended: answered, or not.
+    /// Reports the outcome and latency of the latest attempt to the client's guards.
     pub(super) fn tell_guards(&mut self, client: usize, process: u32, serial: u32, answered: bool) {
         let now = self.now;
         let Some(op) = self.clients.op(client, process, serial) else { return };
@@ -130,7 +131,7 @@ impl<N: Machine> World<N> {
         self.clients.client(client).guards.ended(answered, took, now);
     }
 
-    /// Writes an operation's end into the history and lets its process go on, or not.
+    /// Records an operation's outcome in the history. The process is reused unless the outcome is unknown.
     pub(super) fn end_operation<O: Observer<N>>(
         &mut self,
         client: usize,

@@ -1,4 +1,5 @@
-//! A world's start: the configuration checked, clocks drawn, nodes booted in order, clients and faults set going.
+//! Construction and startup of a `World`: validates the configuration, draws clock errors, boots the nodes, and starts
+//! clients and faults.
 
 use std::ops::ControlFlow;
 
@@ -20,11 +21,11 @@ use crate::world::timers::Timers;
 use crate::world::{Body, Counts, Event, Flow, Group, Rest, Slot, World, ahead};
 
 impl<N: Machine> World<N> {
-    /// A world that has not started; [`World::run`] starts it.
+    /// Creates a simulation that has not started. [`World::run`] starts it.
     ///
     /// # Errors
-    /// What [`WorldConfig::validate`] finds wrong; a fault that names a role, a mark or a kind of message that the protocol
-    /// does not have, if it lists them (`Node::WORDS`).
+    /// Fails if [`WorldConfig::validate`] does, or if a fault names a role, mark or message kind that is missing from
+    /// `Node::WORDS`.
     pub fn new(config: WorldConfig<N::Config>) -> Result<World<N>, ConfigError> {
         World::with_faults(config, &[])
     }
@@ -95,7 +96,7 @@ impl<N: Machine> World<N> {
         })
     }
 
-    /// Boots the nodes and sets clients and faults going, once.
+    /// Boots the nodes and starts the clients and the fault plan. Does nothing if already started.
     pub(super) fn start<O: Observer<N>>(&mut self, observer: &mut O) -> Flow {
         if self.engine_seq > 0 {
             return ControlFlow::Continue(());
@@ -105,7 +106,7 @@ impl<N: Machine> World<N> {
         self.start_changes(observer)?;
         self.start_plan();
         for index in 0..self.slots.len() as u32 {
-            // Nothing causes a first boot.
+            // The first boot has no cause, so link it to an id that no event has.
             self.link(observer, Link::Arrives(u64::MAX));
             self.boot(Peer::node(index), observer)?;
         }
@@ -120,7 +121,7 @@ impl<N: Machine> Slot<N> {
     }
 }
 
-/// A node's clock and processor, the clock's errors drawn from the node's own stream.
+/// Creates a node's clock and CPU. The clock's offset and drift are drawn from the node's clock stream.
 pub(super) fn body<N: Machine>(streams: &Streams, node: Peer, clock: &ClockConfig) -> Body<N> {
     let mut rng = streams.of(Purpose::Clock, node);
     let (offset, drift) = (2.0 * rng.unit() - 1.0, 2.0 * rng.unit() - 1.0);

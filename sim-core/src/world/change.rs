@@ -1,4 +1,4 @@
-//! Changes to a run, applied: single messages and timers, and entities that draw from another seed.
+//! Application of interventions to a run: message overrides, early timers, early ends of faults and reseeding.
 
 use std::ops::ControlFlow;
 
@@ -17,22 +17,22 @@ use crate::words::in_words;
 use crate::world::timers::next_arming;
 use crate::world::{ConfigError, Event, Flow, Kind, World};
 
-/// An entity that will draw from another seed.
+/// A scheduled reseeding of an entity.
 #[derive(Clone, Debug)]
 pub(super) struct Reseed {
     entity: Entity,
     from: Time,
     seed: u64,
-    /// Its place in the record's numbering: changes come after the fault lines.
+    /// Line number of this intervention in the record. Interventions are numbered after the entries of the fault plan.
     line: usize,
 }
 
-/// A node whose next timer will fire early.
+/// A scheduled early firing of a node's next timer.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timeout {
     node: Peer,
     at: Time,
-    /// As of a [`Reseed`].
+    /// Line number of this intervention in the record, as in [`Reseed`].
     line: usize,
 }
 
@@ -41,11 +41,11 @@ impl<N: Machine> World<N> {
         self.plan.lines.iter_mut().map(|line| &mut line.spec)
     }
 
-    /// Changes single messages and the draws of single entities. Call it before the run starts. The record lists each
-    /// change that applied among its faults, with a line number after those of the fault plan.
+    /// Registers interventions, such as dropping one message or reseeding one node. Call before the run starts. The
+    /// record lists each applied intervention among its faults, numbered after the entries of the fault plan.
     ///
     /// # Errors
-    /// The path of the first invalid field, and why it is invalid.
+    /// Returns the path of the first invalid field and the reason.
     pub fn change(&mut self, changes: &[Change]) -> Result<(), ConfigError> {
         let names = &self.plan.names;
         let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id()).collect();
@@ -75,12 +75,12 @@ impl<N: Machine> World<N> {
         Ok(())
     }
 
-    /// Lists the messages that links lose or duplicate. Call it before the run starts.
+    /// Enables recording of the messages that links lose or duplicate. Call before the run starts.
     pub fn note_messages(&mut self) {
         self.network.singles().noted = Some(Vec::new());
     }
 
-    /// The messages that links lost or duplicated so far, as changes that do the same on perfect links. Requires
+    /// Returns the losses and duplications so far, as interventions that reproduce them on perfect links. Requires
     /// [`World::note_messages`].
     #[must_use]
     pub fn noted_messages(&self) -> Vec<Change> {
@@ -98,7 +98,7 @@ impl<N: Machine> World<N> {
         noted.map(change).collect()
     }
 
-    /// Applies what holds from the start, and schedules the rest.
+    /// Applies the reseeds that start at time 0, and schedules the other timed interventions.
     pub(super) fn start_changes<O: Observer<N>>(&mut self, observer: &mut O) -> Flow {
         for (line, at) in self.plan.ends.clone() {
             self.schedule_engine(at, Event::EndLine { line: line as u32 });
@@ -115,7 +115,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// The timer of a node that is due next is due now. A node that is down has none.
+    /// Makes a node's next timer fire immediately. Does nothing if the node is down or has no timer.
     #[cold]
     #[inline(never)]
     pub(super) fn time_out<O: Observer<N>>(&mut self, tie: u64, place: u32, observer: &mut O) -> Flow {
@@ -145,7 +145,7 @@ impl<N: Machine> World<N> {
         flow
     }
 
-    /// An entity draws from another seed from now on.
+    /// Switches an entity to another seed for the rest of the run.
     #[cold]
     #[inline(never)]
     pub(super) fn reseed<O: Observer<N>>(&mut self, tie: u64, place: u32, observer: &mut O) -> Flow {
@@ -189,7 +189,7 @@ impl<N: Machine> World<N> {
         self.tell(observer, &Happening::Injected(&self.record.faults[self.record.faults.len() - 1]))
     }
 
-    /// Replaces the streams that a node holds itself.
+    /// Reseeds the generators stored in the node's slot: those of its protocol and its CPU.
     fn reseed_node(&mut self, node: Peer, other: &Streams) {
         let slot = &mut self.slots[node.index()];
         slot.rng = other.of(Purpose::Node, node);
@@ -198,7 +198,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Lists the messages that were changed among the record's faults, in the order of time.
+    /// Adds the applied message overrides to the record's faults, keeping the list in time order.
     pub(super) fn record_touches(&self, record: &mut Record) {
         let touches = self.network.singles.iter().flat_map(|singles| &singles.touches);
         let applied = touches.filter_map(|touch| Some((touch, touch.applied?)));
@@ -228,7 +228,7 @@ impl<N: Machine> World<N> {
     }
 }
 
-/// The change to a message, if it is one.
+/// Converts an intervention to a message override. Returns `None` if it does not target a message.
 fn touch(change: &Change, peer: impl Fn(&str) -> Option<Peer>, line: usize) -> Option<Touch> {
     let (from, to, kind, number) = change.message()?;
     let act = match change {

@@ -1,4 +1,4 @@
-//! The clients at work: invocations and attempts.
+//! Client events: invoking operations, sending attempts and scheduling retries.
 
 use std::hash::{Hash, Hasher};
 use std::ops::ControlFlow;
@@ -19,25 +19,25 @@ use crate::under_way::LAST;
 use crate::world::plan::Occurrence;
 use crate::world::{Event, Flow, Kind, World};
 
-/// Something a client is to do. What tells which has a word to itself, so that all of it is moved by words.
+/// A scheduled client action. The discriminant is a full `u32`, so the value is copied in whole words.
 #[derive(Clone, Copy, Debug, Hash)]
 #[repr(u32)]
 pub(super) enum Due {
-    /// Invoke its next operation.
+    /// Invoke the client's next operation.
     Ask { client: u32 },
-    /// Give up waiting for an attempt.
+    /// Time out an attempt.
     Timeout { process: u32, serial: u32, attempt: u32 },
-    /// Send the next attempt.
+    /// Send the next attempt after a backoff.
     Again { process: u32, serial: u32 },
-    /// Send another copy of an attempt.
+    /// Send a hedged copy of an attempt.
     Copy { process: u32, serial: u32, attempt: u32 },
-    /// Wake a client's layers.
+    /// Wake the client's policy stack.
     Wake { client: u32, token: Halves },
-    /// Give up waiting for the attempt that is the first of the time-outs of a group's clients.
+    /// Time out the attempt at the head of a client group's timeout list.
     FirstTimeout { group: u32 },
 }
 
-/// A number of 64 bits that needs to be at no multiple of eight, hashed as what it is.
+/// A `u64` stored as two `u32`s to avoid 8-byte alignment. It hashes like the `u64`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Halves(u32, u32);
 
@@ -71,7 +71,7 @@ impl<N: Machine> World<N> {
         self.schedule(at, Peer::client(client as u32), seq, || Event::Client(due));
     }
 
-    /// Something that a client is to do enters the fingerprint.
+    /// Adds a client action to the fingerprint.
     pub(super) fn absorb_due(&mut self, tie: u64, client: usize, due: &Due) {
         self.absorb(tie, Kind::Client, Peer::client(client as u32), content(due));
     }
@@ -109,7 +109,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Sends another copy of the latest attempt, to another node where the routing is free.
+    /// Sends a hedged copy of the latest attempt, to another node if the routing allows it.
     #[inline(never)]
     fn copy<O: Observer<N>>(&mut self, client: usize, process: u32, serial: u32, observer: &mut O) -> Flow {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
@@ -153,7 +153,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Sends an attempt to the node the routing names, which is another one if the latest attempt was of no use.
+    /// Sends an operation's next attempt to the node that the routing picks, if the client's guards admit it.
     fn attempt<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -167,7 +167,7 @@ impl<N: Machine> World<N> {
         let landed = op.may_have_landed();
         let mut rng = self.clients.policy(client, number, attempt);
         let draws = self.clients.route_draws(client, &mut rng);
-        // The next lane is the backoff's.
+        // Skip the draw that is reserved for the backoff.
         rng.bits();
         let now = self.now;
         let span = self.clients.client(client).guards.deadline();
@@ -182,14 +182,15 @@ impl<N: Machine> World<N> {
             let outcome = if landed { Outcome::Unknown(why) } else { Outcome::Failed(why) };
             return self.end_operation(client, process, serial, outcome, None, observer);
         }
-        // Only an attempt that is sent takes a turn.
+        // Route after admission, so a rejected attempt does not advance the round-robin.
         let Some(to) = self.clients.route(client, process, serial, draws) else {
             return ControlFlow::Continue(());
         };
         self.dispatch(client, process, serial, to, false, observer)
     }
 
-    /// Sends an attempt to this node; `copy` if the one before it stays on its way.
+    /// Sends an attempt to `to`, and schedules its timeout and the next hedge. `copy` is true if it joins the current
+    /// hedge group.
     pub(super) fn dispatch<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -218,8 +219,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// Counts another attempt and puts it on the wire; which one it is. The node is told until when an answer is of use
-    /// if there is a deadline to tell.
+    /// Sends a new attempt over the network and returns its number. The request carries `deadline`, if there is one.
     pub(super) fn transmit<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -245,7 +245,7 @@ impl<N: Machine> World<N> {
         let carried = token.as_ref().map_or(0, |token| token.len() as u32);
         let bytes = self.clients.request_bytes(client, &operation) + carried;
         match self.network.fate_of_call(&self.streams, id.client, to, bytes, "request", self.now) {
-            // A client speaks over a connection: a packet that is repeated is not a request repeated.
+            // Clients use connections, so a duplicated packet does not duplicate the request.
             fate @ (Fate::Deliver(after) | Fate::Twice(after, _) | Fate::Late(after, _)) => {
                 let slot = self.requests.insert(|| Request { id, operation, level, token, deadline });
                 let (seq, mut at) = (self.client_seq(client), self.now + after);
@@ -264,7 +264,8 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(id.attempt)
     }
 
-    /// The latest attempt was of no use: another after a wait, or the end.
+    /// Handles a failed attempt: schedules a retry after the backoff, or ends the operation if attempts or time have
+    /// run out.
     #[inline(never)]
     pub(super) fn try_again<O: Observer<N>>(
         &mut self,

@@ -1,4 +1,4 @@
-//! Configuration of a world, and its validation.
+//! `WorldConfig`, the configuration of a run, and its validation.
 
 use crate::client::load::Load;
 use crate::client::workload::{Ask, Mix};
@@ -15,7 +15,7 @@ use crate::time::Span;
 use crate::world::layout::{Layout, Machines};
 pub use crate::world::settings::{ClockConfig, ConfigError, Schedule};
 
-/// Configuration of a world. `C` is the configuration of the model's nodes.
+/// Configuration of a run. `C` is the configuration type of the model's nodes.
 #[derive(Clone, Debug)]
 pub struct WorldConfig<C> {
     /// Seed of all random streams.
@@ -34,7 +34,7 @@ pub struct WorldConfig<C> {
     pub tie_break: Option<u64>,
 }
 
-/// A group of equal nodes.
+/// A group of identically configured nodes.
 #[derive(Clone, Debug)]
 pub struct NodeGroup<C> {
     /// Name prefix: `n` for `n0`, `n1` and so on, numbered across all groups with this prefix.
@@ -43,19 +43,19 @@ pub struct NodeGroup<C> {
     pub count: u32,
     /// Configuration of each node.
     pub config: C,
-    /// Processing cost.
+    /// CPU model of each node.
     pub processor: ProcessorConfig,
     /// Disk speed.
     pub disk: DiskConfig,
     /// Clock error.
     pub clock: ClockConfig,
-    /// Zones of the nodes, assigned in turn. Empty: all zones of the topology.
+    /// Zones of the nodes, assigned round-robin. If empty, all zones of the topology are used.
     pub places: Vec<String>,
 }
 
 impl WorldConfig<u32> {
-    /// A simple world to start from: equal nodes that know their number, on equal links. Each client adds to a counter
-    /// every 200 ms on average; the run takes ten seconds.
+    /// Creates a simple ten-second run with identical links. Each node's configuration is the number of nodes. Each
+    /// client increments a counter every 200 ms on average.
     #[must_use]
     pub fn simple(seed: u64, nodes: u32, clients: u32, latency: Distribution) -> WorldConfig<u32> {
         let load = Load::Closed { think: Distribution::Exponential { mean: Span::ms(200) } };
@@ -66,7 +66,7 @@ impl WorldConfig<u32> {
 }
 
 impl<C> WorldConfig<C> {
-    /// Equal nodes on equal links, with perfect clocks, free processors and instant disks. The run takes ten seconds.
+    /// Creates a ten-second run with identical nodes and links, perfect clocks, and CPUs and disks that take no time.
     #[must_use]
     pub fn new(
         seed: u64,
@@ -95,24 +95,24 @@ impl<C> WorldConfig<C> {
         }
     }
 
-    /// Sets the length of the run. Faults can strike in the first three quarters; the rest is for recovery.
+    /// Sets the length of the run. Faults can be injected in the first three quarters; the rest is for recovery.
     pub fn run_for(&mut self, span: Span) {
         self.schedule = Schedule { heal_at: span.times(0.75), stop_at: span, end_at: span };
     }
 
-    /// Number of nodes.
+    /// Returns the total number of nodes.
     #[must_use]
     pub fn node_count(&self) -> u32 {
         self.groups.iter().map(|group| group.count).sum()
     }
 
-    /// Number of clients.
+    /// Returns the total number of clients.
     #[must_use]
     pub fn client_count(&self) -> u32 {
         self.clients.iter().map(|clients| clients.count).sum()
     }
 
-    /// The configuration without that of the model's nodes.
+    /// Returns a view of the configuration that does not depend on the node type.
     pub(super) fn layout(&self) -> Layout<'_> {
         let groups = self.groups.iter().map(|group| Machines {
             name: &group.name,
@@ -130,24 +130,24 @@ impl<C> WorldConfig<C> {
         }
     }
 
-    /// Names that faults can refer to. Clusters above 100,000 nodes have none.
+    /// Returns the names that faults can refer to. Clusters of more than 100,000 nodes have no node names.
     #[must_use]
     pub fn names(&self) -> Names {
         self.layout().names()
     }
 
-    /// Locations of nodes and clients.
+    /// Assigns nodes and clients to zones.
     ///
     /// # Errors
-    /// An unknown zone, or the errors of [`Topology::validate`](crate::network::topology::Topology::validate).
+    /// Fails on an unknown zone, or if [`Topology::validate`](crate::network::topology::Topology::validate) fails.
     pub(crate) fn placement(&self) -> Result<Placement, ConfigError> {
         self.layout().placement()
     }
 
-    /// Checks the whole configuration.
+    /// Validates the whole configuration.
     ///
     /// # Errors
-    /// The path of the first invalid field, and why it is invalid.
+    /// Returns the path of the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.validate_with_faults(&[])
     }

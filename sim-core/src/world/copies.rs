@@ -1,15 +1,16 @@
-//! Which nodes hold a whole copy of the data: those that no fault has robbed of any, or that have caught up since.
+//! Tracking of intact replicas, so that disk faults can respect `keep_up`. A replica is intact if no fault has
+//! destroyed its data, or if it has caught up since.
 
 use crate::machine::Machine;
 use crate::peer::Peer;
 use crate::world::World;
 
-/// A node whose disk lost data.
+/// A record that a fault destroyed data on a node's disk.
 pub(super) struct Harm {
     node: Peer,
-    /// How often it had booted. The next boot finds the damage.
+    /// The node's boot count at the time of the damage. The damage takes effect at the next boot.
     boots: u32,
-    /// How far the latest copy was.
+    /// The highest progress of any node at that time. The node must reach it to count as intact again.
     progress: u64,
 }
 
@@ -18,7 +19,7 @@ impl<N: Machine> World<N> {
         self.slots[node.index()].state.as_ref().map_or(0, Machine::progress)
     }
 
-    /// A fault destroys some of what these nodes have on disk.
+    /// Records that a fault destroyed data on the disks of `targets`.
     pub(super) fn harm(&mut self, targets: &[Peer]) {
         let nodes = (0..self.slots.len() as u32).map(Peer::node);
         let progress = nodes.map(|node| self.progress(node)).max().unwrap_or_default();
@@ -36,7 +37,7 @@ impl<N: Machine> World<N> {
             .all(|harm| self.rests[node.index()].boot > harm.boots && self.progress(node) >= harm.progress)
     }
 
-    /// Leaves out targets until so many whole copies stay.
+    /// Removes nodes from `targets` as needed to leave `keep` intact replicas.
     pub(super) fn spare_copies(&self, targets: &mut Vec<Peer>, keep: u32) {
         let nodes = (0..self.slots.len() as u32).map(Peer::node);
         let mut spent = nodes.filter(|node| self.is_whole(*node)).count().saturating_sub(keep as usize);

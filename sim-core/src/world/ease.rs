@@ -1,8 +1,8 @@
-//! What is under way when a fault strikes or ends: syncs and tasks that it slows, messages that it holds up, processes that gave
-//! up.
+//! Rescheduling of work in progress when a fault starts or ends: slowed syncs and CPU tasks, delayed messages, and
+//! halted processes.
 //!
-//! All of it was put on the event queue when it began, and its end is moved here. Messages on their way when a fault of the network
-//! strikes arrive as they would have.
+//! Each completion is put on the event queue when the work begins, and this module moves it. Messages that are already
+//! in flight when a network fault starts are not affected.
 
 use std::ops::ControlFlow;
 
@@ -20,7 +20,7 @@ use crate::usage::Use;
 use crate::world::{Event, Flow, World};
 
 impl<N: Machine> World<N> {
-    /// Sends a message that a fault holds up.
+    /// Schedules the delivery of a message that a fault delays, and of its duplicate if there is one.
     #[cold]
     pub(super) fn send_late(
         &mut self,
@@ -36,7 +36,8 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Begins a sync on a disk that a fault slows, once the disk is free at `begun`; without the fault it would take `whole`.
+    /// Schedules a sync on a slowed disk. The sync starts at `begun`, when the disk is free, and would take `whole`
+    /// without the fault.
     #[cold]
     #[inline(never)]
     pub(super) fn sync_slowly(
@@ -61,7 +62,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// A disk gets slower: what is left of its syncs takes longer, one after another.
+    /// Applies a disk slowdown to the pending syncs, which complete one after another.
     pub(super) fn slow_disk(&mut self, node: Peer, fault: u32) {
         let now = self.now;
         if self.rests[node.index()].disk.as_ref().is_none_or(|disk| disk.busy_until <= now) {
@@ -86,7 +87,7 @@ impl<N: Machine> World<N> {
         self.move_ends(later);
     }
 
-    /// A slow disk gets quicker: its syncs go on one after another.
+    /// Ends a disk slowdown and moves the pending syncs earlier, keeping their order.
     pub(super) fn quicken_disk(&mut self, node: Peer, ended: u32) {
         let now = self.now;
         let disk = self.rests[node.index()].disk.get_or_insert_default();
@@ -105,7 +106,7 @@ impl<N: Machine> World<N> {
         self.move_ends(sooner);
     }
 
-    /// Begins a task on a processor that a fault slows; without the fault it would take `cost`.
+    /// Starts a task on a slowed CPU. The task would take `cost` without the fault.
     #[cold]
     #[inline(never)]
     pub(super) fn serve_slowly(&mut self, node: Peer, cost: Span, done: impl FnOnce() -> Event) {
@@ -123,7 +124,7 @@ impl<N: Machine> World<N> {
         processor.slowed.push((UnderWay::new(now, at, newest), tie, cost));
     }
 
-    /// Notes all tasks that a node serves, to change when they are done.
+    /// Starts tracking all running tasks of a node, so their completions can be moved.
     fn note_tasks(&mut self, node: Peer) {
         let now = self.now;
         if self.body(node).processor.busy == 0 {
@@ -139,7 +140,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// A processor gets slower: what is left of its tasks takes longer.
+    /// Applies a CPU slowdown to the remaining work of the running tasks.
     pub(super) fn slow_processor(&mut self, node: Peer, fault: u32) {
         self.note_tasks(node);
         let now = self.now;
@@ -157,11 +158,11 @@ impl<N: Machine> World<N> {
         self.move_ends(later);
     }
 
-    /// A process stands still, and so do the tasks that it serves.
+    /// Suspends a node's running tasks at the start of a pause.
     pub(super) fn stop_tasks(&mut self, node: Peer) {
         self.note_tasks(node);
         let now = self.now;
-        // A node that schedules its own work has a timer for the end of that work.
+        // Self-scheduled work is visible here only as a pending timer.
         let may_work = self.manner.own_work && self.slots[node.index()].timers.next().is_some();
         let processor = &mut self.body(node).processor;
         processor.paused_at = now;
@@ -177,7 +178,7 @@ impl<N: Machine> World<N> {
         self.move_ends(later);
     }
 
-    /// A process goes on, with the tasks that it served before.
+    /// Resumes a node's suspended tasks at the end of a pause.
     pub(super) fn resume_tasks<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let now = self.now;
         let Processor { slow, slowed: tasks, paused_at, .. } = &mut self.body(node).processor;
@@ -193,7 +194,7 @@ impl<N: Machine> World<N> {
         self.tell_slower(node, stood, observer)
     }
 
-    /// A slow processor gets quicker.
+    /// Ends a CPU slowdown and moves the completions of running tasks earlier.
     pub(super) fn quicken_processor(&mut self, node: Peer, ended: u32) {
         let now = self.now;
         let processor = &mut self.body(node).processor;
@@ -210,12 +211,12 @@ impl<N: Machine> World<N> {
         self.move_ends(sooner);
     }
 
-    /// A node hears that its processor has become faster; one that stands still does when it goes on.
+    /// Notifies a node that a CPU slowdown has ended. A paused node is notified when it resumes.
     pub(super) fn tell_faster<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         self.tell_pace(node, Work::Faster, observer)
     }
 
-    /// A node hears that its processor has become slower, or that it stood still for so long.
+    /// Notifies a node that a CPU slowdown has begun, or that it was paused for `stood`.
     pub(super) fn tell_slower<O: Observer<N>>(&mut self, node: Peer, stood: Span, observer: &mut O) -> Flow {
         self.tell_pace(node, Work::Slower { stood }, observer)
     }
@@ -232,7 +233,7 @@ impl<N: Machine> World<N> {
         self.perform(node, task, observer)
     }
 
-    /// A process that stopped, on a disk that failed its syncs and does so no more, boots again unless another fault holds it down.
+    /// Restarts a stopped process once its disk no longer fails syncs, unless another fault keeps it down.
     pub(super) fn restart_if_disk_works<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let rest = &self.rests[node.index()];
         let works = rest.disk.as_ref().is_none_or(|disk| disk.failure() == 0.0);
@@ -242,7 +243,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// Changes when entries of the event queue are due.
+    /// Moves entries of the event queue to new times.
     pub(super) fn move_ends(&mut self, sooner: Vec<Sooner>) {
         for (tie, was, at) in sooner {
             if was > self.now

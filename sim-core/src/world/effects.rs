@@ -1,4 +1,4 @@
-//! What a handler asked for, carried out in the order it asked.
+//! Execution of the effects that a handler emitted, in order.
 
 use std::ops::ControlFlow;
 
@@ -19,7 +19,7 @@ use crate::world::timers::{Armed, next_arming};
 use crate::world::{Flow, World};
 
 impl<N: Machine> World<N> {
-    /// Carries out what is in the buffer, and empties it.
+    /// Executes all buffered effects and empties the buffer.
     #[inline(always)]
     pub(super) fn carry_out<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         if O::ACTIVE && self.tells_links {
@@ -38,23 +38,24 @@ impl<N: Machine> World<N> {
         self.carry_out_reversed(node, observer)
     }
 
-    /// A step's effects after an observer has stopped the run: the record holds the whole step, and nobody sees more.
+    /// Executes a step's effects unobserved after an observer has stopped the run, so the record still has the whole
+    /// step.
     #[cold]
     pub(super) fn carry_out_unseen(&mut self, node: Peer, violation: Violation) -> Flow {
         let _ = self.carry_out(node, &mut ());
         ControlFlow::Break(violation)
     }
 
-    /// Carries out the buffer from its end.
+    /// Executes a reversed effect buffer by popping from its end.
     pub(super) fn carry_out_reversed<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let mut halted = None;
         while !self.effects.is_empty() {
             if let Some(Effect::Halt(reason)) = self.effects.last() {
-                // After the others, whatever its place.
+                // Halt only after all other effects, wherever the halt appears among them.
                 halted = Some(*reason);
                 self.effects.pop();
             } else if let ControlFlow::Break(violation) = self.carry_out_last(node, observer) {
-                // An observer may stop the run at a message that is lost; the rest of the step belongs to it.
+                // An observer can stop the run at a dropped message. Finish the step's remaining effects unobserved.
                 let _ = self.carry_out_reversed(node, &mut ());
                 return ControlFlow::Break(violation);
             }
@@ -62,12 +63,12 @@ impl<N: Machine> World<N> {
         halted.map_or(ControlFlow::Continue(()), |reason| self.halt(reason, node, observer))
     }
 
-    /// Carries out the last effect of the buffer, and takes it out.
+    /// Pops the last buffered effect and executes it.
     #[inline(never)]
     pub(super) fn carry_out_last<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         match self.effects.last() {
             Some(Effect::Send { .. }) if !self.liars.is_empty() => self.send_lies(node, observer),
-            // What owns nothing on the heap is read where it stands; taking it out would copy the whole effect.
+            // Read effects without heap data in place, because moving one out would copy the whole enum.
             Some(Effect::Send { to, message }) if !std::mem::needs_drop::<N::Message>() => {
                 let (to, message) = (*to, message.clone());
                 std::mem::forget(self.effects.pop());
@@ -123,7 +124,7 @@ impl<N: Machine> World<N> {
         self.crash(node, Crash::LoseUnsynced, Life::Halted, observer)
     }
 
-    /// The effects that are not in every handler.
+    /// Executes the less common effects, outside the hot path.
     #[inline(never)]
     fn carry_out_rarer<O: Observer<N>>(
         &mut self,
@@ -168,7 +169,7 @@ impl<N: Machine> World<N> {
         self.meet(fate, (from, to), message, observer)
     }
 
-    /// Sends a message over a node's links, maybe under another node's name.
+    /// Sends a message over the links of `from`, with `name` as its apparent sender.
     pub(super) fn send_as<O: Observer<N>>(
         &mut self,
         (from, name): (Peer, Peer),
@@ -181,7 +182,7 @@ impl<N: Machine> World<N> {
         self.meet(fate, (name, to), message, observer)
     }
 
-    /// A message meets its fate.
+    /// Acts on the network's decision: schedules the message's deliveries, or reports the drop.
     #[inline(always)]
     fn meet<O: Observer<N>>(
         &mut self,
@@ -216,12 +217,12 @@ impl<N: Machine> World<N> {
         self.schedule_message(at, from, to, message);
     }
 
-    /// Sends an answer on its way to the client.
+    /// Sends a reply over the network to the client.
     #[inline]
     pub(super) fn send_reply(&mut self, node: Peer, id: RequestId, reply: Reply) {
         let bytes = self.clients.reply_bytes(id.client.index(), &reply);
         let fate = self.network.fate_of_call(&self.streams, node, id.client, bytes, "reply", self.now);
-        // An answer comes over the client's connection: a repeated packet is not an answer repeated.
+        // Replies use the client's connection, so a duplicated packet does not duplicate the reply.
         let (Fate::Deliver(after) | Fate::Twice(after, _) | Fate::Late(after, _)) = fate else { return };
         let slot = self.replies.insert(|| (id, reply, node));
         let at = self.now + after;
@@ -251,7 +252,7 @@ impl<N: Machine> World<N> {
         self.schedule_timer(at, node, arming);
     }
 
-    /// A node's clock changed its rate: its timers are due at other true times.
+    /// Reschedules all timers of a node after its clock rate has changed.
     pub(super) fn rearm_all(&mut self, node: Peer) {
         for place in 0..self.slots[node.index()].timers.len() {
             let slot = &mut self.slots[node.index()];
@@ -268,7 +269,7 @@ impl<N: Machine> World<N> {
     fn sync(&mut self, node: Peer, sync: crate::disk::SyncId) {
         let rest = &mut self.rests[node.index()];
         let config = &self.groups[usize::from(rest.group)].disk;
-        // The n-th sync of a node, over all its lives, takes the n-th draw of its disk's stream.
+        // A node's n-th sync, counted across restarts, uses the n-th block of its disk's random stream.
         let mut rng = self.streams.block(Purpose::Disk, u64::from(node.raw()), u64::from(rest.syncs_ever));
         rest.syncs_ever = rest.syncs_ever.wrapping_add(1);
         let base = config.sync.sample(&mut rng);
@@ -299,7 +300,8 @@ impl<N: Machine> World<N> {
     }
 }
 
-/// The fate of a message from a node of so many, at this instant.
+/// Decides the delivery of a message between nodes. A message from a node to itself arrives at once. `nodes` is the
+/// cluster size.
 #[inline(always)]
 fn fate<N: Machine>(
     network: &mut Network,

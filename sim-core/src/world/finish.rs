@@ -1,4 +1,4 @@
-//! The end of a run: what is open is closed, and the record is handed over.
+//! The end of a run: closes pending operations and returns the record.
 
 use crate::history::{Outcome, Reason};
 use crate::machine::Machine;
@@ -7,21 +7,22 @@ use crate::time::Time;
 use crate::world::World;
 
 impl<N: Machine> World<N> {
-    /// The end of the configured schedule.
+    /// Returns the time at which the run is scheduled to end.
     #[must_use]
     pub fn end(&self) -> Time {
         self.end
     }
 
-    /// Runs to the end of the configured schedule, and hands over what the run left. [`World::run`] takes an observer.
+    /// Runs to the scheduled end without an observer and returns the record. To use an observer, call [`World::run`].
     #[must_use]
     pub fn run_to_end(mut self) -> Record {
-        // Without an observer, only a limit ends a run early, and the record says so.
+        // Without an observer, only a resource limit can stop the run early, and the record reports that.
         let _ = self.run(self.end, &mut ());
         self.finish()
     }
 
-    /// Ends the run and hands over what it left. Operations under way end unknown, or failed if they only read.
+    /// Ends the run and returns its record. A pending operation gets an unknown outcome if it may have taken effect,
+    /// and fails otherwise.
     #[must_use]
     pub fn finish(mut self) -> Record {
         for op in self.clients.pending() {

@@ -1,7 +1,7 @@
-//! The fault plan at work: strikes, their targets, their application and their end.
+//! Execution of the fault plan: scheduling injections, choosing targets, applying faults and ending them.
 //!
-//! Each strike draws from blocks of its line's own stream. What a fault changed is undone when it ends; everything is
-//! undone when the world heals, and nothing strikes after that.
+//! Each injection draws from the random stream of its plan entry. A fault is reverted when it ends. At the heal time
+//! all faults end, and no more are injected.
 
 use std::ops::ControlFlow;
 
@@ -20,14 +20,14 @@ use crate::world::lies::Liar;
 use crate::world::plan::{Active, Occurrence};
 use crate::world::{Body, Event, Flow, Kind, World};
 
-/// Where the blocks of a disk's stream begin that say what of its content is damaged.
+/// First block of a disk's random stream that is used to choose which data to corrupt.
 const FLIPS: u64 = 1 << 62;
-/// The same in a fault line's stream, for the lies of nodes.
+/// First block of a fault's random stream that is used for Byzantine behavior.
 const LIES: u64 = 1 << 62;
-/// The same for what clients ask for.
+/// The block of a fault's random stream that is used to choose a hot key.
 const SKEWS: u64 = 1 << 61;
 
-/// Everything a strike has decided before it is carried out.
+/// An injection whose targets have been chosen but that has not been applied yet.
 struct Strike {
     id: u32,
     line: usize,
@@ -53,7 +53,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Something happened that a trigger may wait for.
+    /// Matches an event against the fault plan, and schedules the injections and fault ends that it triggers.
     pub(super) fn happened(&mut self, what: Occurrence<'_>, node: Peer) {
         if !self.plan.listens || self.plan.healed {
             return;
@@ -132,7 +132,7 @@ impl<N: Machine> World<N> {
         let mut rng = Rng::from_key(choice);
         let targets = self.targets(&spec, (cause, strikes), &mut rng);
         if targets.is_empty() && spec.fault.needs_targets() {
-            // Nobody has the role, all of them are down already, or `keep_up` spares the last.
+            // No node has the role, all targets are already down, or `keep_up` spares them.
             *self.counts.marks.entry(WITHOUT_TARGET).or_insert(0) += 1;
             return ControlFlow::Continue(());
         }
@@ -143,7 +143,7 @@ impl<N: Machine> World<N> {
         self.inject(strike, &spec, lasts, observer)
     }
 
-    /// Whom a strike falls on, after leaving out those it must spare.
+    /// Chooses an injection's targets, excluding the nodes that `keep_up` must spare.
     fn targets(&self, spec: &FaultSpec, cause: (Option<Peer>, u64), rng: &mut Rng) -> Vec<Peer> {
         let role =
             |node: Peer| self.slots[node.index()].state.as_ref().map(|_| self.rests[node.index()].role);
@@ -177,7 +177,7 @@ impl<N: Machine> World<N> {
         let place = self.record.faults.len();
         let momentary = spec.fault.is_momentary();
         let ring = matches!(&spec.fault, Fault::Partition { shape: Shape::MajoritiesRing, .. });
-        // On the ring every node loses somebody, whoever the target is.
+        // A ring partition affects every node, regardless of the target.
         let struck = if ring { self.record.nodes.len() } else { 0 };
         let struck: Vec<Peer> = (0..struck as u32).map(Peer::node).collect();
         self.record.faults.push(Injection {
@@ -192,7 +192,7 @@ impl<N: Machine> World<N> {
         let luck = u64::from(own.id()) << 32 | u64::from(own.injected);
         let (detail, groups) = self.apply_links((id, luck), &spec.fault, &targets, &mut rng);
         self.record.faults[place].detail = detail;
-        // Clusters without names are too large for lists of their nodes.
+        // Do not record the groups for clusters that are too large to have node names.
         if groups.len() > 1 && !self.record.nodes.is_empty() {
             self.record.parted.push(Parted { fault: place, groups });
         }
@@ -221,8 +221,8 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// Applies a fault of the network to the links it concerns; answers what was done, in words, and into which groups the
-    /// nodes are parted.
+    /// Applies a network fault to its links. Returns a description for the record and, for a partition, the node
+    /// groups.
     fn apply_links(
         &mut self,
         (id, luck): (u32, u64),
@@ -263,7 +263,7 @@ impl<N: Machine> World<N> {
         (self.plan.names.list(targets), Vec::new())
     }
 
-    /// Applies a fault of nodes to one node.
+    /// Applies a process, clock or disk fault to one node.
     fn apply<O: Observer<N>>(
         &mut self,
         (id, luck): (u32, u64),
@@ -309,7 +309,7 @@ impl<N: Machine> World<N> {
             Fault::SyncLies(share) => {
                 self.rests[node.index()].disk.get_or_insert_default().lying.push((id, share.get()));
             }
-            // Any entry makes the node draw a number at each place.
+            // Skip a share of 0, because any entry makes each `Context::unusual` call consume a random draw.
             Fault::Unusual(share) if share.get() > 0.0 => self.body(node).odd.push((id, share.get())),
             Fault::Lie { how, share } => {
                 let rng = self.streams.block(Purpose::Fault, luck, LIES | u64::from(node.raw()));
@@ -336,7 +336,8 @@ impl<N: Machine> World<N> {
     /// Changes the durable data of a node. Its next boot reads the result.
     fn damage_disk(&mut self, id: u32, node: Peer, change: impl FnOnce(&mut Disk)) {
         let disk = self.rests[node.index()].disk.get_or_insert_default();
-        // Where the damage lands depends on how much is durable.
+        // Skipped syncs change how much is durable, and thus where the damage lands, so they count as having had an
+        // effect.
         self.plan.unnoticed.notice(disk.open_lies());
         disk.damage_by(id, change);
         if self.slots[node.index()].state.is_none() {
@@ -344,7 +345,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// A node's clock and processor, made if it had only the plain ones.
+    /// Returns a node's clock and CPU state, creating it with a perfect clock if the node had none.
     pub(super) fn body(&mut self, node: Peer) -> &mut Body<N> {
         let (streams, slot) = (&self.streams, &mut self.slots[node.index()]);
         let plain = crate::world::ClockConfig::default();
@@ -355,7 +356,7 @@ impl<N: Machine> World<N> {
         })
     }
 
-    /// The faults of a node's clock add up, within the bounds of one.
+    /// Sets a node's drift to the sum of its active drift faults plus `new_ppm`, within the limits of a single fault.
     fn drift(&mut self, node: Peer, new_ppm: f64) {
         let lasting = self.plan.active.iter().filter(|active| active.targets.contains(&node));
         let by_ppb =
@@ -368,7 +369,7 @@ impl<N: Machine> World<N> {
         self.rearm_all(node);
     }
 
-    /// Ends the faults of a line that are in force.
+    /// Ends all active faults of one plan entry.
     #[cold]
     #[inline(never)]
     pub(super) fn end_line<O: Observer<N>>(&mut self, tie: u64, line: u32, observer: &mut O) -> Flow {
@@ -448,7 +449,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// Everything heals for good: all faults end, every node is up.
+    /// Ends all faults, prevents further injections, and boots every node that is down.
     #[cold]
     #[inline(never)]
     pub(super) fn heal<O: Observer<N>>(&mut self, tie: u64, observer: &mut O) -> Flow {

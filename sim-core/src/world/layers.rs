@@ -1,7 +1,9 @@
-//! Clients whose patience is layers: what happens is told to the layers, and what they ask for is carried out.
+//! The bridge between the engine and clients' policy stacks: feeds events into a stack and executes the actions that it
+//! requests.
 //!
-//! The rules of histories stay the engine's: an operation of which any attempt may have landed ends unknown, and a late
-//! answer to an earlier attempt still answers it, whatever the layers have given up.
+//! The history follows the same rules as without policies. If any attempt may have taken effect, the outcome is
+//! unknown. A late reply to an earlier attempt still completes a pending operation, even if the stack has abandoned
+//! that attempt.
 
 use std::ops::ControlFlow;
 
@@ -18,21 +20,22 @@ use crate::time::Time;
 use crate::world::clients::{Due, Halves};
 use crate::world::{Flow, World};
 
-/// What a client was told that the ends which follow from it are about.
+/// The reply, if any, that caused the policy stack's current actions. Operations that complete take their result from
+/// it.
 enum Heard {
-    /// Nothing: time passed.
+    /// No result was received, as with a timer or a rejection.
     Nothing,
-    /// An answer, and from whom.
+    /// A successful result, and the node that sent it.
     Answer(Answer, Peer),
-    /// That it certainly did not happen, and asking again is of no use.
+    /// A definite failure that must not be retried, and the node that reported it.
     Failure(Reason, Peer),
 }
 
-/// The draws of the layers' turns come after those of so many attempts.
+/// First random block used for policy stack events. Lower blocks belong to the operation's attempts.
 const TURNS_FROM: u32 = 512;
 
 impl<N: Machine> World<N> {
-    /// A new operation goes in through its client's layers.
+    /// Submits a new operation to its client's policy stack.
     pub(super) fn enter_layers<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -53,7 +56,7 @@ impl<N: Machine> World<N> {
         self.pump(client, &Heard::Nothing, observer)
     }
 
-    /// A wake-up that layers asked for is due.
+    /// Delivers a wake-up that the policy stack requested.
     #[inline(never)]
     pub(super) fn wake_layers<O: Observer<N>>(
         &mut self,
@@ -74,7 +77,7 @@ impl<N: Machine> World<N> {
         self.pump(client, &Heard::Nothing, observer)
     }
 
-    /// The draws for what the layers do next about an operation.
+    /// Returns the random stream for an operation's next policy stack event, and counts that event.
     fn turn(&mut self, client: usize, process: u32, serial: u32) -> Rng {
         let mut number = 0;
         let mut turns = 0;
@@ -88,14 +91,14 @@ impl<N: Machine> World<N> {
         self.clients.policy(client, number, TURNS_FROM.saturating_add(turns))
     }
 
-    /// Carries out what the layers ask for, until they ask for nothing more.
+    /// Executes the policy stack's actions until none are left.
     fn pump<O: Observer<N>>(&mut self, client: usize, heard: &Heard, observer: &mut O) -> Flow {
         while let Some(act) = self.clients.next_act(client) {
             match act {
                 Act::Send { attempt, tag, deadline, .. } => {
                     self.send_inside(client, tag, attempt, deadline, observer)?;
                 }
-                // The engine does not tell nodes, and a late answer is still one.
+                // Cancellations are not sent to nodes, and a late reply still counts.
                 Act::Cancel { .. } => {}
                 Act::Wake { at, token } => {
                     self.schedule_client(
@@ -111,8 +114,8 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// An attempt that the layers let through is sent to whom the routing names; one beside another to another node,
-    /// where the routing is free.
+    /// Routes and sends an attempt that the policy stack requested. A hedged copy goes to another node if the routing
+    /// allows it.
     fn send_inside<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -153,7 +156,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// An answer reaches a client with layers, about an operation that has not ended.
+    /// Handles a reply to a pending operation of a client that has a policy stack.
     pub(super) fn answer_layers<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -212,8 +215,8 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// The layers hear how an attempt ended. One that they have given up still answers its operation, which is then
-    /// taken out of them.
+    /// Reports an attempt's outcome to the policy stack. If the stack has abandoned the attempt, completes the
+    /// operation directly and removes it from the stack.
     #[expect(clippy::too_many_arguments, reason = "an end, and all that it is about")]
     fn hear<O: Observer<N>>(
         &mut self,
@@ -240,7 +243,7 @@ impl<N: Machine> World<N> {
         self.pump(client, &Heard::Nothing, observer)
     }
 
-    /// An operation comes out of its client's layers.
+    /// Ends an operation with the final outcome from its policy stack.
     fn leave_layers<O: Observer<N>>(
         &mut self,
         client: usize,

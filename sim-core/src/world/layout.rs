@@ -1,5 +1,5 @@
-//! A world's configuration without what its model's nodes are given: names, places, and whether everything makes sense
-//! together. Being of no model's type, it is compiled once for all.
+//! The part of a `WorldConfig` that does not depend on the node type: node names, zone placement and validation. It is
+//! not generic, so it is compiled only once.
 
 use crate::client::load::Load;
 use crate::client::{ClientConfig, Routing, script};
@@ -13,13 +13,13 @@ use crate::processor::ProcessorConfig;
 use crate::record::{NodeInfo, Record};
 use crate::world::settings::{ClockConfig, ConfigError, Schedule};
 
-/// Up to this many nodes, a record names each.
+/// Largest cluster in which nodes have names.
 pub(super) const NAMED_NODES: u32 = 100_000;
 
-/// Room is made for so many operations at most before they are asked.
+/// Maximum number of history entries to preallocate.
 const RESERVED: usize = 1 << 17;
 
-/// A configuration as far as it is of no model's type.
+/// A view of a `WorldConfig` without the nodes' own configuration.
 pub(super) struct Layout<'a> {
     pub(super) groups: Vec<Machines<'a>>,
     pub(super) network: &'a NetworkConfig,
@@ -27,7 +27,7 @@ pub(super) struct Layout<'a> {
     pub(super) schedule: Schedule,
 }
 
-/// A group of nodes likewise.
+/// A view of a `NodeGroup` without the nodes' own configuration.
 pub(super) struct Machines<'a> {
     pub(super) name: &'a str,
     pub(super) count: u32,
@@ -38,7 +38,7 @@ pub(super) struct Machines<'a> {
 }
 
 impl Layout<'_> {
-    /// How many nodes there are.
+    /// Returns the total number of nodes.
     fn node_count(&self) -> u32 {
         self.groups.iter().map(|group| group.count).sum()
     }
@@ -47,7 +47,7 @@ impl Layout<'_> {
         self.clients.iter().map(|clients| clients.count).sum()
     }
 
-    /// A name that two nodes have: the first of `db1` and the eleventh of `db`.
+    /// Finds a duplicate node name. For example, node 0 of group `db1` and node 10 of group `db` are both `db10`.
     fn repeated<'n>(&self, names: &'n Names) -> Option<&'n String> {
         if !self.groups.iter().any(|group| group.name.ends_with(|c: char| c.is_ascii_digit())) {
             return None;
@@ -56,7 +56,7 @@ impl Layout<'_> {
         names.nodes.iter().find(|name| !seen.insert(*name))
     }
 
-    /// The names that faults may use. Clusters above a hundred thousand nodes have no names.
+    /// Returns the names that faults can refer to. Clusters of more than 100,000 nodes have no node names.
     pub(super) fn names(&self) -> Names {
         let mut names = Names { clients: self.client_count(), ..Names::default() };
         if self.node_count() > NAMED_NODES {
@@ -80,7 +80,7 @@ impl Layout<'_> {
         names
     }
 
-    /// The record of a run before it begins.
+    /// Creates the initial record of a run.
     pub(super) fn record(&self, seed: u64, names: &Names) -> Record {
         let mut record = Record { seed, node_count: self.node_count(), ..Record::default() };
         if record.node_count <= NAMED_NODES {
@@ -90,13 +90,13 @@ impl Layout<'_> {
         }
         record.clients = (0..self.client_count()).map(|i| Peer::client(i).to_string()).collect();
         let expected: f64 = self.clients.iter().map(|group| group.expected(self.schedule.stop_at)).sum();
-        // Where the number is known, rarely are there more. What is never written takes no memory, where that is the system's
-        // to give.
+        // Reserve four standard deviations above the expected count. With virtual memory, unused capacity costs
+        // nothing.
         record.history.entries.reserve(((expected + 4.0 * expected.sqrt()) as usize).min(RESERVED));
         record
     }
 
-    /// Where everyone is.
+    /// Assigns nodes and clients to zones.
     pub(super) fn placement(&self) -> Result<Placement, ConfigError> {
         let Some(topology) = &self.network.topology else { return Ok(Placement::flat()) };
         let count = topology.places().len() as u16;
@@ -123,7 +123,7 @@ impl Layout<'_> {
             .map_err(|message| ConfigError { path: "network.topology".into(), message })
     }
 
-    /// Whether everything makes sense together.
+    /// Validates the whole configuration.
     pub(super) fn validate(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
         let fail = |path: String| move |message: String| ConfigError { path, message };
         if self.node_count() == 0 {
@@ -172,7 +172,7 @@ impl Layout<'_> {
         }
         let Schedule { heal_at, stop_at, end_at } = self.schedule;
         if heal_at > end_at || stop_at > end_at {
-            return Err(fail("schedule".into())("it ends before it heals or before its clients stop".into()));
+            return Err(fail("schedule".into())("the run must not end before faults heal or before clients stop".into()));
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
-//! Nodes that lie: what they send is one of their own earlier messages, or carries another node's name.
+//! Byzantine faults: a node replays one of its earlier messages, equivocates, or forges the sender.
 //!
-//! So a node can lie in any protocol, without a word from it.
+//! The engine alters the messages, so these faults work with any protocol and need no support from it.
 
 use std::collections::VecDeque;
 
@@ -12,12 +12,12 @@ use crate::peer::Peer;
 use crate::random::Rng;
 use crate::world::{Flow, World};
 
-/// The earlier messages that a liar can repeat.
+/// Maximum number of sent messages that a Byzantine node stores for replay.
 const PAST_MAX: usize = 64;
 
-/// A node that lies, while a fault makes it.
+/// State of one active Byzantine fault on one node.
 pub(super) struct Liar<M> {
-    /// The fault.
+    /// ID of the fault injection.
     pub(super) id: u32,
     pub(super) node: Peer,
     how: Lie,
@@ -33,13 +33,14 @@ impl<M> Liar<M> {
 }
 
 impl<N: Machine> World<N> {
-    /// Sends the last effect of the buffer, a message, as the faults of its sender have it.
+    /// Pops the last buffered effect, which must be a send, applies the sender's Byzantine faults to the message, and
+    /// sends it.
     #[cold]
     pub(super) fn send_lies<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let Some(Effect::Send { to, mut message }) = self.effects.pop() else { return Flow::Continue(()) };
         let (nodes, mut name) = (self.slots.len() as u64, node);
         for liar in self.liars.iter_mut().filter(|liar| liar.node == node && to != node) {
-            // As many draws for each message, whatever comes of them.
+            // Draw two values for every message, even if they go unused, so that the random stream stays aligned.
             let (hit, which) = (liar.rng.unit(), liar.rng.bits());
             let told = message.clone();
             let lies = hit < liar.share;
@@ -48,7 +49,7 @@ impl<N: Machine> World<N> {
                 Lie::Replay if lies && !liar.past.is_empty() => {
                     message = liar.past[which as usize % liar.past.len()].clone();
                 }
-                // Every other node hears what the node said before.
+                // Odd-numbered nodes receive the previous message of the same kind.
                 Lie::Equivocate if lies && to.index() % 2 == 1 => {
                     let kind = N::kind(&message);
                     let before = liar.past.iter().rev().find(|past| N::kind(past) == kind);

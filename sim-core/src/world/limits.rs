@@ -1,7 +1,9 @@
-//! Limits on the work of a whole run: events, events at one instant, memory; and the pulse that shows others how far it is.
+//! Resource limits for a run (total events, events at one instant, memory), and a handle that reports progress to other
+//! threads.
 //!
-//! The loop counts its turns down to the next look at all of them, so a run without limits pays one comparison a turn. What
-//! is compared is a function of the run alone; only whoever holds its [`Pulse`] can end it at another event.
+//! The event loop counts down to the next check of all limits, so a run without limits pays one comparison per
+//! iteration. The checks are deterministic. Only a stop through the [`Pulse`] can end the same run at a different
+//! event.
 
 use std::mem::size_of;
 use std::ops::ControlFlow;
@@ -18,41 +20,43 @@ use crate::record::{Injection, LifeChange, Measure, StatusChange, TraceSpan, Vio
 use crate::time::Time;
 use crate::world::{Event, Flow, Rest, Slot, World};
 
-/// Turns of the loop between two looks. Some events take milliseconds, and whoever ends the run does not want to wait.
+/// Event loop iterations between two limit checks. Small enough for a stop request to take effect quickly, even if some
+/// events take milliseconds.
 const STEP: u64 = 1 << 12;
-/// Turns between two looks at all disks.
+/// Minimum number of event loop iterations between two measurements of the memory that all disks use.
 const DISKS_STEP: u64 = 1 << 16;
-/// Events that each item of a backlog may cause at one instant without counting as a standstill.
+/// Extra events allowed at one instant for each event or task that was already pending. A large backlog is not a
+/// livelock.
 const EVENTS_PER_WAITING: u64 = 10;
 
-/// How much a run may take before it is ended.
+/// Resource limits for one run. A run that reaches a limit ends early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Events in all.
+    /// Maximum total number of events.
     pub events: u64,
-    /// Events at one instant: simulated time stands still where one calls the next for ever. Work that was already
-    /// waiting at that instant raises the limit.
+    /// Maximum number of events at one simulated instant. This catches livelocks, in which events trigger each other
+    /// and time never advances. Work that was already pending at that instant raises the limit.
     pub at_once: u64,
-    /// Bytes of the record, of pending events and of disks, beyond those at the start.
+    /// Maximum growth, in bytes, of the record, the pending events and the disks since the start of the run.
     pub memory: u64,
 }
 
 /// The limit that ended a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// [`Limits::events`].
+    /// The run reached [`Limits::events`].
     Events,
-    /// [`Limits::at_once`].
+    /// The run reached [`Limits::at_once`].
     AtOnce,
-    /// [`Limits::memory`].
+    /// The run reached [`Limits::memory`].
     Memory,
-    /// The holder of the run's [`Pulse`] ended it.
+    /// Another thread stopped the run through its [`Pulse`].
     Stopped,
-    /// The same, because the machine's memory ran short.
+    /// Another thread stopped the run because the host was low on memory.
     Machine,
 }
 
-/// How far a run is, for other threads; and their means to end it.
+/// A handle through which other threads read a run's progress or stop the run.
 #[derive(Debug, Default)]
 pub struct Pulse {
     events: AtomicU64,
@@ -62,19 +66,19 @@ pub struct Pulse {
     short: AtomicBool,
 }
 
-/// The limits of a world, and what the last look saw.
+/// A run's limits, and the measurements from the last check.
 pub(super) struct Watch {
     limits: Limits,
     pulse: Option<Arc<Pulse>>,
-    /// Turns so far, and those until the next look.
+    /// Event loop iterations so far, and iterations until the next check.
     turns: u64,
     step: u64,
-    /// The instant of the last look, and the turns since the first look at it.
+    /// Simulated time of the last check, and the iterations since the first check at that time.
     instant: Time,
     at_once: u64,
-    /// Pending events and queued tasks at the first look at that instant.
+    /// Number of pending events and queued tasks at the first check at `instant`.
     backlog: u64,
-    /// Bytes at the start; disks are weighed more rarely than the rest.
+    /// Memory use at the first check, in bytes. Disk usage is cached below, because it is measured less often.
     base: Option<u64>,
     disks: u64,
     weigh_at: u64,
@@ -83,7 +87,7 @@ pub(super) struct Watch {
 impl Limit {
     const ALL: [Limit; 5] = [Limit::Events, Limit::AtOnce, Limit::Memory, Limit::Stopped, Limit::Machine];
 
-    /// The name under which a record holds it, where it holds violations.
+    /// Returns the property name of the violation that records this limit.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -95,7 +99,7 @@ impl Limit {
         }
     }
 
-    /// The limit that a record names as the reason of its early end; `None` for a violation of a model's property.
+    /// Returns the limit that `violation` records, or `None` if it is a violation of a model's property.
     #[must_use]
     pub fn of(violation: &Violation) -> Option<Limit> {
         Limit::ALL.into_iter().find(|limit| limit.name() == violation.property)
@@ -103,24 +107,24 @@ impl Limit {
 }
 
 impl Pulse {
-    /// Events so far, the present instant, and the bytes counted.
+    /// Returns the number of events so far, the current simulated time, and the estimated memory use in bytes.
     #[must_use]
     pub fn read(&self) -> (u64, Time, u64) {
         let read = |value: &AtomicU64| value.load(Ordering::Relaxed);
         (read(&self.events), Time(read(&self.now)), read(&self.memory))
     }
 
-    /// Ends the run at its next look.
+    /// Stops the run at its next limit check.
     pub fn stop(&self) {
         self.stop.store(true, Ordering::Relaxed);
     }
 
-    /// Ends the run at its next look, because the machine's memory runs short.
+    /// Stops the run at its next limit check, and reports low host memory as the reason.
     pub fn run_short(&self) {
         self.short.store(true, Ordering::Relaxed);
     }
 
-    /// Whether [`Pulse::run_short`] was called.
+    /// Returns whether [`Pulse::run_short`] was called.
     #[must_use]
     pub fn is_short(&self) -> bool {
         self.short.load(Ordering::Relaxed)
@@ -128,7 +132,7 @@ impl Pulse {
 }
 
 impl Watch {
-    /// The limit that is reached, if one is.
+    /// Updates the measurements, publishes progress, and returns the limit that the run has reached, if any.
     fn look<N: Machine>(&mut self, world: &World<N>) -> Option<Limit> {
         self.turns += self.step;
         if world.now == self.instant {
@@ -167,8 +171,8 @@ impl Watch {
 }
 
 impl<N: Machine> World<N> {
-    /// Sets limits, at any time before or between calls of [`World::run`]; a run that reaches one ends with a violation that
-    /// [`Limit::of`] knows. Others see how far it is by its pulse.
+    /// Sets the run's limits. Call this before or between calls to [`World::run`]. A run that reaches a limit ends with
+    /// a violation that [`Limit::of`] recognizes. Other threads can follow its progress through `pulse`.
     pub fn limit(&mut self, limits: Limits, pulse: Option<Arc<Pulse>>) {
         let step = STEP.min(limits.events).max(1);
         self.watch = Some(Box::new(Watch {
@@ -186,7 +190,7 @@ impl<N: Machine> World<N> {
         self.turns_left = step;
     }
 
-    /// Looks whether a limit is reached.
+    /// Checks the limits, and breaks with a violation if the run has reached one.
     #[cold]
     #[inline(never)]
     pub(super) fn look(&mut self) -> Flow {
@@ -201,8 +205,8 @@ impl<N: Machine> World<N> {
         ControlFlow::Break(Violation { at: self.now, node: Peer::node(0), property, detail })
     }
 
-    /// About how many bytes the record, what is pending and the nodes' places take; without disks, and without what nodes
-    /// keep on the heap.
+    /// Estimates the bytes used by the record, the pending events and the node slots. Excludes disks and the nodes'
+    /// heap allocations.
     fn weight(&self) -> u64 {
         let (record, room) = (&self.record, &self.manner.room);
         let measures: usize = record.measures.values().map(Vec::len).sum();
@@ -225,7 +229,8 @@ impl<N: Machine> World<N> {
     }
 }
 
-/// The bytes that single things of a protocol take in a world of its own, so that a limit ends a run at the same event in any world.
+/// Sizes in bytes of a protocol's concrete slot, message and task types. Memory estimates use these sizes, so typed and
+/// type-erased runs reach the memory limit at the same event.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Room {
     slot: usize,
@@ -239,5 +244,5 @@ impl Room {
     }
 }
 
-/// The heap's part of a short text or list.
+/// Estimated heap bytes of a short string or list.
 const TEXT: usize = 24;

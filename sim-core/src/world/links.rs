@@ -1,7 +1,7 @@
-//! How what observers are told hangs together: which effect put on its way what arrives later. Only for runs that are told step by
-//! step; to others it costs nothing.
+//! Causal links for observers: which effect scheduled which later event. Runs that do not enable links pay nothing for
+//! them.
 //!
-//! Whatever a node or a client puts on the queue has a name of its own there, its tie word.
+//! A link identifies a queue entry by its tie-break key, which is unique to each entry that a node or client schedules.
 
 use std::ops::ControlFlow;
 
@@ -11,12 +11,12 @@ use crate::observer::{Link, Observer};
 use crate::peer::Peer;
 use crate::world::{Flow, World};
 
-/// How much a node and the engine have put on the queue so far.
+/// The sequence numbers of a node and of the engine at one point: how many events each had scheduled.
 #[derive(Clone, Copy)]
 pub(super) struct Before(u32, u32);
 
 impl<N: Machine> World<N> {
-    /// From now on observers are told how what they are told hangs together.
+    /// Enables reporting of causal links to observers.
     pub fn tell_links(&mut self) {
         self.tells_links = true;
     }
@@ -28,13 +28,14 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// To be taken before a node does something, for [`World::link_since`].
+    /// Captures the current sequence numbers. Call this before a node acts, and pass the result to
+    /// [`World::link_since`].
     #[inline]
     pub(super) fn before(&self, node: Peer) -> Before {
         Before(self.slots[node.index()].seq, self.engine_seq)
     }
 
-    /// Tells what a node, or the engine for it, has put on the queue since.
+    /// Reports to the observer every event that the node or the engine has scheduled since `before`.
     #[inline]
     pub(super) fn link_since<O: Observer<N>>(&self, node: Peer, before: Before, observer: &mut O) {
         if O::ACTIVE && self.tells_links {
@@ -44,7 +45,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Carries out what is in the buffer, and tells what each effect put on its way.
+    /// Applies the buffered effects, and reports to the observer which events each effect scheduled.
     #[cold]
     pub(super) fn carry_out_linked<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         self.effects.reverse();
@@ -52,7 +53,7 @@ impl<N: Machine> World<N> {
         while let Some(effect) = self.effects.last() {
             observer.link(Link::Effect);
             if let Effect::Halt(reason) = effect {
-                // After the others, whatever its place.
+                // A halt applies after all other effects, wherever it is in the buffer.
                 halted = Some(*reason);
                 self.effects.pop();
                 continue;

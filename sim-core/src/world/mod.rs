@@ -1,9 +1,9 @@
-//! The world: nodes, network, clients and faults on one event queue, and the loop that runs them.
+//! The simulation engine: nodes, network, clients and faults on one event queue, and the event loop.
 //!
-//! The loop takes the least event by (time, source, the source's sequence number), lets it happen, and writes down
-//! what it caused. Nothing here knows a protocol. One file a part: [`config`] what a world is built from, `build` the
-//! start, `pending` what is due and how the queue says it, `ahead` what of it is fetched before, `nodes` what happens at a node, `effects` what handlers asked for, `clients` the clients, `answers` what they
-//! are told, `patience` their time-outs, `layers` those with layers of policies, `plan` and `inject` the faults, `change` changes by hand, `ease` what goes on when they end, [`limits`] the bounds on the whole run, `finish` the record.
+//! The loop pops the earliest event, ordered by (time, source, the source's sequence number), processes it, and records
+//! its effects. The engine knows no protocol. Submodules cover configuration ([`config`]), startup, event encoding,
+//! prefetching, node events, handler effects, clients (with replies, timeouts and policies), fault injection, manual
+//! interventions, resource [`limits`], and the final record.
 
 mod ahead;
 mod answers;
@@ -53,12 +53,13 @@ use self::timers::Timers;
 
 pub use self::config::{ClockConfig, ConfigError, NodeGroup, Schedule, WorldConfig};
 
-/// A running world of nodes of one type. It can move to another thread if its nodes, their messages and their settings can.
+/// The state of a running simulation whose nodes have one type. It is `Send` if the nodes, their messages and their
+/// settings are.
 pub struct World<N: Machine> {
     pub(crate) now: Time,
     /// End of the configured schedule.
     end: Time,
-    /// Turns of the loop until the next look at the limits.
+    /// Event loop iterations until the next limit check.
     turns_left: u64,
     queue: Queue,
     events: Slab<Event>,
@@ -67,7 +68,7 @@ pub struct World<N: Machine> {
     replies: Slab<(RequestId, Reply, Peer)>,
     tasks: Slab<Brought<N>>,
     slots: Vec<Slot<N>>,
-    /// The parts of the nodes that few events touch.
+    /// Per-node state that few events access, stored apart from `slots` for cache efficiency.
     rests: Vec<Rest>,
     groups: Vec<Group<N>>,
     streams: Streams,
@@ -77,7 +78,7 @@ pub struct World<N: Machine> {
     effects: Vec<Effect<N::Message, N::Timer>>,
     tie_break: Option<u64>,
     fetches_ahead: bool,
-    /// Whether observers are told how what they are told hangs together.
+    /// Whether to report causal links to observers.
     tells_links: bool,
     /// An observer has ended the run without a violation.
     is_stopped: bool,
@@ -89,25 +90,25 @@ pub struct World<N: Machine> {
     liars: Vec<lies::Liar<N::Message>>,
 }
 
-/// What grows with every event, apart from the record so that the hot path stays small.
+/// Counters that change on every event. They are separate from the record to keep the hot path small.
 #[derive(Default)]
 struct Counts {
     events: u64,
     fingerprint: Fingerprint,
     marks: indexmap::IndexMap<&'static str, u64>,
-    /// Invocations and completions so far.
+    /// Number of operation invocations and completions so far.
     history_events: u64,
 }
 
 impl Counts {
-    /// The position of the next invocation or completion.
+    /// Allocates the history position for the next invocation or completion.
     fn history(&mut self) -> u64 {
         self.history_events += 1;
         self.history_events - 1
     }
 }
 
-/// What the nodes of a group share.
+/// Configuration shared by all nodes of a group.
 struct Group<N: Machine> {
     config: N::Config,
     processor: ProcessorConfig,
@@ -115,21 +116,21 @@ struct Group<N: Machine> {
     disk: DiskConfig,
 }
 
-/// A node's place in the world: what every event touches, on cache lines of its own. Kept small: a cluster may have ten
-/// million.
+/// Per-node state that every event accesses, aligned to cache lines. Keep it small: a cluster may have ten million
+/// nodes.
 #[repr(align(64))]
 struct Slot<N: Machine> {
-    /// The node, while its process lives.
+    /// The node's protocol state; `None` while its process is down.
     state: Option<N>,
     rng: Rng,
     timers: Timers<N::Timer>,
-    /// Only for nodes whose clock is off or whose work costs something.
+    /// Present only for nodes with an imperfect clock or a simulated CPU cost.
     body: Option<Box<Body<N>>>,
     seq: u32,
     armings: u32,
 }
 
-/// The rest of a node's place.
+/// Per-node state that few events access. See `Slot` for the frequently used state.
 #[derive(Default)]
 struct Rest {
     disk: Option<Box<Disk>>,
@@ -138,22 +139,22 @@ struct Rest {
     boot: u32,
     syncs_ever: u32,
     group: u16,
-    /// How many faults hold it down.
+    /// Number of active faults that keep the node down.
     down: u16,
 }
 
-/// A clock and a processor, where they are not the plain ones.
+/// A node's simulated clock and CPU. Nodes with a perfect clock and no CPU cost do not need one.
 struct Body<N: Machine> {
     clock: Clock,
     processor: Processor<N>,
-    /// The faults that have the node do the unusual, with their shares.
+    /// Active `Unusual` (buggify) faults on this node, as (injection ID, probability).
     odd: Vec<(u32, f64)>,
 }
 
-/// All nodes as they are at one instant.
+/// A read-only view of all nodes at one instant.
 pub struct States<'a, N: Machine>(Nodes<'a, N>, &'a [Rest]);
 
-/// The nodes of a world: of their own type, or of any and known to be of this one.
+/// The node slots, either with their concrete type, or type-erased together with a downcast function.
 enum Nodes<'a, N: Machine> {
     Own(&'a [Slot<N>]),
     Any(&'a [Slot<AnyNode>], fn(&AnyNode) -> Option<&N>),
@@ -180,17 +181,17 @@ impl<N: Machine> std::fmt::Debug for States<'_, N> {
 }
 
 impl<'a, N: Machine> States<'a, N> {
-    /// How many nodes there are, up or down.
+    /// Returns the number of nodes, up or down.
     #[must_use]
     pub fn len(&self) -> usize {
         self.1.len()
     }
-    /// Whether there are none, which no world allows.
+    /// Returns whether there are no nodes. A valid run always has at least one.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.1.is_empty()
     }
-    /// A node's state, if its process lives.
+    /// Returns a node's state, or `None` if its process is down.
     #[must_use]
     pub fn get(&self, node: Peer) -> Option<&'a N> {
         match self.0 {
@@ -198,12 +199,12 @@ impl<'a, N: Machine> States<'a, N> {
             Nodes::Any(slots, typed) => typed(slots.get(node.index())?.state.as_ref()?),
         }
     }
-    /// A node's disk, if it has written to it.
+    /// Returns a node's disk, or `None` if the node has never written to it.
     #[must_use]
     pub fn disk(&self, node: Peer) -> Option<&'a Disk> {
         self.1.get(node.index())?.disk.as_deref()
     }
-    /// A node's clock.
+    /// Returns a node's clock.
     #[must_use]
     pub fn clock(&self, node: Peer) -> Clock {
         fn clock<N: Machine>(slots: &[Slot<N>], node: Peer) -> Option<Clock> {
@@ -215,12 +216,12 @@ impl<'a, N: Machine> States<'a, N> {
         };
         clock.unwrap_or_default()
     }
-    /// How often a node has booted.
+    /// Returns how many times a node has booted.
     #[must_use]
     pub fn boots(&self, node: Peer) -> u32 {
         self.1.get(node.index()).map_or(0, |rest| rest.boot)
     }
-    /// The nodes whose processes live.
+    /// Iterates over the nodes whose processes are up.
     pub fn live(&self) -> impl Iterator<Item = (Peer, &'a N)> + use<'a, N> {
         let all = *self;
         (0..self.len() as u32).map(Peer::node).filter_map(move |node| Some((node, all.get(node)?)))
@@ -228,7 +229,7 @@ impl<'a, N: Machine> States<'a, N> {
 }
 
 impl<'a> States<'a, AnyNode> {
-    /// The same nodes as those of one type.
+    /// Returns a view of these type-erased nodes as type `N`, using `typed` to downcast each one.
     #[must_use]
     pub fn typed<N: Machine>(self, typed: fn(&AnyNode) -> Option<&N>) -> States<'a, N> {
         match self.0 {
@@ -238,7 +239,7 @@ impl<'a> States<'a, AnyNode> {
     }
 }
 
-/// The kinds of events, as the fingerprint tells them apart. Never renumber one.
+/// Event kinds as hashed into the run's fingerprint. Never renumber a variant.
 #[derive(Clone, Copy)]
 #[repr(u8)]
 enum Kind {
@@ -257,37 +258,38 @@ enum Kind {
 type Flow = ControlFlow<Violation>;
 
 impl<N: Machine> World<N> {
-    /// The present instant of true time.
+    /// Returns the current simulated time, free of any node's clock error.
     #[must_use]
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Bytes that nodes and clients have sent from one region to another.
+    /// Returns the bytes that nodes and clients have sent across regions.
     #[must_use]
     pub fn bytes_between_regions(&self) -> u64 {
         self.network.bytes_between_regions
     }
 
-    /// All nodes as they are now.
+    /// Returns a view of the current state of all nodes.
     #[must_use]
     pub fn states(&self) -> States<'_, N> {
         States(Nodes::Own(&self.slots), &self.rests)
     }
 
-    /// The hash of everything so far.
+    /// Returns the hash of all events so far.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         self.counts.fingerprint
     }
 
-    /// How many events have happened.
+    /// Returns the number of events so far.
     #[must_use]
     pub fn events(&self) -> u64 {
         self.counts.events
     }
 
-    /// The nodes as the record will name them; empty for clusters too large to name.
+    /// Returns the node descriptions of the record. Empty for very large clusters, whose nodes are not listed
+    /// individually.
     #[must_use]
     pub fn nodes(&self) -> &[NodeInfo] {
         &self.record.nodes
@@ -343,7 +345,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// What is neither a message nor a timer.
+    /// Dispatches a queue entry that is neither a message nor a timer.
     #[inline(never)]
     fn other<O: Observer<N>>(&mut self, tie: u64, slot: u32, target: u32, observer: &mut O) -> Flow {
         let slot = match Told::of(slot) {
@@ -372,7 +374,7 @@ impl<N: Machine> World<N> {
         self.counts.fingerprint.absorb([self.now.0, tie, what, content]);
     }
 
-    /// Tells an observer that something is about to happen.
+    /// Notifies the observer of an event before the engine processes it.
     #[inline]
     fn tell<O: Observer<N>>(&self, observer: &mut O, happening: &Happening<'_, N>) -> Flow {
         if O::ACTIVE {

@@ -1,9 +1,9 @@
-//! Finds the faults that had no effect, by observing the run. It knows no model.
+//! Detection of injected faults that had no effect. It works by observing the run, for any model.
 //!
 //! An injection starts as unnoticed. It becomes noticed when it changes a message or an operation, delays work, or
-//! changes something that a handler reads. The end of the run marks the injections that are still unnoticed. Removing
-//! them all leaves the behaviour of the run unchanged. The converse is not exact: a node may read a wrong clock and
-//! ignore the value, and overlapping faults share the credit.
+//! changes something that a handler reads. At the end of the run, the injections that are still unnoticed are marked.
+//! Removing all of them leaves the run's behaviour unchanged. The converse is not exact: a node may read a wrong clock
+//! and ignore the value, and overlapping faults share the credit.
 
 use std::collections::BTreeMap;
 
@@ -15,16 +15,16 @@ use crate::time::Span;
 use crate::usage::Use;
 use crate::world::World;
 
-/// The injections that have had no effect so far, by their ids.
+/// The fault injections that have had no effect so far, by ID.
 #[derive(Default)]
 pub(super) struct Unnoticed(BTreeMap<u32, Watch>);
 
 struct Watch {
     /// Index in the record's faults.
     injection: usize,
-    /// The targets' total of [`uses_during`] before the injection.
+    /// The target nodes' total count of the activities in [`uses_during`], taken before the injection.
     during: u64,
-    /// The same for [`uses_afterwards`].
+    /// The target nodes' total count of the activities in [`uses_afterwards`], taken before the injection.
     afterwards: u64,
 }
 
@@ -38,7 +38,8 @@ impl Unnoticed {
 }
 
 impl<N: Machine> World<N> {
-    /// Starts to observe an injection, before it is applied to nodes. Marks it at once if it cannot have an effect.
+    /// Starts tracking whether an injection has an effect. Call this before applying the fault to nodes. An injection
+    /// that cannot have an effect is marked immediately.
     pub(super) fn watch_fault(&mut self, id: u32, injection: usize, fault: &Fault, lasts: Option<Span>) {
         if let Some(reason) = self.cannot_have_effect(id, injection, fault, lasts) {
             return self.record.faults[injection].say_no_effect(reason);
@@ -80,7 +81,8 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Collects the evidence on an injection that ends, while the network and the clients still have it.
+    /// Checks whether an ending injection had an effect. Call this while the network and the clients still hold the
+    /// fault's state.
     pub(super) fn review_fault(&mut self, id: u32, fault: &Fault) {
         let Some(watch) = self.plan.unnoticed.0.get(&id) else { return };
         if self.total_usage(watch.injection, uses_during(fault)) != watch.during
@@ -91,7 +93,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Marks the injections that are still unnoticed at the end of the run.
+    /// Marks every injection that is still unnoticed at the end of the run as having had no effect.
     pub(super) fn mark_unnoticed_faults(&mut self) {
         for index in 0..self.plan.active.len() {
             let active = &self.plan.active[index];
@@ -120,7 +122,7 @@ impl<N: Machine> World<N> {
             .sum()
     }
 
-    /// Why an unnoticed fault had no effect; `None` for faults that always have one.
+    /// Returns the explanation for why a fault had no effect, or `None` for faults that always have an effect.
     fn reason(&self, fault: &Fault, targets: &[Peer]) -> Option<&'static str> {
         let never_sync = || targets.iter().all(|node| self.rests[node.index()].syncs_ever == 0);
         Some(match fault {
@@ -151,7 +153,7 @@ impl<N: Machine> World<N> {
     }
 }
 
-/// The activities of its targets that a fault affects while it lasts.
+/// Returns the node activities that a fault affects while it is active.
 fn uses_during(fault: &Fault) -> &'static [Use] {
     match fault {
         Fault::Pause => &[Use::Waiting],
@@ -163,7 +165,8 @@ fn uses_during(fault: &Fault) -> &'static [Use] {
     }
 }
 
-/// The activities that a fault affects until the end of the run. Nothing corrects a monotonic clock after a drift.
+/// Returns the node activities that a fault affects until the end of the run. A monotonic clock is never corrected
+/// after it drifts.
 fn uses_afterwards(fault: &Fault) -> &'static [Use] {
     if matches!(fault, Fault::ClockDrift { .. }) { &[Use::MonotonicClock] } else { &[] }
 }

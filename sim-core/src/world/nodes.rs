@@ -1,4 +1,4 @@
-//! What happens at a node: boot and crash, arrivals, the processor's queue, handlers.
+//! Event handling at a node: boot, crash, message arrival, the CPU queue, and calls to handlers.
 
 use std::ops::ControlFlow;
 
@@ -17,16 +17,16 @@ use crate::usage::Use;
 use crate::world::plan::Occurrence;
 use crate::world::{Event, Flow, Kind, World, sync_of};
 
-/// Where the blocks of a disk's stream begin that say which syncs are not carried out.
+/// First block of a disk's random stream that decides which syncs falsely report success.
 const LIES: u64 = 1 << 61;
 
 impl<N: Machine> World<N> {
-    /// Starts a node's process, for the first time or again.
+    /// Starts or restarts a node's process.
     pub(super) fn boot<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let rest = &mut self.rests[node.index()];
         rest.boot += 1;
         let boot = rest.boot;
-        // Ten million first boots at time zero are no news; every later one is.
+        // Record only restarts: a cluster may have ten million first boots at time zero.
         if boot > 1 {
             if let Some(disk) = &mut rest.disk {
                 self.plan.unnoticed.notice(disk.damaged_by.drain(..));
@@ -55,7 +55,7 @@ impl<N: Machine> World<N> {
         slot.timers.clear();
         let rest = &mut self.rests[node.index()];
         (rest.role, rest.epoch) = ("", 0);
-        // The stream of a node's disk: syncs count up from block 0, crashes down from the last.
+        // In a disk's random stream, syncs use blocks upward from 0 and crashes use blocks downward from the last.
         let block = u64::MAX - u64::from(rest.boot);
         let mut tears = self.streams.block(Purpose::Disk, u64::from(node.raw()), block);
         if let Some(disk) = &mut rest.disk {
@@ -78,7 +78,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// A node's process is about to die on a machine that stays up: its connections are reset.
+    /// Resets the connections of a node whose process is about to die while its machine stays up.
     pub(super) fn reset_connections<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let slot = &self.slots[node.index()];
         let Some(state) = &slot.state else { return ControlFlow::Continue(()) };
@@ -102,7 +102,7 @@ impl<N: Machine> World<N> {
         self.tell(observer, &Happening::Life { node, life })
     }
 
-    /// A message reaches its receiver's network card.
+    /// Handles the arrival of a message at its receiver.
     #[inline]
     pub(super) fn arrive<O: Observer<N>>(
         &mut self,
@@ -127,7 +127,7 @@ impl<N: Machine> World<N> {
         if plain { self.act(to, work, observer) } else { self.accept(to, (tie, Task::Do(work)), observer) }
     }
 
-    /// A message is stopped by a partition, or finds nobody at home.
+    /// Drops an arriving message because a partition blocks it or the receiver is down.
     #[cold]
     fn arrive_nowhere<O: Observer<N>>(
         &mut self,
@@ -184,7 +184,7 @@ impl<N: Machine> World<N> {
         let slot = &self.slots[to.index()];
         let plain = slot.body.as_ref().is_none_or(|body| body.processor.is_bypassed());
         if slot.state.is_none() {
-            // The machine is there, the process is not: the connection is refused.
+            // The machine is up but the process is down, so the connection is refused.
             self.network.counts.to_dead += 1;
             self.send_reply(to, request.id, Reply::Rejected);
             return self.tell(observer, &Happening::Dropped { from: client, to, kind: "request", why: None });
@@ -194,7 +194,7 @@ impl<N: Machine> World<N> {
         if plain { self.act(to, work, observer) } else { self.accept(to, (tie, Task::Do(work)), observer) }
     }
 
-    /// Whether a task is a request that its client has given up by now, and says so.
+    /// Returns whether the task is a request whose deadline has passed, and counts such requests under a mark.
     fn is_too_late(&mut self, task: &Task<N>) -> bool {
         let Task::Do(Work::Request(request)) = task else { return false };
         let late = request.deadline.is_some_and(|deadline| deadline <= self.now);
@@ -212,7 +212,7 @@ impl<N: Machine> World<N> {
         arming: u32,
         observer: &mut O,
     ) -> Flow {
-        // A timer that was taken back, armed anew, or belongs to a dead life is not there any more.
+        // Ignore a timer that was cancelled, re-armed, or armed before the last crash.
         let slot = &mut self.slots[node.index()];
         if slot.body.is_some() {
             if slot.state.is_none() || !slot.timers.stands(arming) {
@@ -242,7 +242,7 @@ impl<N: Machine> World<N> {
         let Some(disk) = &mut rest.disk else { return ControlFlow::Continue(()) };
         let plain = slot.body.is_none();
         let sync = sync_of(low, disk.latest_sync());
-        // A sync that was to fail succeeds after all if what made it fail is over by then.
+        // A sync scheduled to fail succeeds if the disk fault has ended in the meantime.
         let fails = result == SyncResult::Failed && disk.failure() > 0.0;
         let result = if fails { SyncResult::Failed } else { SyncResult::Durable };
         let draw = || {
@@ -265,7 +265,8 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Work reaches the processor: it is handled now, served for a while, or waits.
+    /// Submits a task to the node's CPU. The task runs immediately, occupies a worker for its service time, or joins
+    /// the queue.
     #[inline(never)]
     pub(super) fn accept<O: Observer<N>>(
         &mut self,
@@ -303,7 +304,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// A free worker takes a task.
+    /// Starts a task on an idle worker.
     fn begin<O: Observer<N>>(&mut self, node: Peer, brought: Brought<N>, observer: &mut O) -> Flow {
         let task = &brought.1;
         if self.is_too_late(task) {
@@ -330,7 +331,7 @@ impl<N: Machine> World<N> {
         ControlFlow::Continue(())
     }
 
-    /// A worker is done with a task: its handler runs, and the next waiting task is taken.
+    /// Handles the end of a task's service time: runs its handler, then starts the next queued task.
     #[inline(never)]
     pub(super) fn served<O: Observer<N>>(
         &mut self,
@@ -354,7 +355,7 @@ impl<N: Machine> World<N> {
         self.next_tasks(node, observer)
     }
 
-    /// Free workers take what waits.
+    /// Starts queued tasks on idle workers.
     pub(super) fn next_tasks<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         loop {
             let slot = &mut self.slots[node.index()];
@@ -378,7 +379,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// A task's handler runs.
+    /// Runs the handler for a task.
     #[inline(never)]
     pub(super) fn perform<O: Observer<N>>(
         &mut self,
@@ -401,21 +402,22 @@ impl<N: Machine> World<N> {
         self.act(node, work, observer)
     }
 
-    /// A node hears that a sync failed. If it gives up because of that and the fault is over by then, it boots again at once.
+    /// Reports a failed sync to a node. If the node halts in response and the disk fault has already ended, the node
+    /// restarts immediately.
     #[cold]
     fn perform_failure<O: Observer<N>>(&mut self, node: Peer, sync: SyncId, observer: &mut O) -> Flow {
         self.act(node, Work::Synced(sync, SyncResult::Failed), observer)?;
         self.restart_if_disk_works(node, observer)
     }
 
-    /// A node without a body does its work at once.
+    /// Notifies the observer and runs the handler immediately, without CPU queueing.
     #[inline(always)]
     fn act<O: Observer<N>>(&mut self, node: Peer, work: Work<N>, observer: &mut O) -> Flow {
         self.tell(observer, &Happening::Work { node, work: &work })?;
         self.handle(node, work, observer)
     }
 
-    /// Runs a handler and carries out what it asks for.
+    /// Runs a node's handler and applies the effects that it requests.
     #[inline(always)]
     fn handle<O: Observer<N>>(&mut self, node: Peer, work: Work<N>, observer: &mut O) -> Flow {
         let (slot, rest) = (&mut self.slots[node.index()], &mut self.rests[node.index()]);

@@ -1,4 +1,4 @@
-//! The clients' time-outs: when they go onto the event queue, and what they do when they are due.
+//! Client timeouts: scheduling them on the event queue, and handling them when they fire.
 
 use std::ops::ControlFlow;
 
@@ -13,7 +13,8 @@ use crate::world::clients::Due;
 use crate::world::{Event, Flow, Kind, World};
 
 impl<N: Machine> World<N> {
-    /// An attempt is given up at this instant, unless it is over by then.
+    /// Schedules the timeout of a client's attempt for time `at`. The timeout does nothing if the attempt has completed
+    /// by then.
     #[inline(always)]
     pub(super) fn wait(&mut self, client: usize, at: Time, attempt: Attempt) {
         let seq = self.client_seq(client);
@@ -21,7 +22,7 @@ impl<N: Machine> World<N> {
             return;
         }
         let group = self.clients.group_of(client);
-        // Where the order of what is due at one instant is drawn, all of that has to be on the queue.
+        // With randomized tie-breaking, every timeout needs its own queue entry to take part in the ordering.
         let place = if self.tie_break.is_some() {
             Place::Apart
         } else {
@@ -36,7 +37,7 @@ impl<N: Machine> World<N> {
         self.schedule(at, Peer::client(client as u32), seq, || Event::Client(due));
     }
 
-    /// The first of a group's time-outs is due.
+    /// Handles the earliest timeout of a client group, and schedules the group's next timeout.
     pub(super) fn first_timed_out<O: Observer<N>>(&mut self, tie: u64, group: u32, observer: &mut O) -> Flow {
         let (first, next) = self.clients.first_wait(group as usize);
         if let Some(Wait { at, client, seq, .. }) = next {
@@ -45,7 +46,7 @@ impl<N: Machine> World<N> {
         first.map_or(ControlFlow::Continue(()), |attempt| self.timed_out(tie, attempt, observer))
     }
 
-    /// An attempt is given up, unless it is over.
+    /// Times out an attempt, unless it has already completed.
     pub(super) fn timed_out<O: Observer<N>>(&mut self, tie: u64, attempt: Attempt, observer: &mut O) -> Flow {
         if !self.clients.is_waited_for(attempt) {
             return ControlFlow::Continue(());

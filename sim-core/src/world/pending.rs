@@ -1,17 +1,17 @@
-//! What is pending, and what its entry on the event queue says by itself: whose it is, for whom, and what.
+//! Pending events, and how a queue entry encodes its source, target and kind.
 //!
-//! The leading bits of an entry's `slot` are its kind, the rest is the kind's own number:
+//! The leading bits of an entry's `slot` give its kind. The meaning of the remaining bits depends on the kind:
 //!
-//! | bits | kind | the rest | `target` |
+//! | bits | kind | remaining bits | `target` |
 //! |---|---|---|---|
-//! | `10` | message | its slot | its receiver |
-//! | `01` | timer | its arming | its node |
-//! | `110` | sync | whether it fails, and its number's last 28 bits | the node's life |
-//! | `1110` | request | its slot | the node that is asked |
-//! | `1111` | reply | its slot | |
-//! | `00` | anything rarer | its slot in a slab of [`Event`]s | |
+//! | `10` | message | slab slot | receiver |
+//! | `01` | timer | arming number | node |
+//! | `110` | sync | failure flag, and the low 28 bits of the sync ID | the node's boot count |
+//! | `1110` | request | slab slot | receiving node |
+//! | `1111` | reply | slab slot | |
+//! | `00` | anything rarer | slot in a slab of [`Event`]s | |
 //!
-//! So a timer and a sync need no slab, and the slab of a message holds the message and nothing more.
+//! Timers and syncs therefore need no slab, and the message slab stores only the messages.
 
 use crate::disk::{SyncId, SyncResult};
 use crate::machine::Machine;
@@ -23,43 +23,43 @@ use crate::time::Time;
 use crate::world::World;
 use crate::world::clients;
 
-/// A message to its target.
+/// Tag of a queue entry that delivers a message to the entry's target.
 pub(super) const MESSAGE: u32 = 0b10 << 30;
-/// A timer of its target.
+/// Tag of a queue entry that fires a timer at the entry's target.
 pub(super) const TIMER: u32 = 0b01 << 30;
-/// The end of a sync of its source.
+/// Tag of a queue entry that completes a disk sync at the entry's source.
 const SYNC: u32 = 0b110 << 29;
-/// A request to its target.
+/// Tag of a queue entry that delivers a client request to the entry's target.
 const REQUEST: u32 = 0b1110 << 28;
-/// A reply of its source.
+/// Tag of a queue entry that delivers a reply from the entry's source.
 const REPLY: u32 = 0b1111 << 28;
 
-/// Set in a sync that fails.
+/// Flag bit that marks a sync as failing.
 const FAILS: u32 = 1 << 28;
-/// What is kept of a sync's number.
+/// Mask for the bits of a sync ID that a queue entry stores.
 const SYNCS: u32 = FAILS - 1;
-/// The slot of a request or a reply.
+/// Mask for the slab slot of a request or reply.
 const SLOT: u32 = FAILS - 1;
 const _: () = assert!(slab::MOST <= SLOT as usize + 1, "a slot fits beside its kind");
 
-/// The target of a queue entry that has none.
+/// Placeholder for queue entries without a target.
 const NOBODY: u32 = u32::MAX;
 
-/// What an entry says is due.
+/// The decoded form of a queue entry that is neither a message nor a timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Told {
-    /// A sync; the last bits of its number.
+    /// A sync completes. `low` holds the low bits of its ID.
     Sync { low: u32, result: SyncResult },
-    /// A request, by its slot.
+    /// A request arrives. Holds its slab slot.
     Request(u32),
-    /// A reply, by its slot.
+    /// A reply arrives. Holds its slab slot.
     Reply(u32),
-    /// An event, by its slot.
+    /// An `Event` is due. Holds its slab slot.
     Event(u32),
 }
 
 impl Told {
-    /// What this is, which is neither a message nor a timer.
+    /// Decodes a queue entry's `slot`, which must not belong to a message or a timer.
     #[inline(always)]
     pub(super) fn of(slot: u32) -> Told {
         if slot & MESSAGE == 0 {
@@ -74,7 +74,7 @@ impl Told {
         }
     }
 
-    /// How an entry says it.
+    /// Encodes this value as a queue entry's `slot`.
     #[inline(always)]
     fn slot(self) -> u32 {
         match self {
@@ -88,13 +88,14 @@ impl Told {
     }
 }
 
-/// The sync with these last bits, of those that were begun up to `latest`.
+/// Reconstructs a full sync ID from its low bits: the most recent matching ID up to `latest`.
 #[inline]
 pub(super) fn sync_of(low: u32, latest: SyncId) -> SyncId {
     SyncId(latest.0.wrapping_sub(latest.0.wrapping_sub(low) & SYNCS))
 }
 
-/// What is pending and not told by its entry. Moved by words, as [`clients::Due`].
+/// A pending event that does not fit in a queue entry. Like [`clients::Due`], it has a 32-bit tag so that it is copied
+/// in whole words.
 #[repr(u32)]
 pub(super) enum Event {
     Done {
@@ -124,7 +125,7 @@ pub(super) enum Event {
 }
 
 impl<N: Machine> World<N> {
-    /// Puts an event on the queue, as the `seq`-th of its source.
+    /// Schedules an event with sequence number `seq` of its source.
     #[inline(always)]
     pub(super) fn schedule(&mut self, at: Time, source: Peer, seq: u32, event: impl FnOnce() -> Event) {
         if at != Time::NEVER {
@@ -133,39 +134,41 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// The same for what its entry tells.
+    /// Encodes `what` and schedules it with sequence number `seq` of its source.
     #[inline(always)]
     fn schedule_told(&mut self, at: Time, source: Peer, seq: u32, what: Told, target: u32) {
         self.enqueue_told(at, source, seq, what.slot(), target);
     }
 
-    /// All that is neither a message nor a timer is put in here, once for all of it: code that is everywhere does not fit into the
-    /// caches.
+    /// Enqueues any entry other than a message or a timer. All such entries share this function, because inlining it
+    /// everywhere would overflow the instruction cache.
     #[inline(never)]
     fn enqueue_told(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
         self.enqueue(at, source, seq, slot, target);
     }
 
-    /// Puts an entry on the queue, as the `seq`-th of its source.
+    /// Pushes a queue entry with sequence number `seq` of its source.
     #[inline(always)]
     fn enqueue(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
         let tie = self.tie(source, seq);
         self.queue.push(Entry { at, tie, slot, target });
     }
 
-    /// What decides between simultaneous entries: the source, and which of its entries it is.
+    /// Returns the key that orders simultaneous events. It combines the source and its sequence number, scrambled if
+    /// tie-breaking is randomized.
     #[inline(always)]
     pub(super) fn tie(&self, source: Peer, seq: u32) -> u64 {
         let plain = (u64::from(source.raw()) << 32) | u64::from(seq);
         self.tie_break.map_or(plain, |seed| mix(plain ^ seed))
     }
 
-    /// The tie word of what a node has put on the queue last.
+    /// Returns the tie-break key of the last event that a node scheduled.
     pub(super) fn latest_tie(&self, node: Peer) -> u64 {
         self.tie(node, self.slots[node.index()].seq)
     }
 
-    /// The ends of a node's syncs that are pending, or of the tasks it serves, in order. Goes through the whole queue.
+    /// Returns a node's pending sync completions (if `of_syncs`) or task completions, in time order. Scans the whole
+    /// queue.
     #[cold]
     pub(super) fn ends(&self, node: Peer, of_syncs: bool) -> Vec<Entry> {
         let boot = self.rests[node.index()].boot;
@@ -182,14 +185,14 @@ impl<N: Machine> World<N> {
         ends
     }
 
-    /// Who put this on the queue.
+    /// Returns the peer that scheduled the queue entry with this tie-break key.
     #[inline]
     pub(super) fn source(&self, tie: u64) -> Peer {
         let plain = self.tie_break.map_or(tie, |seed| unmix(tie) ^ seed);
         Peer::from_raw((plain >> 32) as u32)
     }
 
-    /// The next number of what a node puts on the queue.
+    /// Allocates the sequence number for the next event that a node schedules.
     #[inline]
     fn node_seq(&mut self, node: Peer) -> u32 {
         let seq = &mut self.slots[node.index()].seq;
@@ -197,14 +200,14 @@ impl<N: Machine> World<N> {
         *seq
     }
 
-    /// Puts an event on the queue on behalf of a node.
+    /// Schedules an event on behalf of a node.
     #[inline(always)]
     pub(super) fn schedule_node(&mut self, at: Time, node: Peer, event: impl FnOnce() -> Event) {
         let seq = self.node_seq(node);
         self.schedule(at, node, seq, event);
     }
 
-    /// Puts a message on the queue.
+    /// Schedules the arrival of a message.
     #[inline(always)]
     pub(super) fn schedule_message(&mut self, at: Time, from: Peer, to: Peer, message: N::Message) {
         let seq = self.node_seq(from);
@@ -214,7 +217,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Puts a timer on the queue.
+    /// Schedules a timer to fire.
     #[inline(always)]
     pub(super) fn schedule_timer(&mut self, at: Time, node: Peer, arming: u32) {
         let seq = self.node_seq(node);
@@ -223,7 +226,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Puts the end of a sync on the queue, in this life of its node.
+    /// Schedules the completion of a sync. `boot` is the node's boot count, so a restart invalidates the entry.
     #[inline(always)]
     pub(super) fn schedule_sync(
         &mut self,
@@ -239,7 +242,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Puts a request on the queue, as the `seq`-th of its client.
+    /// Schedules the arrival of a request, with sequence number `seq` of its client.
     #[inline(always)]
     pub(super) fn schedule_request(&mut self, at: Time, (client, seq): (Peer, u32), to: Peer, slot: u32) {
         if at != Time::NEVER {
@@ -247,7 +250,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Puts a node's reply on the queue.
+    /// Schedules the arrival of a node's reply.
     #[inline(always)]
     pub(super) fn schedule_reply(&mut self, at: Time, node: Peer, slot: u32) {
         let seq = self.node_seq(node);
@@ -256,7 +259,7 @@ impl<N: Machine> World<N> {
         }
     }
 
-    /// Puts an event on the queue on behalf of the engine itself.
+    /// Schedules an event on behalf of the engine itself.
     pub(super) fn schedule_engine(&mut self, at: Time, event: Event) {
         self.engine_seq = self.engine_seq.wrapping_add(1);
         self.schedule(at, Peer::ENGINE, self.engine_seq, || event);

@@ -1,4 +1,4 @@
-//! The fault plan of a run: its lines, their progress, and the faults in force.
+//! The fault plan of a run: the configured faults, their trigger state, and the active injections.
 
 use crate::fault::target::Names;
 use crate::fault::{Event as Awaited, FaultSpec, Trigger};
@@ -10,24 +10,25 @@ use crate::world::change::{Reseed, Timeout};
 use crate::world::copies::Harm;
 use crate::world::no_effect::Unnoticed;
 
-/// The plan of a run, and what of it is in force.
+/// A run's configured faults and their active injections.
 pub(super) struct Plan {
     pub(super) lines: Vec<Line>,
     pub(super) names: Names,
     heal_at: Span,
     pub(super) healed: bool,
     pub(super) listens: bool,
-    /// The same for messages, which are more frequent than all else.
+    /// Whether an enabled fault waits for a send, a receive or a reply. This is separate from `listens` because these
+    /// are the most frequent events.
     pub(super) hears: bool,
     pub(super) active: Vec<Active>,
     /// When the last fault ended.
     pub(super) ended: Option<Time>,
     pub(super) ids: u32,
-    /// Entities that will draw from another seed.
+    /// Scheduled switches of random streams to another seed.
     pub(super) reseeds: Vec<Reseed>,
-    /// Lines whose faults end at a time of their own, by their places.
+    /// Overridden end times of faults, as (index in `lines`, time).
     pub(super) ends: Vec<(usize, Time)>,
-    /// Timers that fire early.
+    /// Interventions that fire a node's next timer early.
     pub(super) timeouts: Vec<Timeout>,
     /// Nodes whose disks lost data.
     pub(super) harms: Vec<Harm>,
@@ -38,14 +39,14 @@ pub(super) struct Line {
     pub(super) spec: FaultSpec,
     /// Index in the plan.
     index: u32,
-    /// Whether this run's swarm has it.
+    /// Whether swarm testing enabled this fault for this run.
     pub(super) enabled: bool,
     pub(super) strikes: u64,
-    /// Strikes that found a target.
+    /// Number of injection attempts that found a target.
     pub(super) injected: u32,
-    /// Events seen by an `On` trigger.
+    /// Number of matching events that an `On` trigger has seen.
     pub(super) seen: u32,
-    /// Strikes an `On` trigger has caused.
+    /// Number of injection attempts that an `On` trigger has caused.
     pub(super) caused: u32,
 }
 
@@ -56,16 +57,16 @@ impl Line {
     }
 }
 
-/// A fault in force.
+/// An active fault injection.
 pub(super) struct Active {
     pub(super) id: u32,
     pub(super) line: usize,
     pub(super) targets: Vec<Peer>,
-    /// Its place in the record.
+    /// Index in the record's list of injections.
     pub(super) injection: usize,
 }
 
-/// Something that a trigger may wait for.
+/// An event that a fault trigger can wait for.
 #[derive(Clone, Copy)]
 pub(super) enum Occurrence<'a> {
     Becomes(&'a str),
@@ -124,7 +125,8 @@ impl Plan {
         }
     }
 
-    /// Draws which lines this run's swarm has.
+    /// Randomly chooses which faults are enabled in this run (swarm testing), and notes whether their triggers wait for
+    /// events.
     pub(super) fn begin(&mut self, streams: &Streams) {
         for line in &mut self.lines {
             let mut rng = streams.block(Purpose::Fault, u64::from(line.id()), u64::MAX);
@@ -141,25 +143,25 @@ impl Plan {
         self.heal_at
     }
 
-    /// The faults of a line that are in force, by their numbers.
+    /// Returns the IDs of the active injections of the fault at index `line`.
     pub(super) fn active_of(&self, line: usize) -> Vec<u32> {
         self.active.iter().filter(|active| active.line == line).map(|active| active.id).collect()
     }
 
-    /// Whether no fault has been in force for as long as this line wants.
+    /// Returns whether the quiet period that this fault requires has passed with no fault active.
     pub(super) fn is_calm(&self, line: usize, now: Time) -> bool {
         let calm = self.lines[line].spec.quiet_period;
         let is_over = self.ended.is_none_or(|ended| now >= ended + calm);
         calm == Span::ZERO || (self.active.is_empty() && is_over)
     }
 
-    /// Whether any line waits for an event of the system.
+    /// Returns whether any enabled fault waits for an event.
     #[inline]
     pub(super) fn listens(&self) -> bool {
         self.listens
     }
 
-    /// When a line strikes next, if it does so by the clock.
+    /// Returns the time of a fault's next injection attempt, or `None` if its trigger is event-based or has expired.
     pub(super) fn next(&self, line: usize, now: Time, streams: &Streams) -> Option<Time> {
         let state = &self.lines[line];
         let mut rng = streams.block(Purpose::Fault, u64::from(state.id()), 2 * state.strikes);

@@ -1,16 +1,16 @@
-//! The parts of a world's configuration that are the same for every model, and its error.
+//! Model-independent parts of a run's configuration (schedule and clocks), and the configuration error type.
 
 use serde::{Deserialize, Serialize};
 
 use crate::describe::Describe;
 use crate::time::Span;
 
-/// Schedule of a run, in three parts.
+/// Timeline of a run: when faults end, when clients stop, and when the run ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub struct Schedule {
-    /// End of the faults. All faults heal, and none strikes later.
+    /// Time at which all faults heal. No fault is injected later.
     pub heal_at: Span,
-    /// Time from which clients issue no new operations.
+    /// Time at which clients stop issuing new operations.
     pub stop_at: Span,
     /// End of the run.
     pub end_at: Span,
@@ -29,19 +29,19 @@ pub struct ClockConfig {
 }
 
 impl ClockConfig {
-    /// Whether the clock is perfect.
+    /// Returns whether the clock is perfect.
     #[must_use]
     pub fn is_true(&self) -> bool {
         *self == ClockConfig::default()
     }
 }
 
-/// An invalid field in the configuration of a world.
+/// An invalid field in a run's configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError {
     /// Path of the field: `faults[2].target`.
     pub path: String,
-    /// Error and remedy.
+    /// Description of the error and how to fix it.
     pub message: String,
 }
 

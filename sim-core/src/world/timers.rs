@@ -1,5 +1,5 @@
-//! A node's armed timers. Most nodes have one, and keep it beside their state; those with more keep a list, and those with many
-//! an index. A coordinator has a time-out for each of its operations, so a search of a list would grow with the load.
+//! Storage for a node's armed timers. A single timer is stored inline, a few in a list, and many in an index. The index
+//! matters because a coordinator has one timeout per operation, so a linear search would slow down with load.
 
 use std::hash::Hash;
 
@@ -8,40 +8,41 @@ use indexmap::IndexMap;
 use crate::sorted::SortedMap;
 use crate::time::Time;
 
-/// A list as long as this is searched as fast as an index.
+/// Maximum length of the timer list. Up to this length, a linear search is as fast as an index.
 const LISTED: usize = 64;
 
-/// Armings are counted modulo this, so that one fits into an event's key beside the event's kind.
+/// Arming numbers, which identify each time a timer is set, wrap at this value to fit in a queue entry beside its kind
+/// tag.
 const ARMINGS: u32 = 1 << 30;
 
-/// The number of the arming after this one.
+/// Returns the arming number that follows `arming`, wrapping around.
 #[inline]
 pub(super) fn next_arming(arming: u32) -> u32 {
     (arming + 1) % ARMINGS
 }
 
-/// A timer that has been armed and has neither fired nor been taken back.
+/// A timer that is set and has neither fired nor been cancelled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Armed<T> {
     pub(super) timer: T,
-    /// On the node's monotonic clock.
+    /// Deadline on the node's monotonic clock.
     pub(super) due: Time,
     pub(super) arming: u32,
 }
 
-/// The armed timers of one node, no two of them equal.
+/// The armed timers of one node. Each timer value occurs at most once.
 #[derive(Debug)]
 pub(super) enum Timers<T> {
-    /// One or none.
+    /// At most one timer, stored inline.
     One(Option<Armed<T>>),
-    /// Any number, once there were two; in no order that anyone may rely on but the same in every run.
+    /// A list, used once the node has had two timers at a time. The order is unspecified but deterministic.
     #[expect(clippy::box_collection, reason = "a word instead of three keeps a node on one cache line")]
     Many(Box<Vec<Armed<T>>>),
-    /// Any number, once there were more than [`LISTED`].
+    /// An index, used once the node has had more than [`LISTED`] timers at a time.
     Crowd(Box<Crowd<T>>),
 }
 
-/// Many timers, to be found by what they are and by their armings.
+/// A large set of timers, indexed both by value and by arming number.
 #[derive(Debug)]
 pub(super) struct Crowd<T> {
     timers: IndexMap<T, (Time, u32)>,
@@ -85,7 +86,7 @@ impl<T: Clone + Eq + Hash> Crowd<T> {
 }
 
 impl<T: Clone + Eq + Hash> Timers<T> {
-    /// Arms a timer, in the place of an equal one.
+    /// Arms a timer, replacing any equal timer.
     #[inline]
     pub(super) fn arm(&mut self, armed: Armed<T>) {
         match self {
@@ -108,7 +109,7 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
-    /// Whether this arming still stands.
+    /// Returns whether the timer with this arming number is still armed.
     #[inline]
     pub(super) fn stands(&self, arming: u32) -> bool {
         match self {
@@ -118,7 +119,7 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
-    /// Takes out the timer of an arming, if it still stands.
+    /// Removes and returns the timer with this arming number, if it is still armed.
     #[inline]
     pub(super) fn fire(&mut self, arming: u32) -> Option<T> {
         match self {
@@ -131,7 +132,7 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
-    /// Takes a timer back.
+    /// Cancels a timer.
     pub(super) fn disarm(&mut self, timer: T) {
         match self {
             Timers::One(one) => drop(one.take_if(|armed| armed.timer == timer)),
@@ -140,7 +141,7 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
-    /// Takes all of them back.
+    /// Cancels all timers.
     pub(super) fn clear(&mut self) {
         match self {
             Timers::One(one) => *one = None,
@@ -149,7 +150,7 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
-    /// The timer that is due next; of several, the one that was armed first.
+    /// Returns the timer that is due next. Ties go to the timer that was armed first.
     pub(super) fn next(&self) -> Option<Armed<T>> {
         let all: Vec<Armed<T>> = match self {
             Timers::One(one) => return one.clone(),
@@ -162,7 +163,6 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         all.into_iter().min_by_key(|armed| (armed.due, armed.arming))
     }
 
-    /// How many there are.
     pub(super) fn len(&self) -> usize {
         match self {
             Timers::One(one) => usize::from(one.is_some()),
@@ -171,7 +171,8 @@ impl<T: Clone + Eq + Hash> Timers<T> {
         }
     }
 
-    /// Gives the timer at a place below [`Timers::len`] another arming; when it is due.
+    /// Assigns a new arming number to the timer at the given index, and returns its deadline. The index must be below
+    /// [`Timers::len`].
     pub(super) fn rearm(&mut self, place: usize, arming: u32) -> Time {
         let armed = match self {
             Timers::One(one) => &mut one.as_mut_slice()[place],
@@ -189,7 +190,7 @@ mod tests {
     use crate::time::Time;
     use proptest::prelude::{any, prop_oneof};
 
-    /// All of them, in the order of their places.
+    /// Returns all armed timers in storage order.
     fn armed(timers: &Timers<u8>) -> Vec<Armed<u8>> {
         match timers {
             Timers::One(one) => one.as_slice().to_vec(),
@@ -203,7 +204,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The dumb twin: a list that is searched.
+        /// Compares with a linearly searched list.
         #[test]
         fn they_do_what_a_list_does(
             kinds in prop_oneof![3u8..4, 250u8..251],

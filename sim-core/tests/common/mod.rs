@@ -1,6 +1,6 @@
-//! A node that does what the tests need: beats, echoes, writes to its disk, and logs what it saw.
+//! A shared test node that sends heartbeats, serves requests, writes to disk and records what it sees.
 
-// Each test file uses a part of this.
+// Each test file uses only some of these helpers.
 
 use std::ops::ControlFlow;
 
@@ -22,13 +22,13 @@ use sim_core::world::{World, WorldConfig};
 #[derive(Clone, Debug)]
 pub struct Config {
     pub nodes: u32,
-    /// Every node sends its beat to every other one this often; zero for never.
+    /// Interval at which each node sends heartbeats to all others. Zero disables them.
     pub beat: Span,
-    /// Node 0 says it is leader at boot.
+    /// Whether node 0 reports the role "leader" at boot.
     pub leader: bool,
-    /// Requests are answered at once, without the disk.
+    /// Whether nodes reply immediately, without writing to disk.
     pub direct: bool,
-    /// A node stops when a sync fails.
+    /// Whether a node halts when a sync fails.
     pub halts: bool,
 }
 
@@ -41,7 +41,7 @@ pub struct Beat {
 pub struct Beater {
     pub config: Config,
     pub number: u64,
-    /// (from, number, when it arrived on the local clock)
+    /// Received heartbeats as (sender, number, local arrival time).
     pub seen: Vec<(Peer, u64, Time)>,
     pub draws: Vec<u64>,
     pub fired: Vec<(Time, Time)>,
@@ -95,7 +95,7 @@ impl Node for Beater {
         }
     }
 
-    /// Writes one byte and answers when it is durable.
+    /// Writes one byte and replies once it is durable.
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         if self.config.direct {
             return ctx.reply(request.id, Reply::done());
@@ -153,7 +153,7 @@ pub fn at(seconds: u64) -> Time {
     Time(seconds * 1_000_000_000)
 }
 
-/// Runs to the end of the schedule.
+/// Builds a world and runs it to the end of its schedule.
 pub fn world(config: WorldConfig<Config>) -> World<Beater> {
     let end = Time::ZERO + config.schedule.end_at;
     let mut world = World::new(config).expect("a sound configuration");

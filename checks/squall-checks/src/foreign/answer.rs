@@ -1,4 +1,4 @@
-//! The answer to a question: the verdict, what was found beside it, and both in lines of text.
+//! The result of checking an external history, and its text format.
 
 use std::fmt;
 
@@ -8,20 +8,20 @@ use sim_core::lists::CollectVec as _;
 use crate::transactions::{self, Analysis};
 use crate::verdict::{Verdict, Witness};
 
-/// The answer to a question.
+/// The result of checking a history: the verdict and any further findings.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Answer {
     /// The verdict, with its witness.
     pub verdict: Verdict,
-    /// Transactions: the anomalies found, by name, and how many of each.
+    /// For transactions: the name and count of each anomaly found.
     pub anomalies: Vec<(String, usize)>,
-    /// Transactions: the weakest models that are ruled out.
+    /// For transactions: the weakest consistency models that are ruled out.
     pub not: Vec<String>,
-    /// Transactions: the stronger ones that are thereby ruled out too.
+    /// For transactions: the stronger models that are ruled out as a consequence.
     pub also_not: Vec<String>,
-    /// Transactions: the strongest models that may still hold.
+    /// For transactions: the strongest models that may still hold.
     pub strongest: Vec<String>,
-    /// What was decided beside, and what was not.
+    /// Further remarks, such as properties that were left undecided.
     pub notes: Vec<String>,
 }
 
@@ -58,7 +58,7 @@ impl From<Analysis> for Answer {
 }
 
 impl fmt::Display for Answer {
-    /// The lines behind the verdict's word: none if it holds and nothing more is to say.
+    /// Writes the detail lines that follow the verdict. Writes nothing for a pass without findings.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.verdict {
             Verdict::Pass => {}

@@ -1,6 +1,6 @@
-//! What can be asked of a history, by the names that `squall check --model` takes, each in a sentence.
+//! The model names that `squall check --model` accepts, with a one-line description of each.
 
-/// Every model and consistency, with what it asks.
+/// The name and description of every model and consistency level.
 pub const CATALOGUE: [(&str, &str); 43] = [
     (
         "register",
@@ -15,34 +15,34 @@ pub const CATALOGUE: [(&str, &str); 43] = [
     ("counter", "Linearizability of a counter: add, read"),
     ("mutex", "Linearizability of a lock: acquire, release"),
     ("log", "Linearizability of a log: append, read"),
-    ("linearizable", "One order of all operations that real time agrees with, of registers"),
+    ("linearizable", "A total order of all operations that respects real time; for registers"),
     (
         "sequential",
-        "One order of all operations that each process's own order agrees with; any object by --consistency",
+        "A total order of all operations that respects each process's order; other objects with --consistency",
     ),
-    ("causal", "Whatever happened before is seen (Biswas & Enea's axioms), of registers of unique values"),
-    ("read-atomic", "Of another transaction all is seen or nothing, of registers of unique values"),
+    ("causal", "Reads see all causally earlier writes (Biswas & Enea's axioms); for registers of unique values"),
+    ("read-atomic", "A transaction sees all or none of another's writes; for registers of unique values"),
     (
         "read-committed",
-        "No read is older than what its transaction has seen before, of registers of unique values",
+        "No read is older than what its transaction has seen before; for registers of unique values",
     ),
-    ("read-your-writes", "A read is no older than its session's own writes, of registers of unique values"),
+    ("read-your-writes", "A read is no older than its session's own writes; for registers of unique values"),
     (
         "monotonic-reads",
-        "A read is no older than what its session read before, of registers of unique values",
+        "A read is no older than what its session read before; for registers of unique values",
     ),
     (
         "monotonic-writes",
-        "Whoever saw a write sees all earlier ones of its session, of registers of unique values",
+        "A reader of a write also sees that session's earlier writes; for registers of unique values",
     ),
     (
         "writes-follow-reads",
-        "Whoever saw a write sees what its session had read before, of registers of unique values",
+        "A reader of a write also sees what the writer had read; for registers of unique values",
     ),
-    ("serializable", "Some order of whole transactions, no order of versions known: small histories"),
+    ("serializable", "A serial order of the transactions exists, found by search: small histories"),
     ("strong-session-serializable", "The same, respecting each session: small histories"),
     ("strict-serializable", "The same, respecting real time: small histories"),
-    ("snapshot-isolation", "Snapshots, and of two that write one key one saw the other: small histories"),
+    ("snapshot-isolation", "Transactions read snapshots, and no concurrent two write the same key: small histories"),
     ("strong-session-snapshot-isolation", "The same, respecting each session: small histories"),
     ("strong-snapshot-isolation", "The same, respecting real time: small histories"),
     (
@@ -53,8 +53,8 @@ pub const CATALOGUE: [(&str, &str); 43] = [
         "rw-register",
         "Isolation of transactions on registers, as Elle infers it; --assume says what orders versions",
     ),
-    ("delivery", "Of each record appended to a log: not lost, there once, and in order"),
-    ("effects", "Of each operation, in the end: its effect is in all places or in none, and there once"),
+    ("delivery", "Each record appended to a log appears exactly once, and in order"),
+    ("effects", "Each operation eventually takes effect everywhere or nowhere, and at most once"),
     ("set-full", "What became of each element added to a set: lost, stale, duplicated, never read"),
     ("bank", "Every read of all accounts sums to the same total, and none is overdrawn"),
     ("counter-bounds", "A counter's reads lie between what must have arrived and what can have"),
@@ -66,7 +66,7 @@ pub const CATALOGUE: [(&str, &str); 43] = [
         "No answer misses more than --versions newer versions, or is out of date for longer than --age",
     ),
     ("durability", "No acknowledged write is gone once its key is quiet, nor any old one back"),
-    ("updates", "Once its key is quiet, each acknowledged write is there, or something that knew of it"),
+    ("updates", "Once its key is quiet, each acknowledged write is present, or replaced by a write that saw it"),
     ("k-staleness", "No answer misses more than --versions newer versions"),
     ("t-staleness", "No answer was out of date for longer than --age"),
     ("lost-writes", "Another name of durability"),

@@ -1,5 +1,5 @@
-//! Whether a history is of the kind that a question is about: an operation that a model does not have would be passed
-//! over, or make the answer no answer.
+//! Checks that a model supports every operation of a history. An unsupported operation would be skipped or make the
+//! verdict meaningless.
 
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::value::{Call, Micro};
@@ -11,23 +11,24 @@ use crate::format::{Foreign, Method, as_written};
 use crate::linearizability::Model;
 use crate::transactions::Workload;
 
-/// An operation that what was asked about does not have.
+/// An operation that the chosen model does not support.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misfit {
-    /// Its place in the history; [`crate::format::operation_line`] tells the line of its file.
+    /// Index of the operation in the history. [`crate::format::operation_line`] maps it to a line of the file.
     pub operation: usize,
-    /// In words, with the operations that there are.
+    /// An error message that lists the supported operations.
     pub reason: String,
 }
 
 impl super::Question {
-    /// The first operation that what was asked about does not have; `None` if the history fits.
+    /// Returns the first operation that the model does not support, or `None` if it supports all of them.
     #[must_use]
     pub fn misfit(&self, foreign: &Foreign) -> Option<Misfit> {
         self.misfit_called(foreign, |_| None)
     }
 
-    /// The same, called by the file's own word, which `word` tells for an operation.
+    /// Like `misfit`, but the message uses the file's name for the operation. `word` looks that name up by operation
+    /// index.
     #[must_use]
     pub fn misfit_called(
         &self,
@@ -100,7 +101,7 @@ impl super::Question {
     }
 }
 
-/// What an object is called, and the operations that it has.
+/// Returns a model's display name and its supported operations, for error messages.
 fn operations(model: Model) -> (&'static str, &'static str) {
     match model {
         Model::Register | Model::KeyValue => ("a register", "read, write, cas, delete, append"),

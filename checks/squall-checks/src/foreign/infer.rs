@@ -1,4 +1,4 @@
-//! The model that the operations of a history imply.
+//! Infers the model to check from the operations in a history.
 
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::value::{Call, Micro, Value};
@@ -67,7 +67,8 @@ fn registers(entries: &[Entry]) -> Option<&'static str> {
     Some(if entries.iter().any(|entry| entry.operation.key.is_some()) { "key-value" } else { "register" })
 }
 
-/// Jepsen, Knossos and Maelstrom each promise something else of a counter. Only Maelstrom's marks its final reads.
+/// Chooses among the counter models of Jepsen, Knossos and Maelstrom, whose guarantees differ. Only Maelstrom marks its
+/// final reads.
 fn counter(entries: &[Entry], spelling: &Spelling) -> Choice {
     let decrements = entries.iter().any(|entry| matches!(entry.operation.call, Call::Add(..0)));
     match (spelling.final_reads.is_empty(), decrements) {

@@ -1,4 +1,4 @@
-//! All keys of which a history is violated, where each key is judged by itself: a witness shows only one.
+//! Lists all keys that violate a per-key check, since a witness shows only one key.
 
 use sim_core::history::History;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -7,7 +7,7 @@ use sim_core::value::Key;
 use crate::format::KeyNames;
 use crate::intern::Table;
 
-/// A note that names all violated keys, if there are several. `is_violated` judges the operations of one key.
+/// Returns a note that lists the violating keys, if there are several. `is_violated` checks the operations of one key.
 #[must_use]
 pub fn violated(
     history: &History,

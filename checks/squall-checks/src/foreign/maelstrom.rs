@@ -1,4 +1,4 @@
-//! Maelstrom's workloads as models: those with checkers of their own, and those that are another name of a model.
+//! Support for Maelstrom's workloads: some have dedicated checkers, and the rest are aliases of other models.
 
 use sim_core::history::History;
 use sim_core::value::{Call, Value};
@@ -22,7 +22,7 @@ pub const MAELSTROM_WORKLOADS: &[(&str, &str)] = &[
     ("txn-rw-register", "Another name of rw-register"),
 ];
 
-/// The model that checks a workload; any other name is returned unchanged.
+/// Returns the model that checks a Maelstrom workload. Returns any other name unchanged.
 pub(super) fn model_of(name: &str) -> &str {
     match name {
         "broadcast" | "g-set" => "set-full",
@@ -33,7 +33,7 @@ pub(super) fn model_of(name: &str) -> &str {
     }
 }
 
-/// set-full as Maelstrom applies it, where a read that repeats an element is no violation.
+/// Runs the set-full check as Maelstrom does, allowing a read to repeat an element.
 pub(super) fn grow_only_set(history: &History) -> Answer {
     let (elements, verdict) = set_full::check(history, false);
     if elements.duplicated == 0 || elements.lost > 0 || elements.phantom > 0 {
@@ -64,7 +64,7 @@ impl Checker {
         }
     }
 
-    /// Its name and its operations, for messages.
+    /// Returns the checker's display name and its supported operations, for error messages.
     pub(super) fn operations(self) -> (&'static str, &'static str) {
         match self {
             Checker::Echo => ("echo", "echo"),

@@ -1,7 +1,6 @@
-//! One question put to a history from anywhere: is it what this model, at this consistency, allows?
+//! Checks an external history against a named model and consistency level, as `squall check` does.
 //!
-//! It knows the names that the command line uses, which checker each belongs to, and what a format leaves to be
-//! assumed.
+//! This module maps command-line names to checkers, and supplies the assumptions that a file format leaves open.
 
 mod answer;
 mod catalogue;
@@ -38,14 +37,14 @@ pub use maelstrom::MAELSTROM_WORKLOADS;
 pub use sim_core::time::Span;
 pub use workload::Bounds;
 
-/// What is asked of histories.
+/// A validated request to check histories against a model.
 #[derive(Clone, Debug)]
 pub struct Question {
     subject: Subject,
-    /// What objects hold at first; what the format says where absent.
+    /// The initial value of objects; `None` uses the file format's default.
     initial: Option<Value>,
     configurations_max: u64,
-    /// Whether a bound on time is asked for where there are no times.
+    /// Whether a time bound was requested for a history without timestamps.
     lacks_times: bool,
     /// The indexes of the reads that the file marks as final.
     final_reads: Vec<usize>,
@@ -53,25 +52,25 @@ pub struct Question {
     allows_repeats: bool,
 }
 
-/// The words of a question, as the command line has them.
+/// The command-line arguments from which a `Question` is built.
 #[derive(Clone, Debug, Default)]
 pub struct Words<'a> {
     /// The model's name.
     pub model: &'a str,
-    /// What the objects hold at first.
+    /// The initial value of objects.
     pub initial: Option<Value>,
-    /// The consistencies expected; the strongest of the model's kind if empty.
+    /// The expected consistency levels. If empty, the strongest for the model.
     pub consistency: &'a [String],
-    /// Anomalies of transactions that must be absent beside.
+    /// Additional transaction anomalies that must be absent.
     pub anomalies: &'a [String],
-    /// What may be assumed of transactions on registers: `sequential-keys`, `linearizable-keys`,
+    /// Assumptions about the version order of register transactions: `sequential-keys`, `linearizable-keys`,
     /// `writes-follow-reads-keys`.
     pub assume: &'a [String],
-    /// What some workloads have to be told.
+    /// Extra parameters that some workloads need.
     pub bounds: Bounds,
 }
 
-/// What came of a question, before a violation is explained.
+/// The verdict on a history, before the possibly slow search for a witness.
 #[derive(Debug)]
 pub struct Judged<'a> {
     inner: Inner<'a>,
@@ -81,16 +80,16 @@ pub struct Judged<'a> {
 #[derive(Debug)]
 enum Inner<'a> {
     Decision(Decision<'a>, &'a History, linearizability::Model),
-    /// The history is not sequentially consistent; the search for a witness is still to come.
+    /// The history is not sequentially consistent, and no witness has been searched for yet.
     NotSequential(&'a History, linearizability::Model),
     Done(Box<Answer>),
 }
 
 impl Question {
-    /// The question that these words ask.
+    /// Builds a query from command-line arguments.
     ///
     /// # Errors
-    /// In words, when a name is not known or does not fit the model.
+    /// A message if a name is unknown or does not apply to the model.
     pub fn new(words: &Words<'_>) -> Result<Question, String> {
         let subject = Subject::of(words)?;
         let begins = match &subject {
@@ -102,7 +101,7 @@ impl Question {
             Subject::Transactions(..) | Subject::SetFull(_) => false,
         };
         if let Some(initial) = words.initial.as_ref().filter(|initial| !begins && **initial != Value::Nil) {
-            return Err(format!("the model {} does not begin with {initial}, but empty", words.model));
+            return Err(format!("the model {} always starts empty and cannot start with {initial}", words.model));
         }
         let configurations_max = linearizability::Options::default().configurations_max;
         let initial = words.initial.clone().or((words.model == "lin-kv").then_some(Value::Nil));
@@ -117,7 +116,7 @@ impl Question {
         })
     }
 
-    /// The same for a file with this spelling. Calls `spelling` only if the model needs it.
+    /// Adds the file's final-read markers to the query. Calls `spelling` only if the model needs them.
     #[must_use]
     pub fn spelled(self, spelling: impl FnOnce() -> Spelling) -> Question {
         match self.subject {
@@ -126,14 +125,14 @@ impl Question {
         }
     }
 
-    /// The same with another bound on each object's search.
+    /// Sets the maximum number of configurations to search for each object.
     #[must_use]
     pub fn giving_up_after(self, configurations_max: u64) -> Question {
         Question { configurations_max, ..self }
     }
 
-    /// The same for a history whose times count this: a bound on time is stretched by what its unit leaves open, and cannot be
-    /// judged where there are no times.
+    /// Adapts the time bounds to the history's clock. Each bound grows by one clock tick; without timestamps, it cannot
+    /// be checked.
     #[must_use]
     pub fn timed_by(&self, clock: Clock) -> Question {
         let mut question = self.clone();
@@ -149,14 +148,15 @@ impl Question {
         question
     }
 
-    /// Whether a bound on time is asked for.
+    /// Returns whether the query has a time bound.
     #[must_use]
     pub fn is_of_times(&self) -> bool {
         matches!(&self.subject, Subject::Invariant(_, bounds)
             if bounds.age.is_some() || bounds.settle.is_some_and(|settle| settle > Span::ZERO))
     }
 
-    /// What objects hold at first, and whether that is assumed; `None` where the question has no use for it.
+    /// Returns the objects' initial value, and whether it is assumed rather than given. Returns `None` if the model
+    /// does not use one.
     #[must_use]
     pub fn start(&self, foreign: &Foreign) -> Option<(Value, bool)> {
         use linearizability::Model;
@@ -173,7 +173,7 @@ impl Question {
         }
     }
 
-    /// Puts the question to a history.
+    /// Checks a history.
     #[must_use]
     pub fn ask<'a>(&self, foreign: &'a Foreign) -> Judged<'a> {
         let initial = self.initial.clone().unwrap_or_else(|| foreign.initial());
@@ -230,12 +230,12 @@ impl Question {
         Judged { inner, options }
     }
 
-    /// Judges a workload, and names the keys at fault.
+    /// Checks a workload's invariant, and lists the violating keys.
     fn workload(&self, invariant: Workload, bounds: &Bounds, foreign: &Foreign, initial: &Value) -> Answer {
         let named = Named::new(&foreign.history, &foreign.keys);
         let mut answer = Answer::from(invariant.judge(named, initial, bounds));
         if self.lacks_times {
-            // An answer that misses no newer version is of no age.
+            // A read that misses no newer version has age zero, so it passes without timestamps.
             let fresh = Bounds { versions: Some(0), ..*bounds };
             let is_open = match &answer.verdict {
                 Verdict::Pass => invariant.judge(named, initial, &fresh).is_fail(),
@@ -258,7 +258,7 @@ impl Question {
     }
 }
 
-/// Why a history can neither hold nor fail.
+/// Returns why the history has nothing to check, if that is the case.
 fn nothing_to_judge(subject: &Subject, history: &History) -> Option<&'static str> {
     use linearizability::Model;
     let looks = |entry: &&Entry| matches!(entry.operation.call, Call::Read | Call::Cas { .. });
@@ -275,7 +275,7 @@ fn nothing_to_judge(subject: &Subject, history: &History) -> Option<&'static str
     }
 }
 
-/// Why a history is not one of registers: some operation is none of theirs.
+/// Returns an error message if the history has an operation that registers do not support.
 fn no_register(history: &History) -> Option<String> {
     let other = history.entries.iter().map(|entry| &entry.operation.call).find(|call| {
         !matches!(
@@ -286,7 +286,7 @@ fn no_register(history: &History) -> Option<String> {
     Some(format!("a register has no operation \"{}\"", other.name()))
 }
 
-/// The first level that is violated, else the first that is undecided, else a pass.
+/// Checks each consistency level. Returns the first violation, else the first unknown verdict, else a pass.
 fn at_levels<'a>(
     history: &'a History,
     model: linearizability::Model,
@@ -320,7 +320,7 @@ fn at_levels<'a>(
 }
 
 impl Judged<'_> {
-    /// `pass`, `fail` or `unknown`.
+    /// Returns the verdict as `pass`, `fail` or `unknown`.
     #[must_use]
     pub fn word(&self) -> &'static str {
         match &self.inner {
@@ -330,13 +330,14 @@ impl Judged<'_> {
         }
     }
 
-    /// Whether [`Judged::answer`] has yet to search for a witness, which can take much longer than the verdict did.
+    /// Returns whether [`Judged::answer`] must still search for a witness, which can take much longer than the verdict
+    /// did.
     #[must_use]
     pub fn needs_search(&self) -> bool {
         self.word() == "fail" && !matches!(self.inner, Inner::Done(_))
     }
 
-    /// The answer, with its explanation.
+    /// Returns the full result, searching for a witness if necessary.
     #[must_use]
     pub fn answer(self) -> Answer {
         match self.inner {

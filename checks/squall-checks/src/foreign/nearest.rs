@@ -1,6 +1,6 @@
-//! The name that was probably meant.
+//! "Did you mean" suggestions for misspelled names.
 
-/// `; did you mean "register"?`, if one of the names is near; else nothing.
+/// Returns a suffix such as `; did you mean "register"?`, or an empty string if no known name is close.
 pub(super) fn hint<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> String {
     let lower = name.to_lowercase();
     let near = known

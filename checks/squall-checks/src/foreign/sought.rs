@@ -1,7 +1,10 @@
-//! Transactions on registers in which no anomaly was inferred: the order of their versions is known only in part, so where
-//! the history is small an order of all of them is sought, and where it is not, the answer says what was not decided.
+//! Exhaustive search for register transactions in which inference found no anomaly.
 //!
-//! Not covered: the search itself ([`crate::transactions::unordered`]), and lists, which show the order.
+//! Their version order is only partly known. For a small history, this module searches for a valid order of all
+//! transactions. For a large one, the result says what was left undecided.
+//!
+//! The search algorithm is in [`crate::transactions::unordered`]. List-append histories need no search, because reads
+//! reveal the version order.
 
 use sim_core::history::{Answer as Told, Entry, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -13,7 +16,7 @@ use crate::transactions::unordered::{self, Isolation, Respect};
 use crate::transactions::{Model, ModelSet, Options, Workload};
 use crate::verdict::Verdict;
 
-/// The models for which an order can be sought, the strongest first.
+/// The consistency models that the search supports, strongest first.
 const SOUGHT: [(&str, Isolation, Respect); 6] = [
     ("strict-serializable", Isolation::Serializable, Respect::RealTime),
     ("strong-session-serializable", Isolation::Serializable, Respect::Sessions),
@@ -23,7 +26,8 @@ const SOUGHT: [(&str, Isolation, Respect); 6] = [
     ("snapshot-isolation", Isolation::Snapshot, Respect::Nothing),
 ];
 
-/// The same answer, or a worse one if an order is to be sought and one of the expected models has none.
+/// Refines a passing result by searching for a valid order under each expected model. Without `seek`, only notes that
+/// the model is undecided.
 pub(super) fn settle(mut answer: Answer, named: Named<'_>, options: &Options, seek: bool) -> Answer {
     if options.workload != Workload::RwRegister || answer.verdict != Verdict::Pass {
         return answer;
@@ -43,7 +47,7 @@ pub(super) fn settle(mut answer: Answer, named: Named<'_>, options: &Options, se
                 answer.notes.push(format!("an order of all transactions shows that {model} holds"))
             }
             Verdict::Unknown(reason) => undecided = undecided.or(Some(open(model, &reason))),
-            // Elle takes a value that nobody wrote for one whose writer was not recorded.
+            // Elle assumes that a value without a writer came from an unrecorded write, so this is not a failure.
             Verdict::Fail(witness) if witness.anomaly == "thin-air read" => {
                 answer.notes.push(open(model, &witness.headline));
             }
@@ -60,10 +64,10 @@ pub(super) fn settle(mut answer: Answer, named: Named<'_>, options: &Options, se
     answer
 }
 
-/// Whether several registers are linearizable, where the values that were written and read decide it: a search that knows them
-/// is much faster than one among all orders.
+/// Decides multi-register linearizability from the values written and read, which is much faster than a general search.
+/// Returns `None` if that is inconclusive.
 pub(super) fn by_values(named: Named<'_>, initial: &Value) -> Option<Verdict> {
-    // A read of nil may have read anything.
+    // A read recorded as nil may have returned any value.
     let is_open = |entry: &Entry| match &entry.outcome {
         Outcome::Ok(Told::Txn(steps)) => steps.iter().any(|step| matches!(step, Micro::Read(_, None))),
         _ => false,
@@ -75,14 +79,14 @@ pub(super) fn by_values(named: Named<'_>, initial: &Value) -> Option<Verdict> {
     }
 }
 
-/// Whether the model holds is left open.
+/// Returns the note that says that `model` was left undecided.
 fn open(model: Model, reason: &str) -> String {
     format!(
         "nothing that could be inferred forbids {model}; whether some order of the versions allows it was not decided: {reason}"
     )
 }
 
-/// Adds this model to those that are ruled out.
+/// Adds `model` and all stronger models to those that the result rules out.
 fn rule_out(answer: &mut Answer, model: Model) {
     let known = answer.not.iter().chain(&answer.also_not).filter_map(|name| Model::parse(name).ok());
     let all = known.chain([model]).collect::<ModelSet>().with_stronger();

@@ -1,4 +1,4 @@
-//! Who can answer a question, by the words it is asked in: which model, at which consistencies, and what is refused.
+//! Selects the checker for the model and consistency names on the command line, and rejects invalid combinations.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
@@ -12,7 +12,7 @@ use crate::transactions::unordered::{Isolation, Respect};
 use crate::transactions::{self, Anomaly, Model, Workload};
 use crate::weak::{isolation, sessions};
 
-/// The consistencies that can be asked of single operations.
+/// The names of the consistency levels for operations on objects.
 const LEVELS: [&str; 15] = [
     "linearizable",
     "sequential",
@@ -31,14 +31,15 @@ const LEVELS: [&str; 15] = [
     "strong-snapshot-isolation",
 ];
 
-/// Who can answer.
+/// The checker to run, with its options.
 #[derive(Clone, Debug)]
 pub(super) enum Subject {
-    /// Objects, at each of these consistencies.
+    /// An object model, checked at each of these consistency levels.
     Objects(linearizability::Model, Vec<Level>),
-    /// Transactions; whether an order of those on registers is sought where none is known, as it is for models asked by name.
+    /// A transactional workload. The flag enables the search for a version order of registers; it is set when the user
+    /// names consistency models.
     Transactions(transactions::Options, bool),
-    /// What became of each element that was added to a set.
+    /// The set-full checker, which tracks each element added to a set. The flag requires linearizability.
     SetFull(bool),
     /// One invariant of a workload.
     Invariant(Invariant, Bounds),
@@ -46,26 +47,27 @@ pub(super) enum Subject {
     Maelstrom(Checker),
 }
 
-/// A consistency of single operations.
+/// A consistency level for operations on objects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Level {
     Linearizable,
     Sequential,
     Isolation(isolation::Level),
     Session(sessions::Guarantee),
-    /// As transactions without a known order of versions.
+    /// A transactional isolation level, checked without a known version order.
     Unordered(Isolation, Respect),
 }
 
 impl Level {
-    /// Whether it can be asked only of what is read and written.
+    /// Returns whether this level applies only to read-write registers.
     pub(super) fn is_of_registers(self) -> bool {
         !matches!(self, Level::Linearizable | Level::Sequential)
     }
 }
 
 impl Subject {
-    /// Who can answer what these words ask; in words, when a name is not known or does not fit the model.
+    /// Selects the checker for these arguments. Returns an error message if a name is unknown or does not apply to the
+    /// model.
     pub(super) fn of(words: &Words<'_>) -> Result<Subject, String> {
         let invariant = Invariant::named(words.model);
         Invariant::accepts(invariant, &words.bounds)?;
@@ -76,7 +78,7 @@ impl Subject {
                 let mut others = words.consistency.iter().chain(words.anomalies).chain(words.assume);
                 if let Some(other) = others.next() {
                     return Err(format!(
-                        "\"{other}\" is not for the model {name}, which asks one thing only"
+                        "\"{other}\" is not for the model {name}, which checks a single fixed property"
                     ));
                 }
                 subject
@@ -90,7 +92,7 @@ impl Subject {
                 let mut others = words.consistency.iter().filter(|name| !name.starts_with("linearizab"));
                 if let Some(other) = others.next().or(words.anomalies.first()).or(words.assume.first()) {
                     return Err(format!(
-                        "\"{other}\" is not for the model set-full, of which only linearizable can be asked"
+                        "\"{other}\" is not for the model set-full, which supports only linearizable"
                     ));
                 }
                 let linearizable = words.consistency.iter().any(|name| name.starts_with("linearizab"));
@@ -101,7 +103,7 @@ impl Subject {
     }
 }
 
-/// Objects at some consistencies. The name of a consistency alone asks it of registers.
+/// Selects an object model and its consistency levels. A level's name used as the model means registers at that level.
 fn objects(name: &str, words: &Words<'_>) -> Result<Subject, String> {
     if let Some(name) = words.anomalies.first().or(words.assume.first()) {
         return Err(format!("\"{name}\" is for the models list-append and rw-register"));
@@ -131,7 +133,7 @@ fn objects(name: &str, words: &Words<'_>) -> Result<Subject, String> {
     {
         let asked = words.consistency.get(at).map_or(name, String::as_str);
         return Err(format!(
-            "\"{asked}\" can be asked of registers; of a {model} whether it is linearizable or sequential"
+            "\"{asked}\" applies only to registers; for a {model}, use linearizable or sequential"
         ));
     }
     if let Some(initial) = &words.initial {
@@ -140,7 +142,7 @@ fn objects(name: &str, words: &Words<'_>) -> Result<Subject, String> {
     Ok(Subject::Objects(model, levels))
 }
 
-/// Refuses what such an object cannot hold at first, so that it is never silently passed over.
+/// Rejects an initial value of the wrong type for the model, so that it is never silently ignored.
 fn holds(model: linearizability::Model, initial: &Value) -> Result<(), String> {
     use linearizability::Model;
     let wanted = match (model, initial) {
@@ -154,23 +156,23 @@ fn holds(model: linearizability::Model, initial: &Value) -> Result<(), String> {
         (Model::Register | Model::KeyValue | Model::MultiRegister, _) => return Ok(()),
         _ => "a list, such as [1 2]",
     };
-    Err(format!("a {model} cannot hold {initial} at first; expected {wanted}"))
+    Err(format!("a {model} cannot have the initial value {initial}; expected {wanted}"))
 }
 
-/// The names of all models and consistencies.
+/// Returns the names of all models and consistency levels.
 fn model_names() -> impl Iterator<Item = &'static str> {
     let objects = linearizability::Model::NAMES.into_iter().map(|(name, _)| name);
     objects.chain(others()).chain(CATALOGUE.into_iter().map(|(name, _)| name))
 }
 
-/// The names of what is no object.
+/// Returns the names of the models that are not object models.
 fn others() -> Vec<&'static str> {
     let transactional = ["list-append", "rw-register", "set-full"];
     let maelstrom = MAELSTROM_WORKLOADS.iter().map(|(name, _)| *name);
     transactional.into_iter().chain(Invariant::NAMES.map(|(name, _)| name)).chain(maelstrom).collect()
 }
 
-/// The name that was probably meant, else all there are.
+/// Returns a suffix for an error message: the closest known name, or else the list of all names.
 fn listed(name: &str, known: &[&str]) -> String {
     match hint(name, known.iter().copied()) {
         near if near.is_empty() => format!("; there are {}", known.join(", ")),

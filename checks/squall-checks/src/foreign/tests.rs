@@ -1,4 +1,4 @@
-//! Names that are known and names that are not, and files of small histories through the whole way.
+//! Tests of checking external histories: known and unknown option values, and small history files end to end.
 
 use proptest::collection::vec;
 use proptest::prelude::{ProptestConfig, Strategy, any, prop_assert_eq, proptest};
@@ -207,7 +207,7 @@ fn an_element_appended_twice_is_judged_without_guessing_whose_it_was() {
     assert_eq!(told(&retried), ("pass", None));
     let aborted = [line(0, "fail", append), line(0, "fail", append), line(1, "ok", "[:r 0 [1]]")];
     assert_eq!(told(&aborted), ("fail", Some("G1a".to_owned())));
-    // A failed transaction went on after it, the one that counts did not.
+    // The failed transaction appended again after the 1, but the committed one did not.
     let half =
         [line(0, "fail", "[:append 0 1] [:append 0 2]"), line(0, "ok", append), line(1, "ok", "[:r 0 [1]]")];
     assert_eq!(told(&half), ("pass", None));
@@ -215,11 +215,11 @@ fn an_element_appended_twice_is_judged_without_guessing_whose_it_was() {
     assert_eq!(told(&twice), ("pass", None));
     let thrice = [line(0, "ok", append), line(1, "ok", append), line(2, "ok", "[:r 0 [1 1 1]]")];
     assert_eq!(told(&thrice), ("fail", Some("duplicate-elements".to_owned())));
-    // Process 1 read what process 0 appended, before its own append of the same.
+    // Process 1 read process 0's append before appending the same value itself.
     let own =
         [line(0, "ok", append), line(1, "ok", "[:r 0 [1]] [:append 0 1]"), line(2, "ok", "[:r 0 [1 1]]")];
     assert_eq!(told(&own), ("pass", None));
-    // What is certain beside it is still found.
+    // An unambiguous anomaly is still found despite the duplicate appends.
     let skew = [
         line(0, "ok", append),
         line(1, "ok", append),
@@ -242,7 +242,8 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
         let answer = Question::new(&words).expect("a question").ask(&foreign).answer();
         (answer.verdict.word(), answer.not.clone(), answer.notes.join("; "))
     };
-    // Two write both keys; one reader saw the first's x and the second's y, another the other way round.
+    // Two transactions write both keys. One reader sees x from the first and y from the second; the other sees the
+    // reverse.
     let mixed = [
         line(0, "[:w :x 1] [:w :y 1]"),
         line(1, "[:w :x 2] [:w :y 2]"),
@@ -256,11 +257,11 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
         let (verdict, _, notes) = told(&plain, model);
         assert!(verdict == "pass" && notes.contains("shows that"), "{verdict} {notes}");
     }
-    // Writes that nobody reads bind nothing, however many they are.
+    // Unread writes add no constraints, however many there are.
     let crowd: Vec<String> = (0..700).map(|n| line(4 + n, &format!("[:w :z {n}]"))).collect();
     assert_eq!(told(&[&mixed[..], &crowd].concat(), "serializable").0, "fail");
     assert_eq!(told(&mixed, "read-committed"), ("pass", Vec::new(), String::new()));
-    // Unless it is asked for by name, what Elle infers is the answer, with a note.
+    // Without an explicit consistency model, the verdict comes from Elle-style inference and includes a note.
     let foreign = read_bytes("test", mixed.concat().as_bytes(), &ReadOptions::default()).expect("a history");
     let question = Question::new(&Words { model: "rw-register", ..Words::default() }).expect("a question");
     let told_by_default = question.ask(&foreign).answer();
@@ -271,9 +272,9 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
     assert!(verdict == "pass" && notes.contains("not decided"), "{verdict} {notes}");
     let many: Vec<String> = (0..3_000).map(|n| line(0, &format!("[:w {n} 1] [:r {n} 1]"))).collect();
     let joined = [many.concat(), line(1, "[:r 0 1]")];
-    // What was asked for by name and is not decided is no pass.
+    // An explicitly requested model that cannot be decided does not pass.
     assert_eq!(told(&joined, "serializable").0, "unknown");
-    // A key with more writers than can be ordered hides no violation among the others.
+    // A key with too many writers to order does not hide a violation on other keys.
     let hot: Vec<String> =
         (0..500).map(|n| line(5, &format!("[:w :z {n}]")) + &line(6, &format!("[:r :z {n}]"))).collect();
     assert_eq!(told(&[&mixed[..], &hot].concat(), "serializable").0, "fail");
@@ -282,7 +283,7 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
     assert_eq!(told(&late, "serializable").0, "unknown");
 }
 
-/// A few transactions on three registers, each value written once: as events of JSON, invocations and ends in any order.
+/// Generates JSON events for a few interleaved transactions on three registers. Each value is written once.
 fn several_registers() -> impl Strategy<Value = String> {
     let step = (0..3_u8, any::<bool>(), 0..8_u8);
     let txn = (vec(step, 1..4), 0..12_u8, 1..12_u8, 0..6_u8);
@@ -328,7 +329,7 @@ proptest! {
         };
         let model = linearizability::Model::MultiRegister;
         let searched = linearizability::decide(&foreign.history, model, &options).word();
-        // Where nothing ended ok, nothing is judged.
+        // A history without successful operations has nothing to check.
         let expected = if told == "unknown" { "pass" } else { &told };
         prop_assert_eq!(expected, searched, "{}", text);
     }

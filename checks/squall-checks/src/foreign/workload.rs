@@ -1,5 +1,5 @@
-//! The workloads with one invariant, and what ages or vanishes, by the names that the command line uses, with what each
-//! has to be told.
+//! The workloads that check a single invariant, such as `bank` or `staleness`, with their command-line names and
+//! parameters.
 
 use sim_core::time::Span;
 use sim_core::value::{Call, Value};
@@ -10,23 +10,23 @@ use crate::weak::{convergence, durability, staleness, updates};
 use crate::workloads::bank::{self, Bank};
 use crate::workloads::{counter, delivery, effects, long_fork, write_skew};
 
-/// What some workloads have to be told.
+/// Extra parameters that some workloads need.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bounds {
-    /// `bank`: what all accounts hold together; what the first read of all of them shows where absent.
+    /// `bank`: the total of all accounts. Default: the total in the first read of all accounts.
     pub total: Option<i64>,
     /// `bank`: accounts may be overdrawn.
     pub negative: bool,
-    /// `convergence`, `durability`, `updates`, `delivery`, `effects`: how long after the last write of a key its reads must
-    /// agree; none where absent.
+    /// `convergence`, `durability`, `updates`, `delivery`, `effects`: time after a key's last write from which its
+    /// reads must agree. Default: 0.
     pub settle: Option<Span>,
-    /// `staleness`: at most so many newer versions.
+    /// `staleness`: maximum number of newer versions that a read may miss.
     pub versions: Option<u64>,
-    /// `staleness`: out of date for at most so long.
+    /// `staleness`: maximum time by which a read may be out of date.
     pub age: Option<Span>,
 }
 
-/// A workload, by what must hold of it.
+/// A workload that checks a single invariant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Workload {
     Bank,
@@ -42,7 +42,7 @@ pub(super) enum Workload {
 }
 
 impl Workload {
-    /// The first name of each is its own, the others are what else it is known by.
+    /// The command-line names. The first entry for a workload is its canonical name, and later ones are aliases.
     pub(super) const NAMES: [(&'static str, Workload); 16] = [
         ("bank", Workload::Bank),
         ("counter-bounds", Workload::CounterBounds),
@@ -66,7 +66,8 @@ impl Workload {
         Workload::NAMES.iter().find(|(other, _)| *other == name).map(|(_, workload)| *workload)
     }
 
-    /// Refuses what this workload has no use for, so that a bound is never silently passed over.
+    /// Rejects parameters that the workload does not use, so that none is silently ignored. Also requires a bound for
+    /// `staleness`.
     pub(super) fn accepts(workload: Option<Workload>, bounds: &Bounds) -> Result<(), String> {
         let is = |all: &[Workload]| workload.is_some_and(|workload| all.contains(&workload));
         let given = [
@@ -102,12 +103,12 @@ impl Workload {
         }
     }
 
-    /// Its own name.
+    /// Returns the workload's canonical name.
     pub(super) fn name(self) -> &'static str {
         Workload::NAMES.iter().find(|(_, workload)| *workload == self).map_or("", |(name, _)| name)
     }
 
-    /// The operations that it has, in words.
+    /// Returns the supported operations, for error messages.
     pub(super) fn operations(self) -> &'static str {
         match self {
             Workload::Bank => "transactions on accounts, read, transfer",
@@ -119,7 +120,7 @@ impl Workload {
         }
     }
 
-    /// Whether each key is judged by itself.
+    /// Returns whether the workload checks each key independently.
     pub(super) fn is_by_key(self) -> bool {
         matches!(
             self,
@@ -131,7 +132,7 @@ impl Workload {
         )
     }
 
-    /// Whether it can be told what was there at first.
+    /// Returns whether the workload accepts an initial value.
     pub(super) fn has_initial(self) -> bool {
         matches!(
             self,
@@ -139,7 +140,7 @@ impl Workload {
         )
     }
 
-    /// Whether it knows what to make of an operation.
+    /// Returns whether the workload supports an operation.
     pub(super) fn understands(self, call: &Call) -> bool {
         match self {
             Workload::Bank => {
@@ -172,7 +173,7 @@ impl Workload {
 
     pub(super) fn judge(self, named: Named<'_>, initial: &Value, bounds: &Bounds) -> Verdict {
         let history = named.history;
-        // Passing over what is not understood would call a history good that nobody looked at.
+        // Skipping unsupported operations could pass a history that was never checked.
         let strange = history.entries.iter().find(|entry| !self.understands(&entry.operation.call));
         if let Some(entry) = strange {
             let name = self.name();

@@ -1,9 +1,11 @@
-//! Events into a history: each end to its invocation, each outcome by what the format means by it.
+//! Builds a history from events by pairing each completion with its invocation.
 //!
-//! An end without an invocation (Elle's tests have such, and so has a piece cut from a longer history) is an operation
-//! whose invocation was not recorded: it may have begun before everything else. A process that invokes while its operation
-//! is open has lost that one's end, which is then unknown; transactions' ends tell which they belong to. An end of another
-//! function or key than its invocation is refused, and so is one more end than a process has begun operations.
+//! A completion without an invocation may have begun before every other operation. Elle's tests and excerpts of longer
+//! histories contain these. If a process invokes while it has a pending operation, that operation's outcome becomes
+//! unknown. Transactions are the exception, because their completions are matched by content.
+//!
+//! It is an error if a completion's function or key differs from its invocation's, or if a process has more completions
+//! than invocations.
 
 use indexmap::IndexMap;
 use sim_core::history::{Entry, Outcome, Reason};
@@ -26,39 +28,39 @@ use super::repairs::Repairs;
 use super::scan::Fault;
 use super::tuples::{Evidence, Tuples, evidence};
 
-/// The history under way.
+/// A history under construction.
 pub(super) struct Assembly {
     pub(super) dialect: Dialect,
     pub(super) keys: KeyTable,
     pub(super) tuples: Tuples,
     pub(super) entries: Vec<Entry>,
-    /// Ends that have no invocation.
+    /// Completions that have no invocation.
     pub(super) orphans: Vec<Entry>,
     pub(super) clients: Clients,
     pub(super) position: u64,
-    /// The names of clients that have names; they are numbered from [`NAMED_FROM`] on.
+    /// The names of clients that are identified by name. Their process numbers start at [`NAMED_FROM`].
     pub(super) named: IndexMap<Box<str>, ()>,
-    /// Where in the file each of `entries`, then of `orphans`, begins, if somebody asked for it.
+    /// File offsets of `entries` and of `orphans`, if the caller requested them.
     pub(super) places: Option<(Vec<usize>, Vec<usize>)>,
-    /// The `places` of the operations with `:final? true`.
+    /// File offsets of the operations with `:final? true`.
     pub(super) finals: Vec<usize>,
-    /// Whether the lines are in the order of the events.
+    /// Tracks whether the file's lines are in event order.
     pub(super) watch: Watch,
-    /// Events that wait for all others, to be put in this order.
+    /// If the file needs sorting: the sort key and the buffered events.
     pub(super) sorting: Option<(By, Vec<Event>)>,
-    /// The events that name no process.
+    /// Tracks the events that name no process.
     pub(super) nameless: Nameless,
     pub(super) repairs: Repairs,
 }
 
-/// What an event lacks whose operation may be another's.
-const NO_PROCESS: &str = "expected a field `process`, which tells whose end is whose";
+/// The error for an event without a process that cannot be paired unambiguously.
+const NO_PROCESS: &str = "expected a field `process`, to pair completions with invocations";
 
-/// From here on count the clients that have names.
+/// The first process number for clients that are identified by name.
 pub(super) const NAMED_FROM: u32 = 1 << 31;
 
 impl Assembly {
-    /// Nothing yet; about so many operations will come.
+    /// Creates an empty builder with capacity for `expected` operations.
     pub(super) fn new(dialect: Dialect, expected: usize, with_places: bool) -> Assembly {
         Assembly {
             dialect,
@@ -78,7 +80,7 @@ impl Assembly {
         }
     }
 
-    /// Takes in the next event of the file, and leaves nothing of it.
+    /// Consumes the next event in file order, buffering it if the file needs sorting.
     #[inline]
     pub(super) fn event(&mut self, event: &mut Event) -> Result<(), Fault> {
         if self.dialect.seconds {
@@ -95,7 +97,7 @@ impl Assembly {
         Ok(())
     }
 
-    /// Takes in the next event in the order that counts.
+    /// Consumes the next event in history order. Buffers it while it is unclear whether values are `[key value]` pairs.
     #[inline]
     pub(super) fn next(&mut self, event: &mut Event) -> Result<(), Fault> {
         if let Tuples::Perhaps(waiting) = &mut self.tuples {
@@ -111,7 +113,7 @@ impl Assembly {
         self.take(event)
     }
 
-    /// Says what the values are, and takes the events that waited for it.
+    /// Sets whether values are `[key value]` pairs, and processes the events buffered until then.
     #[cold]
     pub(super) fn decide(&mut self, tuples: Tuples) -> Result<(), Fault> {
         match std::mem::replace(&mut self.tuples, tuples) {
@@ -169,7 +171,7 @@ impl Assembly {
             return self.invoke(process, key, event);
         }
         let Some(index) = self.partner(process, event) else {
-            // An operation may begin at one node and end at another.
+            // When nodes stand in for processes, the invocation may be on a different node.
             let is_elsewhere = is_nameless && self.dialect.by_node;
             return if is_elsewhere {
                 Err(NO_PROCESS.to_owned())
@@ -180,7 +182,7 @@ impl Assembly {
         self.fits(index, process, key, event)?;
         let position = self.tick(event, kind != Kind::Info);
         if kind != Kind::Info && position <= self.entries[index].invoked_index {
-            return Err(format!("the :index {position} of this end is not after that of its invocation"));
+            return Err(format!("the :index {position} of this completion is not after that of its invocation"));
         }
         let entry = &mut self.entries[index];
         end(entry, event, kind, position, self.dialect)?;
@@ -190,7 +192,7 @@ impl Assembly {
         Ok(())
     }
 
-    /// Who it was where no process is named, and whether that is no client's name.
+    /// Returns a substitute process for an event that names none, and whether the event also lacks a client name.
     #[cold]
     fn stand_in(&mut self, event: &mut Event) -> (Process, bool) {
         let (client, name) = std::mem::take(&mut event.client);
@@ -202,20 +204,20 @@ impl Assembly {
         (client, is_nameless)
     }
 
-    /// Refuses an end of another function or key than the invocation it would belong to. An invocation that names no key has
-    /// that of its end.
+    /// Rejects a completion whose function or key differs from its invocation's. An invocation without a key takes the
+    /// completion's key.
     #[inline]
     fn fits(&mut self, index: usize, process: u32, key: Option<Key>, event: &Event) -> Result<(), String> {
         let operation = &mut self.entries[index].operation;
         if event.function.as_ref().is_some_and(|function| !calls::is_of(function, &operation.call)) {
             let open = Method::of(&operation.call).map_or(operation.call.name(), |(method, _)| method.name());
             return Err(format!(
-                "this end is of another function than the {open} that process {process} has open"
+                "this completion has a different function than the {open} that process {process} has open"
             ));
         }
         match (operation.key, key) {
             (Some(asked), Some(told)) if asked != told => {
-                Err(format!("this end is of another key than the operation that process {process} has open"))
+                Err(format!("this completion has a different key than the operation that process {process} has open"))
             }
             (None, Some(_)) if matches!(self.tuples, Tuples::Yes) => {
                 operation.key = key;
@@ -225,7 +227,7 @@ impl Assembly {
         }
     }
 
-    /// An end without an invocation.
+    /// Records a completion that has no invocation.
     #[cold]
     fn orphan(
         &mut self,
@@ -238,7 +240,7 @@ impl Assembly {
         let is_txn = matches!(event.payload, Payload::Steps(_));
         if kind == Kind::Ok && !is_txn && self.clients.of(process).has_begun() {
             return Err(format!(
-                "process {process} has no such operation open: an end twice, or two clients under one number"
+                "process {process} has no such operation open: a duplicate completion, or two clients with the same process number"
             ));
         }
         let call = match &event.payload {
@@ -260,7 +262,7 @@ impl Assembly {
         Ok(())
     }
 
-    /// Takes the key off a value that is a pair.
+    /// Splits a `[key value]` payload: returns the key and leaves the value in `payload`.
     fn untuple(&mut self, payload: &mut Payload, key: Option<Key>) -> Result<Option<Key>, String> {
         let (first, inner) = match std::mem::take(payload) {
             Payload::Pair(first, inner) => (Datum::Int(first), Datum::Int(inner)),
@@ -294,7 +296,8 @@ impl Assembly {
         forget(&mut call);
         let open = self.clients.of(process);
         if !matches!(call, Call::Txn(_)) {
-            // The end of its last operation is missing: nobody knows how that went, and no later end is its.
+            // The previous operation never completed. Its outcome stays unknown, and no later completion may pair with
+            // it.
             open.clear();
         }
         open.push(self.entries.len());
@@ -310,7 +313,7 @@ impl Assembly {
         Ok(())
     }
 
-    /// The position of this event among those that count.
+    /// Returns the event's position in the history, and advances the position if `counts` is true.
     #[inline]
     fn tick(&mut self, event: &Event, counts: bool) -> u64 {
         let position = self.position;
@@ -318,7 +321,7 @@ impl Assembly {
         if self.dialect.ours { event.index.unwrap_or(position) } else { position }
     }
 
-    /// The open operation that this event ends, which is open no longer.
+    /// Returns the index of the pending operation that this event completes, and removes it from the pending set.
     #[inline]
     fn partner(&mut self, process: u32, event: &Event) -> Option<usize> {
         let open = self.clients.of(process);
@@ -335,7 +338,7 @@ impl Assembly {
     }
 }
 
-/// An operation that has not ended.
+/// Returns the entry for an operation that has not completed.
 #[inline(always)]
 pub(super) fn blank(process: u32, operation: Operation) -> Entry {
     Entry {
@@ -351,7 +354,7 @@ pub(super) fn blank(process: u32, operation: Operation) -> Entry {
     }
 }
 
-/// The call of an event, whose payload is taken.
+/// Builds the call of an event, consuming the event's payload.
 #[inline]
 fn call_of(event: &mut Event) -> Result<Call, String> {
     match (std::mem::take(&mut event.payload), &event.function) {
@@ -367,7 +370,7 @@ fn call_of(event: &mut Event) -> Result<Call, String> {
     }
 }
 
-/// Takes back what an invocation cannot know yet.
+/// Clears the read results of a transaction, which are unknown at invocation.
 #[inline]
 fn forget(call: &mut Call) {
     if let Call::Txn(steps) = call {
@@ -379,7 +382,7 @@ fn forget(call: &mut Call) {
     }
 }
 
-/// A step as its invocation has it.
+/// Returns a micro-operation as it was invoked, without a read result.
 fn asked(step: &Micro) -> Micro {
     match step {
         Micro::Read(key, _) => Micro::Read(*key, None),
@@ -387,7 +390,7 @@ fn asked(step: &Micro) -> Micro {
     }
 }
 
-/// Whether an end's steps can be those of this invocation: the same objects, the same values written.
+/// Returns whether a completion's steps match an invocation's: the same keys and the same written values.
 fn same_steps(asked: &[Micro], told: &[Micro]) -> bool {
     asked.len() == told.len()
         && asked.iter().zip(told).all(|(asked, told)| match (asked, told) {

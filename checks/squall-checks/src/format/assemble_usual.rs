@@ -1,4 +1,4 @@
-//! The usual events of a register into a history, without a detour: what [`Assembly::event`] would make of them.
+//! Fast path that adds plain register events to a history, with the same result as [`Assembly::event`].
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::time::Time;
@@ -11,8 +11,8 @@ use super::event::Kind;
 use super::tuples::Tuples;
 
 impl Assembly {
-    /// Takes in a usual event of a file from elsewhere whose values are no pairs `[key value]`; `false`, and nothing is
-    /// changed, if it has to be taken in by [`Assembly::event`].
+    /// Adds a register event from an external EDN file without `[key value]` pairs. Returns `false` if the event must
+    /// go through [`Assembly::event`] instead.
     #[inline]
     pub(super) fn usual(&mut self, event: Usual) -> bool {
         if !matches!(self.tuples, Tuples::No) || self.dialect.ours || self.dialect.format != Format::JepsenEdn

@@ -1,23 +1,23 @@
-//! What the files' words mean: `:f` and `:value` into a [`Call`], the value of an end into its answer, and back.
+//! Conversions between the `:f` and `:value` fields of history files and a [`Call`] with its result.
 
 use sim_core::value::{Call, Micro, Value};
 
 use super::datum::Datum;
 use super::method::{self, Method};
 
-/// What is in `:value`.
+/// The parsed `:value` field of an event.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) enum Payload {
     #[default]
     Absent,
     Plain(Datum),
-    /// A list of two whole numbers, as most compare-and-sets have: no list is made for it.
+    /// A list of two integers, as in most compare-and-sets. Avoids allocating a list.
     Pair(i64, i64),
     Steps(Vec<Micro>),
 }
 
 impl Payload {
-    /// What it is without a form of its own.
+    /// Converts the payload to a generic value. Returns `None` for transaction steps.
     pub(super) fn into_datum(self) -> Option<Datum> {
         match self {
             Payload::Plain(datum) => Some(datum),
@@ -28,7 +28,7 @@ impl Payload {
     }
 }
 
-/// What an event's `:f` asks for; several names mean the same.
+/// The operation named by an event's `:f` field. Several names can map to one variant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Function {
     Read,
@@ -37,7 +37,7 @@ pub(super) enum Function {
     Delete,
     Append,
     Add,
-    /// Adds what it is told, or 1.
+    /// Adds the argument, or 1 if there is none.
     Increment,
     Decrement,
     Insert,
@@ -55,17 +55,17 @@ pub(super) enum Function {
     Transfer,
     Invoke,
     Method(Method),
-    /// No operation is called this.
+    /// An unknown operation name.
     Other(Box<str>),
 }
 
 impl Function {
-    /// The function of this name.
+    /// Parses a function name. An unknown name becomes `Other`.
     pub(super) fn named(name: &str) -> Function {
         Function::known(name.as_bytes()).unwrap_or_else(|| Function::Other(name.into()))
     }
 
-    /// The function of this name, if it is an operation's.
+    /// Parses a function name, or returns `None` if it is unknown.
     #[inline]
     pub(super) fn known(name: &[u8]) -> Option<Function> {
         Some(match name {
@@ -89,7 +89,7 @@ impl Function {
             b"acquire" | b"lock" => Function::Acquire,
             b"release" | b"unlock" => Function::Release,
             b"txn" => Function::Txn,
-            // Jepsen's bank: which accounts and how much does not matter to the sum.
+            // Jepsen's bank workload. The accounts and amount do not affect the total that is checked.
             b"transfer" => Function::Transfer,
             b"invoke" => Function::Invoke,
             _ => Function::Method(Method::named(name)?),
@@ -97,7 +97,7 @@ impl Function {
     }
 }
 
-/// The call that this function asks with this argument, which is taken; a transaction's steps are no argument.
+/// Builds the call for a function and its argument. Payloads already parsed as transaction steps do not come here.
 #[inline]
 pub(super) fn call(function: &Function, argument: Payload) -> Result<Call, String> {
     match (function, &argument) {
@@ -156,7 +156,7 @@ pub(super) fn call(function: &Function, argument: Payload) -> Result<Call, Strin
     })
 }
 
-/// What is done at a place of a list.
+/// Builds an `InsertAt` or `RemoveAt` call, which acts on a position in a list.
 fn placed(function: &Function, argument: Datum) -> Result<Call, String> {
     if *function == Function::RemoveAt {
         return match argument {
@@ -172,7 +172,7 @@ fn placed(function: &Function, argument: Datum) -> Result<Call, String> {
     }
 }
 
-/// Whether an end of this function can be that of this call.
+/// Returns whether a completion with this function can belong to this call.
 #[inline]
 pub(super) fn is_of(function: &Function, call: &Call) -> bool {
     match call {
@@ -199,12 +199,12 @@ pub(super) fn is_of(function: &Function, call: &Call) -> bool {
             Some(_) => *function == Function::Invoke,
             None => matches!(function, Function::Invoke | Function::Transfer),
         },
-        // Transactions may have any name: their steps say what they are.
+        // A transaction may have any function name, because its steps identify it.
         Call::Txn(_) => true,
     }
 }
 
-/// What an ok end says that was written, where it differs from what the invocation said.
+/// Replaces the call's argument with the value in its `:ok` completion, which may differ from the invocation's.
 pub(super) fn amend(call: &mut Call, told: &Payload) {
     match (call, told) {
         (Call::Cas { from, to }, Payload::Pair(first, second)) => {
@@ -224,8 +224,8 @@ pub(super) fn amend(call: &mut Call, told: &Payload) {
     }
 }
 
-/// Whether a client that logs what this call returned logs whether it was done: nothing else is returned, and the argument
-/// cannot be what the end says.
+/// Returns whether a boolean `:value` in this call's completion is a success flag. That requires a call without a
+/// result, whose argument cannot be confused with the flag.
 pub(super) fn answers_success(call: &Call) -> bool {
     match call {
         Call::Cas { .. } | Call::Acquire | Call::Release => true,
@@ -236,14 +236,14 @@ pub(super) fn answers_success(call: &Call) -> bool {
     }
 }
 
-/// What an ok end answers, from what stands in its `:value`.
+/// Returns a call's result, given the `:value` of its `:ok` completion.
 pub(super) fn answer(call: &Call, told: Value) -> Value {
     match call {
         Call::Read | Call::Dequeue | Call::Pop => told,
         Call::Invoke { .. } if matches!(Method::of(call), Some((Method::Echo | Method::Generate, _))) => told,
         Call::Cas { .. } => Value::Bool(true),
         Call::Contains(_) if matches!(told, Value::Bool(_)) => told,
-        // An element that is itself true or false is the argument again, as Jepsen has it.
+        // If the element is itself a boolean, the `:value` just repeats the argument, as in Jepsen.
         Call::Insert(element) | Call::Remove(element)
             if matches!(told, Value::Bool(_)) && !matches!(element, Value::Bool(_)) =>
         {
@@ -253,7 +253,7 @@ pub(super) fn answer(call: &Call, told: Value) -> Value {
     }
 }
 
-/// What stands in the `:value` of an invocation.
+/// Returns the `:value` to write for a call's invocation.
 pub(super) fn argument(call: &Call) -> Value {
     match call {
         Call::Write(v) | Call::Append(v) | Call::Insert(v) | Call::Remove(v) | Call::Contains(v) => v.clone(),
@@ -275,7 +275,8 @@ pub(super) fn argument(call: &Call) -> Value {
     }
 }
 
-/// What stands in the `:value` of an ok end: what was read or taken, else the argument again, as Jepsen has it.
+/// Returns the `:value` to write for an `:ok` completion: the value read or removed, or else the argument, as in
+/// Jepsen.
 pub(super) fn told(call: &Call, answer: &Value) -> Value {
     match call {
         Call::Read | Call::Dequeue | Call::Pop => answer.clone(),

@@ -1,17 +1,17 @@
-//! What the times of a file count, as far as their size tells.
+//! Infers the unit of a history file's timestamps from their magnitude.
 //!
-//! Not covered: clocks that differ between clients.
+//! Clock skew between clients is not handled.
 
 use std::fmt;
 
 use sim_core::time::Span;
 
-/// What times count.
+/// The unit of a history's timestamps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Clock {
-    /// Nothing: the events have no times, or not all of them.
+    /// Some or all events have no timestamp.
     Absent,
-    /// Nanoseconds, as Jepsen's do.
+    /// Nanoseconds, as in Jepsen.
     #[default]
     Nanoseconds,
     /// Whole microseconds since 1970.
@@ -20,17 +20,18 @@ pub enum Clock {
     Milliseconds,
     /// Whole seconds since 1970.
     Seconds,
-    /// Seconds with fractions.
+    /// Fractional seconds.
     Fractions,
     /// Dates with a time of day.
     Dates,
 }
 
 impl Clock {
-    /// The unit of whole numbers between these two. Since 1970 a number of seconds, milliseconds or microseconds has a size of its
-    /// own. Nanoseconds of that size may be those since a test or a computer began, so the numbers also have to lie close
-    /// together: in nanoseconds the whole history would have lasted less than a second, and less than a millisecond if they
-    /// are seconds.
+    /// Infers the unit of integer timestamps from their minimum and maximum.
+    ///
+    /// Unix times in seconds, milliseconds and microseconds each have a typical magnitude. Nanoseconds since the start
+    /// of a test or machine can look the same, so the range must also be narrow. Read as nanoseconds, it must be under
+    /// a second, or under a millisecond for the unit seconds.
     pub(super) fn of(least: u64, greatest: u64) -> Clock {
         const BEGIN: u64 = 1_000_000_000;
         const END: u64 = 4_000_000_000;
@@ -45,7 +46,8 @@ impl Clock {
         units.into_iter().find(fits).map_or(Clock::Nanoseconds, |(clock, ..)| clock)
     }
 
-    /// The nanoseconds that a time with a fraction stands for. It counts seconds, unless that many have not passed since 1970.
+    /// Converts a fractional timestamp to nanoseconds. The unit is seconds, unless the value is too large for a Unix
+    /// time in seconds.
     pub(super) fn of_fraction(time: f64) -> u64 {
         let unit = match time {
             time if time >= 1e17 => 1.0,
@@ -56,7 +58,7 @@ impl Clock {
         (time * unit) as u64
     }
 
-    /// The nanoseconds of one unit of whole numbers.
+    /// Returns the number of nanoseconds per unit of an integer timestamp.
     pub(super) fn unit(self) -> u64 {
         match self {
             Clock::Seconds => 1_000_000_000,
@@ -66,7 +68,8 @@ impl Clock {
         }
     }
 
-    /// How much later than its time an event may have happened, where that matters.
+    /// Returns the clock's resolution: how much later than its timestamp an event may have happened. Zero for
+    /// fine-grained clocks.
     #[must_use]
     pub fn tick(self) -> Span {
         if self.unit() > 1 { Span(self.unit()) } else { Span::ZERO }
@@ -103,7 +106,7 @@ mod tests {
                 1_772_366_400_000_000_000 + 1_000_000_000 * minute,
                 Clock::Nanoseconds,
             ),
-            // Since a test began, or since a computer did.
+            // Times relative to the start of the test, or to boot.
             (0, 1_000_000_000 * minute, Clock::Nanoseconds),
             (1_000_000_000, 1_500_000_000, Clock::Nanoseconds),
             (1_700_000_000_000, 1_700_000_000_000 + 1_000_000_000 * minute, Clock::Nanoseconds),

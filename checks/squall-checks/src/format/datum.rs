@@ -1,12 +1,11 @@
-//! What EDN and JSON have in common: the tree that a value is read into before it is known what it means.
+//! The generic value tree that the EDN and JSON parsers produce.
 //!
-//! Not covered: exact numbers that are not whole, characters and tags, which no history needs: they become
-//! text or what they are tags of.
+//! Fractional numbers and characters become text, and tagged values lose their tags. Histories need no more than that.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::Value;
 
-/// A value of a file.
+/// A parsed EDN or JSON value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Datum {
     Nil,
@@ -18,14 +17,14 @@ pub(super) enum Datum {
     Word(Box<str>),
     /// A vector, list or array.
     List(Vec<Datum>),
-    /// A set: a list whose order means nothing.
+    /// An unordered set.
     Set(Vec<Datum>),
     /// A map or object.
     Map(Vec<(Datum, Datum)>),
 }
 
 impl Datum {
-    /// The value it stands for. A map becomes the list of its pairs in order, so that equal maps are equal lists.
+    /// Converts to a history value. Maps and sets become sorted lists, so that equal ones compare equal.
     pub(super) fn into_value(self) -> Value {
         match self {
             Datum::Nil => Value::Nil,
@@ -47,7 +46,7 @@ impl Datum {
         }
     }
 
-    /// The text of a string or word.
+    /// Returns the text of a string or bare word.
     pub(super) fn text(&self) -> Option<&str> {
         match self {
             Datum::Text(text) | Datum::Word(text) => Some(text),
@@ -55,7 +54,7 @@ impl Datum {
         }
     }
 
-    /// The list, if it is one of exactly two.
+    /// Returns the two items if this is a list of exactly two.
     pub(super) fn pair(&self) -> Option<(&Datum, &Datum)> {
         match self {
             Datum::List(items) => match items.as_slice() {
@@ -66,7 +65,7 @@ impl Datum {
         }
     }
 
-    /// The two of a list of exactly two.
+    /// Converts a list of exactly two items into a pair.
     pub(super) fn into_pair(self) -> Option<(Datum, Datum)> {
         let Datum::List(items) = self else { return None };
         let [first, second] = <[Datum; 2]>::try_from(items).ok()?;

@@ -1,4 +1,5 @@
-//! Numbers that are not whole, or do not fit into 64 bits: exact, and written in one way only, so that equal ones are equal text.
+//! Exact decimals for numbers that are fractional or exceed 64 bits. Their text form is canonical, so equal numbers
+//! have equal text.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -12,12 +13,12 @@ use super::scan::whole_number;
 pub(crate) struct Decimal {
     is_negative: bool,
     point: i64,
-    /// Without zeros at either end; none for 0.
+    /// The significant digits, without leading or trailing zeros. Empty for 0.
     digits: String,
 }
 
 impl Decimal {
-    /// The number that this text is.
+    /// Parses a decimal number, with an optional sign and exponent.
     pub(crate) fn of(text: &[u8]) -> Option<Decimal> {
         let text = std::str::from_utf8(text).ok()?;
         let (is_negative, text) = match text.as_bytes().first()? {
@@ -43,8 +44,8 @@ impl Decimal {
         })
     }
 
-    /// The number that a value of a history stands for: a whole one, or one that was read as text because it is none or does
-    /// not fit. Text such as `"10"` is text.
+    /// Returns the number in a history value: an integer, or a fractional or oversized number stored as text. A string
+    /// such as `"10"` is not a number.
     pub(crate) fn of_value(value: &Value) -> Option<Decimal> {
         match value {
             Value::Int(n) => Decimal::of(n.to_string().as_bytes()),
@@ -58,7 +59,7 @@ impl Decimal {
     }
 }
 
-/// A value as its file has it: numbers that are text here without quotes.
+/// Formats a value as its file had it: numbers that are stored as text get no quotes.
 pub(crate) fn as_written(value: &Value) -> String {
     match value {
         Value::Text(text) if Decimal::of_value(value).is_some() => text.to_string(),
@@ -67,7 +68,7 @@ pub(crate) fn as_written(value: &Value) -> String {
 }
 
 impl fmt::Display for Decimal {
-    /// `1.50` and `15e-1` become `1.5`, a whole number ends in no point.
+    /// Writes the canonical form: `1.50` and `15e-1` become `1.5`, and integers have no decimal point.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Decimal { is_negative, point, digits } = self;
         let count = digits.len() as i64;

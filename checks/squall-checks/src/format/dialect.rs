@@ -1,15 +1,15 @@
-//! The conventions of one file that its format leaves open.
+//! Per-file conventions that the history format does not fix.
 
 use super::Format;
 
-/// What the format leaves to be known.
+/// The format of a history file and the conventions for interpreting it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Dialect {
     pub(super) format: Format,
     pub(super) ours: bool,
     pub(super) nil_is_anything: bool,
-    /// Whether times count seconds, as some of them have fractions.
+    /// Whether timestamps are in seconds, which is assumed when some are fractional.
     pub(super) seconds: bool,
-    /// Whether the node of an event stands for its process.
+    /// Whether an event's `node` field substitutes for a missing process.
     pub(super) by_node: bool,
 }

@@ -1,5 +1,6 @@
-//! A reader of EDN's values, by bytes: as much of it as histories are written in, and nothing of it makes it fail that a
-//! history could do without (tags, characters, ratios, discards).
+//! A byte-level parser for EDN values.
+//!
+//! It covers the subset that histories use, and tolerates tags, characters, ratios and discards.
 
 use sim_core::value::Value;
 
@@ -8,10 +9,10 @@ use super::decimal::Decimal;
 use super::scan::{Fault, Scanner, text_of, whole_number};
 use super::typo::{SINGLE_QUOTES, check_word};
 
-/// One EDN value on its own, as the command line's `--initial` has it.
+/// Parses a single EDN value, such as the argument of `--initial`.
 ///
 /// # Errors
-/// What is wrong with it, in words.
+/// A message that describes the syntax error.
 pub fn read_value(text: &str) -> Result<Value, String> {
     let mut scanner = Scanner::new(text.as_bytes());
     space(&mut scanner).map_err(|fault| fault.reason)?;
@@ -23,7 +24,7 @@ pub fn read_value(text: &str) -> Result<Value, String> {
     Ok(datum.into_value())
 }
 
-/// One value, straight into the vocabulary.
+/// Parses one value directly into a history `Value`.
 #[inline]
 pub(super) fn value(scanner: &mut Scanner<'_>) -> Result<Value, Fault> {
     if let Some(number) = number(scanner) {
@@ -52,7 +53,7 @@ pub(super) fn value(scanner: &mut Scanner<'_>) -> Result<Value, Fault> {
     }
 }
 
-/// The whole number of up to 18 digits that is here, if one is; else nothing is passed.
+/// Parses an integer of up to 18 digits. Consumes nothing if there is none.
 #[inline]
 pub(super) fn number(scanner: &mut Scanner<'_>) -> Option<i64> {
     let rest = &scanner.bytes[scanner.at..];
@@ -75,12 +76,12 @@ pub(super) fn number(scanner: &mut Scanner<'_>) -> Option<i64> {
         return None;
     }
     scanner.at += sign + length;
-    // Eighteen digits fit.
+    // Eighteen digits always fit in an `i64`.
     let number = number as i64;
     Some(if sign == 1 { -number } else { number })
 }
 
-/// Passes this word if it is here and ends here.
+/// Consumes `word` if it is the next whole token, and returns whether it was.
 #[inline]
 pub(super) fn eat_word<const LENGTH: usize>(scanner: &mut Scanner<'_>, word: &[u8; LENGTH]) -> bool {
     let rest = &scanner.bytes[scanner.at..];
@@ -89,7 +90,7 @@ pub(super) fn eat_word<const LENGTH: usize>(scanner: &mut Scanner<'_>, word: &[u
     here
 }
 
-/// One value of any kind.
+/// Parses one value of any kind.
 pub(super) fn datum(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     if let Some(number) = number(scanner) {
         return Ok(Datum::Int(number));
@@ -119,7 +120,8 @@ fn datum_here(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
             let start = scanner.at;
             scanner.at += 1;
             let quoted = datum(scanner)?;
-            // Clojure quotes a form with one `'` before it. A second one behind it would become part of a symbol.
+            // A Clojure quote has only a leading `'`. A trailing quote suggests a single-quoted string, which EDN
+            // lacks.
             match scanner.bytes[scanner.at - 1] {
                 b'\'' => Err(Fault::new(start, SINGLE_QUOTES)),
                 _ => Ok(quoted),
@@ -135,7 +137,7 @@ fn datum_here(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     }
 }
 
-/// A number, `nil`, `true`, `false`, or any other bare word.
+/// Parses a number, `nil`, `true`, `false`, or any other bare word.
 fn word(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     let word = scanner.take_while(is_word);
     check_word(word, scanner.at - word.len())?;
@@ -155,7 +157,7 @@ fn word(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     }
 }
 
-/// A number with a fraction, or too large: as text, the same for equal ones. In EDN 1.0 is not 1.
+/// Returns the canonical text of a fractional or oversized number. Keeps `1.0` distinct from `1`, as EDN does.
 fn other_number(digits: &[u8]) -> Option<String> {
     let digits = digits.strip_suffix(b"M").unwrap_or(digits);
     let text = Decimal::of(digits)?.to_string();
@@ -164,7 +166,7 @@ fn other_number(digits: &[u8]) -> Option<String> {
     Some(if inexact && whole { format!("{text}.0") } else { text })
 }
 
-/// What stands behind a `#`: a set, a discarded value, or a tagged one.
+/// Parses a form that starts with `#`, such as a set, a namespaced map or a tagged value.
 fn dispatch(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     scanner.at += 1;
     match scanner.peek() {
@@ -188,7 +190,7 @@ fn dispatch(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     }
 }
 
-/// Passes the namespace of a map's keys, `#:name`, up to the map's brace.
+/// Parses the `#:name` prefix of a namespaced map, stopping at the opening brace.
 pub(super) fn namespace(scanner: &mut Scanner<'_>) -> Result<String, Fault> {
     let start = scanner.at;
     scanner.at += 2;
@@ -204,7 +206,7 @@ pub(super) fn namespace(scanner: &mut Scanner<'_>) -> Result<String, Fault> {
     }
 }
 
-/// A map whose keys are of this namespace where they name no other: `#:a{:x 1, :_/y 2}` is `{:a/x 1, :y 2}`.
+/// Applies a namespace to a map's unqualified keys: `#:a{:x 1, :_/y 2}` is `{:a/x 1, :y 2}`.
 fn qualified(map: Datum, namespace: &str) -> Datum {
     let Datum::Map(mut pairs) = map else { return map };
     for (key, _) in &mut pairs {
@@ -247,7 +249,7 @@ fn map(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     Ok(Datum::Map(pairs))
 }
 
-/// A string in quotes.
+/// Parses a quoted string.
 pub(super) fn string(scanner: &mut Scanner<'_>) -> Result<Box<str>, Fault> {
     let start = scanner.at;
     scanner.at += 1;
@@ -279,7 +281,7 @@ pub(super) fn string(scanner: &mut Scanner<'_>) -> Result<Box<str>, Fault> {
     }
 }
 
-/// The four hexadecimal digits of `\u0000`, and of a second escape where the first is half of a pair.
+/// Parses the four hexadecimal digits of a `\u` escape, and the next escape if they form a surrogate pair.
 pub(super) fn unicode(scanner: &mut Scanner<'_>) -> Result<char, Fault> {
     let first = hex(scanner)?;
     if (0xD800..0xDC00).contains(&first) && scanner.peek() == Some(b'\\') && scanner.ahead(1) == Some(b'u') {
@@ -302,7 +304,7 @@ fn hex(scanner: &mut Scanner<'_>) -> Result<u32, Fault> {
     Ok(code)
 }
 
-/// Passes white space, commas, comments and discarded values.
+/// Skips whitespace, commas, comments and discarded values.
 #[inline]
 pub(super) fn space(scanner: &mut Scanner<'_>) -> Result<(), Fault> {
     loop {
@@ -317,7 +319,7 @@ pub(super) fn space(scanner: &mut Scanner<'_>) -> Result<(), Fault> {
     }
 }
 
-/// Passes a comment or a discarded value, if one is here.
+/// Skips one comment or discarded value, and returns whether there was one.
 #[cold]
 fn remark(scanner: &mut Scanner<'_>) -> Result<bool, Fault> {
     match (scanner.peek(), scanner.ahead(1)) {
@@ -331,24 +333,24 @@ fn remark(scanner: &mut Scanner<'_>) -> Result<bool, Fault> {
     Ok(true)
 }
 
-/// The value behind `#_`. Several in a row each discard one more; that much is beyond what a history needs.
+/// Skips the value after `#_`. Stacked discards (`#_ #_`) are rejected, because histories do not need them.
 fn discard(scanner: &mut Scanner<'_>) -> Result<(), Fault> {
     while matches!(scanner.peek(), Some(b' ' | b'\t' | b'\n' | b'\r' | b',')) {
         scanner.at += 1;
     }
     if scanner.peek() == Some(b'#') && scanner.ahead(1) == Some(b'_') {
-        return Err(Fault::new(scanner.at, "a discard of a discard is more than this reader knows"));
+        return Err(Fault::new(scanner.at, "stacked discards (#_ #_) are not supported"));
     }
     datum(scanner).map(drop)
 }
 
-/// What a keyword, symbol or number is made of.
+/// Returns whether a byte can be part of a keyword, symbol or number.
 #[inline]
 pub(super) fn is_word(byte: u8) -> bool {
     WORD[usize::from(byte)]
 }
 
-/// By byte: whether it can be part of a word.
+/// Lookup table for `is_word`, indexed by byte.
 static WORD: [bool; 256] = {
     let mut word = [true; 256];
     let others = b" \t\n\r,\x0c\";()[]{}\\";

@@ -1,7 +1,7 @@
-//! A reader of the events of a history in EDN: maps one after another, or within vectors or lists.
+//! A streaming parser for the events of an EDN history: a sequence of maps, optionally inside vectors or lists.
 //!
-//! Not covered: a tree of the file, or of an event. Each field is read into its place, and a transaction's steps
-//! straight into [`Micro`]s, which is what makes a large file quick.
+//! For speed on large files, it builds no syntax tree. Fields go directly into the event, and transaction steps
+//! directly into [`Micro`]s.
 
 use sim_core::value::{Key, Micro, Value};
 
@@ -15,7 +15,7 @@ use super::keys::KeyTable;
 use super::scan::{DEPTH_MAX, Fault, Scanner, Short, text_of};
 use super::typo::check_word;
 
-/// All events of a file: maps one after another, or within vectors or lists.
+/// Parses all events of an EDN file and passes them to `assembly`.
 pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), Fault> {
     let mut scanner = Scanner::new(bytes);
     let mut open: Vec<u8> = Vec::new();
@@ -48,9 +48,9 @@ pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), F
                 open.pop();
                 scanner.at += 1;
             }
-            // All fields are of one namespace, `#:jepsen{…}`: the map behind it is the event.
+            // Skip a namespace prefix, as in `#:jepsen{…}`. The map that follows is the event.
             Some(b'#') if scanner.ahead(1) == Some(b':') => drop(namespace(&mut scanner)?),
-            // The tag of a record, `#jepsen.history.Op{…}`: the map behind it is the event.
+            // Skip a record tag, as in `#jepsen.history.Op{…}`. The map that follows is the event.
             Some(b'#') if scanner.ahead(1).is_some_and(|byte| byte.is_ascii_alphabetic()) => {
                 scanner.take_while(is_word);
             }
@@ -59,7 +59,7 @@ pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), F
     }
 }
 
-/// Fills in an event from the map that is here.
+/// Parses the map at the scanner's position into `event`.
 #[inline]
 fn fill(event: &mut Event, scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<(), Fault> {
     scanner.at += 1;
@@ -93,7 +93,7 @@ fn fill(event: &mut Event, scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Re
     }
 }
 
-/// The field whose keyword is here, behind its colon.
+/// Parses a field's keyword after its colon. Returns `None` for an unknown field.
 #[inline]
 fn field(scanner: &mut Scanner<'_>) -> Option<Field> {
     const USUAL: [(Short, Field); 7] = [
@@ -110,7 +110,7 @@ fn field(scanner: &mut Scanner<'_>) -> Option<Field> {
             scanner.at += length;
             Some(field)
         }
-        // `:_/f` within a map of a namespace is `:f` without one.
+        // In a namespaced map, `:_/f` means plain `:f`.
         None => {
             let name = scanner.take_while(is_word);
             Field::named(name.strip_prefix(b"_/").unwrap_or(name))
@@ -118,13 +118,13 @@ fn field(scanner: &mut Scanner<'_>) -> Option<Field> {
     }
 }
 
-/// Which of these few texts begins these eight bytes: its length, and what it means.
+/// Finds the entry of `texts` that is a prefix of the eight bytes. Returns its length and value.
 #[inline(always)]
 fn one_of<T: Copy, const COUNT: usize>(eight: u64, texts: &[(Short, T); COUNT]) -> Option<(usize, T)> {
     texts.iter().find(|(text, _)| text.begins(eight)).map(|(text, meaning)| (text.length, *meaning))
 }
 
-/// Reads a field that is written as almost all are; else passes nothing.
+/// Fast path for a field value in its common form. Otherwise returns `false` and consumes nothing.
 #[inline]
 fn simple(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> bool {
     match field {
@@ -187,7 +187,7 @@ fn simple(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, keys: &mut
     true
 }
 
-/// Which of these keywords is here, which is then passed.
+/// Consumes the next keyword if it is in `words`, and returns its value.
 #[inline(always)]
 fn keyword<T: Copy, const COUNT: usize>(scanner: &mut Scanner<'_>, words: &[(Short, T); COUNT]) -> Option<T> {
     let (length, meaning) = one_of(scanner.eight(), words)?;
@@ -198,7 +198,7 @@ fn keyword<T: Copy, const COUNT: usize>(scanner: &mut Scanner<'_>, words: &[(Sho
     Some(meaning)
 }
 
-/// The function whose keyword is here; `None`, and nothing passed, if there is no such.
+/// Parses a known function keyword. Otherwise returns `None` and consumes nothing.
 fn function(scanner: &mut Scanner<'_>) -> Option<Function> {
     let start = scanner.at;
     if !scanner.eat(b':') {
@@ -211,7 +211,7 @@ fn function(scanner: &mut Scanner<'_>) -> Option<Function> {
     known
 }
 
-/// The text in quotes that is here, if it has no escapes; else nothing is passed.
+/// Parses a quoted string without escapes. Otherwise returns `None` and consumes nothing.
 #[inline]
 fn quoted<'a>(scanner: &mut Scanner<'a>) -> Option<&'a str> {
     let start = scanner.at;
@@ -227,7 +227,7 @@ fn quoted<'a>(scanner: &mut Scanner<'a>) -> Option<&'a str> {
     None
 }
 
-/// What stands in `:value`.
+/// Parses the `:value` field.
 #[inline]
 pub(super) fn payload(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Payload, Fault> {
     if eat_word(scanner, b"nil") {
@@ -242,7 +242,7 @@ pub(super) fn payload(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<
     })
 }
 
-/// `[1 2]`, if that is here; else nothing is passed.
+/// Parses a pair of integers such as `[1 2]`. Otherwise returns `None` and consumes nothing.
 #[inline]
 fn pair(scanner: &mut Scanner<'_>) -> Option<(i64, i64)> {
     let start = scanner.at;
@@ -261,7 +261,8 @@ fn pair(scanner: &mut Scanner<'_>) -> Option<(i64, i64)> {
     None
 }
 
-/// A transaction's steps, if a list of lists that begin with a keyword is here; else nothing is passed.
+/// Parses transaction steps: a list of lists that each start with a keyword. Otherwise returns `None` and consumes
+/// nothing.
 fn steps(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Option<Vec<Micro>>, Fault> {
     let start = scanner.at;
     let Some(close) = opening(scanner) else { return Ok(None) };
@@ -282,7 +283,7 @@ fn steps(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Option<Vec<Mi
         }
         found.push(step(scanner, step_close, keys)?);
     }
-    // Empty, or a list of something else: left to whoever knows what the operation is.
+    // The list is empty or does not hold steps. Rewind, so that it is parsed as a generic value.
     if found.is_empty() || scanner.bytes[scanner.at - 1] != close {
         scanner.at = start;
         return Ok(None);
@@ -290,7 +291,7 @@ fn steps(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Option<Vec<Mi
     Ok(Some(found))
 }
 
-/// Passes an opening bracket, and tells which one closes it.
+/// Consumes an opening bracket and returns the matching closing bracket.
 fn opening(scanner: &mut Scanner<'_>) -> Option<u8> {
     let close = match scanner.peek()? {
         b'[' => b']',
@@ -301,7 +302,7 @@ fn opening(scanner: &mut Scanner<'_>) -> Option<u8> {
     Some(close)
 }
 
-/// One step behind its bracket: `:append 3 1]`.
+/// Parses one step after its opening bracket, such as `:append 3 1]`.
 fn step(scanner: &mut Scanner<'_>, close: u8, keys: &mut KeyTable) -> Result<Micro, Fault> {
     let start = scanner.at;
     scanner.at += 1;
@@ -344,7 +345,7 @@ fn step_key(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Key, Fault
     key.key(keys).ok_or_else(|| Fault::new(start, "expected a key: a number, a keyword or a string"))
 }
 
-/// How the files' steps are named.
+/// Construction of a transaction step from its name in a history file.
 trait Named: Sized {
     fn named(name: &[u8], key: Key, value: Option<Value>) -> Option<Self>;
 }
@@ -354,9 +355,9 @@ impl Named for Micro {
         match name {
             b"append" => Some(Micro::Append(key, value?)),
             b"w" | b"write" => Some(Micro::Write(key, value?)),
-            // Elle reads `[:r x]` and `[:r x nil]` alike: nothing was there.
+            // As in Elle, `[:r x]` and `[:r x nil]` both mean that the key was empty.
             b"r" => Some(Micro::Read(key, Some(value.unwrap_or_default()))),
-            // Knossos' multi-register: a read of nil may have read anything.
+            // In Knossos' multi-register, a read of nil means that the result is unknown.
             b"read" => Some(Micro::Read(key, value.filter(|value| *value != Value::Nil))),
             _ => None,
         }

@@ -1,14 +1,14 @@
-//! Events written exactly as Knossos and most tests of registers write them,
-//! `{:process 4, :type :invoke, :f :cas, :value [2 4]}`, read in one go.
+//! Fast-path parser for register events in the exact layout that Knossos and most register tests use:
+//! `{:process 4, :type :invoke, :f :cas, :value [2 4]}`.
 
 use super::calls::{Function, Payload};
 use super::datum::Datum;
 use super::event::{Event, Kind, Process};
 
-/// An event of a register, in so few words that no tree is made for it.
+/// A register event in compact form, parsed without allocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Usual {
-    /// Its offset in the file.
+    /// Byte offset of the event in the file.
     pub(super) at: usize,
     pub(super) process: u32,
     pub(super) kind: Kind,
@@ -16,7 +16,7 @@ pub(super) struct Usual {
     pub(super) told: Told,
 }
 
-/// Its `:f`.
+/// The `:f` field of a register event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Deed {
     Read,
@@ -24,7 +24,7 @@ pub(super) enum Deed {
     Cas,
 }
 
-/// Its `:value`.
+/// The `:value` field of a register event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Told {
     Nil,
@@ -33,7 +33,7 @@ pub(super) enum Told {
 }
 
 impl Usual {
-    /// The same as any other event.
+    /// Converts to a general event, for the slow path.
     pub(super) fn into_event(self) -> Event {
         Event {
             process: Process::Client(self.process),
@@ -53,7 +53,7 @@ impl Usual {
     }
 }
 
-/// The event that these bytes, from offset `at` on, begin with, if it is written so, and its length.
+/// Parses a register event in the standard layout at offset `at`. Returns the event and its length in bytes.
 #[inline]
 pub(super) fn usual(bytes: &[u8], at: usize) -> Option<(Usual, usize)> {
     let whole = &bytes[at..];
@@ -89,14 +89,14 @@ pub(super) fn usual(bytes: &[u8], at: usize) -> Option<(Usual, usize)> {
     Some((Usual { at, process, kind, deed, told }, whole.len() - rest.len()))
 }
 
-/// What is behind this text, if the bytes begin with it.
+/// Returns the bytes after the prefix `text`, or `None` if they do not start with it.
 #[inline(always)]
 fn behind<'b, const LENGTH: usize>(bytes: &'b [u8], text: &[u8; LENGTH]) -> Option<&'b [u8]> {
     let (begin, rest) = bytes.split_first_chunk()?;
     (begin == text).then_some(rest)
 }
 
-/// The digits at the beginning, no more than nine, and what is behind them.
+/// Parses a number of at most nine digits, and returns it with the remaining bytes.
 #[inline(always)]
 fn number(bytes: &[u8]) -> Option<(i64, &[u8])> {
     let mut number = 0;

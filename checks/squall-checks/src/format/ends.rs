@@ -1,4 +1,4 @@
-//! How an operation ended, by what the format means by it.
+//! Converts a completion event into an operation's outcome, by the conventions of the file's format.
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::time::Time;
@@ -11,7 +11,7 @@ use super::dialect::Dialect;
 use super::event::{Ending, Event, Kind};
 use super::method::{self, Method};
 
-/// Gives an operation its end.
+/// Applies a completion event to an entry, setting its outcome and completion time.
 #[inline]
 pub(super) fn end(
     entry: &mut Entry,
@@ -54,7 +54,8 @@ pub(super) fn end(
     Ok(())
 }
 
-/// In the etcd logs a compare-and-set that failed without an error saw another value, and what timed out is unknown.
+/// Interprets `:fail` in Porcupine's etcd logs. A compare-and-set without an error saw a different value. Timeouts and
+/// failed reads have unknown outcomes.
 fn etcd_failure(call: &Call, reason: Reason, has_error: bool) -> Outcome {
     match call {
         _ if reason == Reason::Timeout => Outcome::Unknown(reason),
@@ -84,7 +85,8 @@ fn answered(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome {
         Payload::Absent | Payload::Plain(Datum::Nil) => Value::Nil,
         told => {
             if dialect.format == Format::JepsenEdn && !dialect.ours {
-                // Knossos completes an invocation with what its end says, so an argument that differs there is the true one.
+                // Knossos takes the argument from the completion, so that value wins if it differs from the
+                // invocation's.
                 calls::amend(call, &told);
             }
             match told {

@@ -1,4 +1,4 @@
-//! One line of a history before it is paired: an invocation or an end, with what the file says beside it.
+//! A single event of a history file (an invocation or a completion) and the parsing of its fields.
 
 use sim_core::history::Reason;
 use sim_core::peer::Peer;
@@ -8,10 +8,10 @@ use super::calls::{Function, Payload};
 use super::datum::Datum;
 use super::keys::KeyTable;
 
-/// The field that may tell clients apart where nothing else does.
+/// The field that identifies clients as a last resort.
 pub(super) const NODE: &str = "node";
 
-/// What kind of event.
+/// The `:type` field of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Invoke,
@@ -20,46 +20,46 @@ pub(super) enum Kind {
     Info,
 }
 
-/// Who did it.
+/// The process that issued an event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Process {
-    /// The file does not say: one nameless process.
+    /// The event names no process.
     #[default]
     Unstated,
     Client(u32),
     /// A client that has a name instead of a number.
     Named(Box<str>),
-    /// Jepsen's nemesis, which is no client. Its events are passed over.
+    /// Jepsen's nemesis, which is not a client. Its events are ignored.
     Other,
 }
 
-/// What stands in `:key`.
+/// The `:key` field of an event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Keyed {
-    /// Nothing.
+    /// The event has no key.
     #[default]
     No,
     By(Key),
-    /// What can be no key.
+    /// The field holds a value that cannot be a key.
     Strangely,
 }
 
-/// What an error says of how an operation ended.
+/// The meaning of a completion's `:error` field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
     Because(Reason),
-    /// Another value was there than the one to be replaced.
+    /// A compare-and-set found a value other than the expected one.
     Mismatch,
 }
 
-/// One event.
+/// A parsed event, before invocations and completions are paired.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Event {
-    /// Its offset in the file.
+    /// Byte offset of the event in the file.
     pub(super) at: usize,
     pub(super) kind: Option<Kind>,
     pub(super) process: Process,
-    /// What a field such as `client` says, and its name: it stands in where there is no process.
+    /// The value and name of a field such as `client`, used when the event has no process.
     pub(super) client: (Process, &'static str),
     pub(super) function: Option<Function>,
     pub(super) payload: Payload,
@@ -67,41 +67,41 @@ pub(super) struct Event {
     /// The field that the key comes from, if it is not `key`.
     pub(super) key_from: Option<&'static str>,
     pub(super) time: Option<u64>,
-    /// A time with a fraction, which counts seconds.
+    /// A fractional timestamp, in seconds.
     pub(super) seconds: Option<f64>,
     /// Whether the time was a date.
     pub(super) is_date: bool,
-    /// Whether a time is there that is no number.
+    /// Whether the event has a timestamp that is neither a number nor a date.
     pub(super) has_odd_time: bool,
     pub(super) index: Option<u64>,
     pub(super) error: Option<Ending>,
-    /// Only in files of our own: the exact answer where `:value` leaves it open.
+    /// The exact result, where `:value` is ambiguous. Only in files written by Squall.
     pub(super) answer: Option<Datum>,
     pub(super) attempts: u32,
     pub(super) node: Option<Peer>,
     /// `:final? true`: Maelstrom issued this read after the system had time to converge.
     pub(super) is_final: bool,
-    /// `:seek-to-beginning? true`.
+    /// Whether the event has `:seek-to-beginning? true`.
     pub(super) rewinds: bool,
     pub(super) rebalance_log: Option<Box<Datum>>,
 }
 
-/// The fields that are read; others are passed over.
+/// The event fields that the parsers recognize. Other fields are ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Field {
     Process,
-    /// A field that says who it was in other words, by its name.
+    /// An alternative to `process`, such as `client` or `thread`, with its name.
     Client(&'static str),
     Type,
     Function,
-    /// `op`, where there is no `f`.
+    /// `op`, `operation` or `function`, used when there is no `f`.
     Asked,
     Value,
     Key,
-    /// A field that names the key in other words.
+    /// An alternative to `key` (`k` or `object`), with its name.
     Object(&'static str),
     Time,
-    /// `timestamp`, where there is no `time`.
+    /// `timestamp`, used when there is no `time`.
     Stamp,
     Index,
     Error,
@@ -133,7 +133,7 @@ impl Field {
         })
     }
 
-    /// The field of a name in another letter case, or in another's words.
+    /// Looks up a field name case-insensitively, including aliases.
     #[cold]
     fn cased(name: &[u8]) -> Option<Field> {
         const CLIENTS: [&str; 7] = ["client", "client_id", "clientId", "thread", "worker", "session", "pid"];
@@ -161,12 +161,12 @@ impl Field {
 }
 
 impl Event {
-    /// An event of which nothing is known but where it begins.
+    /// Creates an empty event that starts at byte offset `at`.
     pub(super) fn at(at: usize) -> Event {
         Event { at, ..Event::default() }
     }
 
-    /// Takes in one field other than `:value`.
+    /// Stores a parsed field in the event.
     pub(super) fn set(&mut self, field: Field, datum: Datum, keys: &mut KeyTable) -> Result<(), String> {
         match field {
             Field::Process => self.process = process(&datum)?,
@@ -211,7 +211,7 @@ impl Event {
         Ok(())
     }
 
-    /// Why it did not end well, in the words of the vocabulary.
+    /// Returns the failure reason that the event's `:error` gives.
     pub(super) fn reason(&self) -> Reason {
         match self.error {
             Some(Ending::Because(reason)) => reason,
@@ -221,7 +221,7 @@ impl Event {
 }
 
 impl Ending {
-    /// What this word says.
+    /// Parses an error keyword.
     pub(super) fn named(word: &str) -> Ending {
         Ending::Because(match word {
             "timeout" | "timed-out" => Reason::Timeout,
@@ -235,7 +235,7 @@ impl Ending {
     }
 }
 
-/// The word by which [`Ending::named`] finds the reason again.
+/// Returns the error keyword for a reason. The inverse of [`Ending::named`].
 pub(super) fn reason_word(reason: Reason) -> &'static str {
     match reason {
         Reason::Timeout => "timeout",
@@ -248,7 +248,7 @@ pub(super) fn reason_word(reason: Reason) -> &'static str {
 }
 
 impl Process {
-    /// The client of this number.
+    /// Returns the client process with number `n`, or an error if `n` is out of range.
     #[inline]
     pub(super) fn numbered(n: i64) -> Result<Process, String> {
         let known = u32::try_from(n).map(Process::Client);
@@ -281,7 +281,7 @@ impl Kind {
         })
     }
 
-    /// The kind of a word in another letter case.
+    /// Parses an event type that contains uppercase letters.
     #[cold]
     fn cased(word: &[u8]) -> Option<Kind> {
         let lower = word.to_ascii_lowercase();
@@ -305,12 +305,12 @@ fn count(datum: &Datum) -> Option<u64> {
     }
 }
 
-/// The nanoseconds from 1970 to a date and time.
+/// Parses a date and time into nanoseconds since 1970.
 fn date(datum: &Datum) -> Option<u64> {
     u64::try_from(files::moment(datum.text()?)?.ns).ok()
 }
 
-/// The first word of an error: Jepsen's are keywords, or vectors that begin with one.
+/// Parses an `:error` value. Jepsen's errors are keywords, or vectors that start with a keyword.
 fn error(datum: &Datum) -> Option<Ending> {
     match datum {
         Datum::Text(text) | Datum::Word(text) => Some(Ending::named(text)),
@@ -319,7 +319,7 @@ fn error(datum: &Datum) -> Option<Ending> {
     }
 }
 
-/// A node or a client, as [`Peer`] prints it.
+/// Parses a node or client name as [`Peer`] prints it, such as `n0` or `c1`.
 fn node(datum: &Datum) -> Option<Peer> {
     let text = datum.text()?;
     let index: u32 = text.get(1..)?.parse().ok()?;

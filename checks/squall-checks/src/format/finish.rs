@@ -1,4 +1,4 @@
-//! The history of a file whose events are all paired: its keys, its times and its places in their final form.
+//! The last stage of reading a history: normalizes keys, timestamps and event positions once all events are paired.
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -13,23 +13,24 @@ use super::repairs::Repairs;
 use super::scan::Fault;
 use super::tuples::{self, Tuples};
 
-/// What was read.
+/// A parsed history with metadata about its file.
 pub(super) struct Assembled {
     pub(super) history: History,
     pub(super) names: KeyNames,
-    /// Where in the file each operation begins, if it was asked for.
+    /// Byte offset of each operation in the file, if the caller requested offsets.
     pub(super) places: Vec<usize>,
-    /// The `places` of the operations with `:final? true`.
+    /// Byte offsets of the operations with `:final? true`.
     pub(super) finals: Vec<usize>,
     pub(super) repairs: Repairs,
-    /// What the times counted; they are nanoseconds now.
+    /// The unit of the file's timestamps. The history's times are converted to nanoseconds.
     pub(super) clock: Clock,
-    /// The names of clients that have names, from the process [`NAMED_FROM`](super::assemble::NAMED_FROM) on.
+    /// The names of clients that are identified by name. Their process numbers start at
+    /// [`NAMED_FROM`](super::assemble::NAMED_FROM).
     pub(super) clients: Vec<Box<str>>,
 }
 
 impl Assembly {
-    /// The history, now that all events are there.
+    /// Processes any buffered events and returns the finished history.
     pub(super) fn finish(mut self) -> Result<Assembled, Fault> {
         if let Some((by, events)) = self.sorting.take() {
             order::sorted(events, by).iter_mut().try_for_each(|event| self.next(event))?;
@@ -40,7 +41,7 @@ impl Assembly {
         Ok(self.history())
     }
 
-    /// What was read.
+    /// Normalizes the paired entries into the final history.
     fn history(self) -> Assembled {
         let mut repairs = Repairs { orphans: self.orphans.len(), ..self.repairs };
         if matches!(self.tuples, Tuples::Yes) {
@@ -99,7 +100,7 @@ impl Assembly {
     }
 }
 
-/// Without times an event has its place.
+/// Replaces an entry's timestamps with its event positions.
 fn forget_times(entry: &mut Entry) {
     entry.invoked = Time(entry.invoked_index);
     entry.completed = Time(entry.completed_index);
@@ -132,7 +133,7 @@ fn settle(entry: &mut Entry, shift: u64) {
     }
 }
 
-/// Whether `:add` is a set's: some read saw a list.
+/// Returns whether `:add` means set insertion, which is the case if some read returned a list.
 fn reads_lists(entries: &[Entry]) -> bool {
     let adds = entries.iter().any(|entry| matches!(entry.operation.call, Call::Add(_)));
     adds && entries

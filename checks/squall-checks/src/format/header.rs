@@ -1,11 +1,11 @@
 //! The header that marks a history file as written by Squall.
 
-/// The first words of a file of our own.
+/// The first line of an EDN history written by Squall.
 pub(super) const HEADER_EDN: &str = ";; squall-history 1\n";
-/// The first line of a JSON file of our own.
+/// The first line of a JSON history written by Squall.
 pub(super) const HEADER_JSON: &str = "{\"squall-history\":1}\n";
-/// The field of that line which marks the file.
+/// The field of the JSON header that identifies a Squall history.
 pub(super) const MARK: &str = "squall-history";
-/// How the second line begins where the run ended before its end, and the field of JSON's first line for that.
+/// The prefix of an EDN history's second line if the run ended early. `CUT` is the equivalent field in the JSON header.
 pub(super) const CUT_EDN: &str = ";; cut short: ";
 pub(super) const CUT: &str = "cut";

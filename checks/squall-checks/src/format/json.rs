@@ -1,7 +1,8 @@
-//! A reader of JSON: an object a line, or arrays of objects over any lines, with the fields that Jepsen's events have.
+//! A parser for JSON histories with the fields of Jepsen's events: one object per line, or arrays of objects.
 //!
-//! `{"process":0,"type":"invoke","f":"write","value":5}`; a transaction's value is `[["append",3,1],["r",4,null]]`.
-//! Not covered: arithmetic with fractions and with numbers beyond 64 bits, which become text, and arrays within arrays.
+//! An event looks like `{"process":0,"type":"invoke","f":"write","value":5}`. A transaction's value looks like
+//! `[["append",3,1],["r",4,null]]`. Fractions and numbers beyond 64 bits become text, so they support no arithmetic.
+//! Nested arrays of events are not supported.
 
 use std::borrow::Cow;
 
@@ -18,7 +19,7 @@ use super::keys::KeyTable;
 use super::method::is_kafka_txn;
 use super::scan::{Fault, Scanner, text_of, whole_number};
 
-/// All events of a file.
+/// Parses all events of a JSON file and passes them to `assembly`.
 pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), Fault> {
     let mut scanner = Scanner::new(bytes);
     loop {
@@ -31,12 +32,12 @@ pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), F
     }
 }
 
-/// Whether the first object is the mark of our own files, however it is spaced, and whether or not it is in an array.
+/// Returns whether the first object is Squall's header. Whitespace and an enclosing array are allowed.
 pub(super) fn is_ours(bytes: &[u8]) -> bool {
     mark(bytes).is_some()
 }
 
-/// The members of that object.
+/// Returns the members of Squall's header object, if the file starts with one.
 pub(super) fn mark(bytes: &[u8]) -> Option<Vec<(Datum, Datum)>> {
     let mut scanner = Scanner::new(bytes);
     space(&mut scanner);
@@ -45,12 +46,12 @@ pub(super) fn mark(bytes: &[u8]) -> Option<Vec<(Datum, Datum)>> {
     }
     let mark = matches!(scanner.peek(), Some(b'{')).then(|| datum(&mut scanner).ok()).flatten();
     let Some(Datum::Map(members)) = mark else { return None };
-    // Tables and scripts make texts of numbers.
+    // Accept the version as a string too, because spreadsheets and scripts often quote numbers.
     let is_one = |version: &Datum| *version == Datum::Int(1) || version.text() == Some("1");
     members.iter().any(|(name, version)| name.text() == Some(MARK) && is_one(version)).then_some(members)
 }
 
-/// An array of events.
+/// Parses an array of events.
 fn array(scanner: &mut Scanner<'_>, assembly: &mut Assembly) -> Result<(), Fault> {
     let start = scanner.at;
     let read = members(scanner, b']', |scanner| object(scanner, assembly));
@@ -64,7 +65,7 @@ fn array(scanner: &mut Scanner<'_>, assembly: &mut Assembly) -> Result<(), Fault
     }
 }
 
-/// An object with an event.
+/// Parses one event object and passes it to `assembly`.
 fn object(scanner: &mut Scanner<'_>, assembly: &mut Assembly) -> Result<(), Fault> {
     if scanner.peek() != Some(b'{') {
         return Err(scanner.expected("an object {…} with an event"));
@@ -75,7 +76,7 @@ fn object(scanner: &mut Scanner<'_>, assembly: &mut Assembly) -> Result<(), Faul
     }
 }
 
-/// One object; `None` for the header line of our own files.
+/// Parses one object into an event. Returns `None` for Squall's header.
 fn event(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Option<Event>, Fault> {
     let start = scanner.at;
     let mut event = Event::at(start);
@@ -122,7 +123,7 @@ fn event(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Option<Event>
     Ok(Some(event))
 }
 
-/// A member's name, its colon, and the white space behind it.
+/// Parses a member's name, and consumes the colon and whitespace after it.
 #[inline]
 fn name<'a>(scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, Fault> {
     if scanner.peek() != Some(b'"') {
@@ -137,7 +138,7 @@ fn name<'a>(scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, Fault> {
     Ok(name)
 }
 
-/// Reads a field that is written as almost all are; else passes nothing.
+/// Fast path for a field value in its common form. Otherwise returns `false` and consumes nothing.
 #[inline]
 fn usual(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> bool {
     let start = scanner.at;
@@ -172,7 +173,7 @@ fn usual(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, keys: &mut 
     done
 }
 
-/// What stands in `"value"`, straight into steps where the function before it says that it is a transaction's.
+/// Parses the `"value"` field, directly into steps if an earlier `"f"` field named a transaction.
 #[inline]
 fn payload(
     scanner: &mut Scanner<'_>,
@@ -183,7 +184,7 @@ fn payload(
     if function == Some(&Function::Txn) {
         match steps_here(scanner, keys) {
             Some(steps) => return Ok(Payload::Steps(steps)),
-            // Whatever is wrong with it is found out, and told, by who reads it as any value.
+            // Rewind and parse it as a generic value, which reports any error.
             None => (scanner.at, scanner.depth) = (start, 1),
         }
     } else if scanner.eat(b'[') {
@@ -200,7 +201,7 @@ fn payload(
     datum(scanner).map(Payload::Plain)
 }
 
-/// The steps that are here, at least one, all well formed and without escapes.
+/// Fast path for a non-empty list of well-formed transaction steps without escapes.
 fn steps_here(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Option<Vec<Micro>> {
     let mut steps = Vec::new();
     let next = |scanner: &mut Scanner<'_>, byte: u8| {
@@ -235,7 +236,7 @@ fn steps_here(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Option<Vec<Micr
     }
 }
 
-/// A whole number, nothing, or a list of such, as steps have.
+/// Parses the value of a transaction step, typically an integer, null or a list.
 fn value(scanner: &mut Scanner<'_>) -> Option<Value> {
     if let Some(number) = number(scanner) {
         return Some(Value::Int(number));
@@ -258,7 +259,7 @@ fn value(scanner: &mut Scanner<'_>) -> Option<Value> {
     Some(Value::List(items))
 }
 
-/// The step of this name.
+/// Builds a transaction step from its name, key and value.
 fn micro(name: &str, key: Key, value: Option<Value>) -> Option<Micro> {
     match name {
         "append" => Some(Micro::Append(key, value?)),
@@ -269,7 +270,7 @@ fn micro(name: &str, key: Key, value: Option<Value>) -> Option<Micro> {
     }
 }
 
-/// A list of steps, if every item is one.
+/// Converts a parsed list into transaction steps. Returns `None` unless every item is a step.
 fn steps(value: &Datum, keys: &mut KeyTable) -> Option<Vec<Micro>> {
     let Datum::List(items) = value else { return None };
     if items.is_empty() || !items.iter().all(|item| matches!(item, Datum::List(step) if is_step(step))) {
@@ -293,12 +294,12 @@ fn space(scanner: &mut Scanner<'_>) {
     scanner.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\n' | b'\r'));
 }
 
-/// The whole number of up to 18 digits that is here, if one is; else nothing is passed.
+/// Parses an integer of up to 18 digits. Consumes nothing if there is none.
 #[inline]
 fn number(scanner: &mut Scanner<'_>) -> Option<i64> {
     let start = scanner.at;
     let number = super::edn::number(scanner)?;
-    // A word of EDN ends where JSON's need not, and the other way round.
+    // EDN and JSON have different delimiters, so check that the number also ends here in JSON.
     if matches!(scanner.peek(), None | Some(b',' | b']' | b'}' | b' ' | b'\n' | b'\r' | b'\t')) {
         return Some(number);
     }
@@ -337,7 +338,7 @@ fn datum_here(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     }
 }
 
-/// What stands between brackets and commas.
+/// Parses a bracketed, comma-separated sequence, calling `member` for each item.
 fn members(
     scanner: &mut Scanner<'_>,
     close: u8,
@@ -370,7 +371,7 @@ fn scalar(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
         b"false" => Ok(Datum::Bool(false)),
         [b'0'..=b'9' | b'-', ..] => match whole_number(word) {
             Some(number) => Ok(Datum::Int(number)),
-            // JSON has one kind of numbers: 1.0 is 1.
+            // JSON has a single number type, so 1.0 equals 1.
             None => match Decimal::of(word).map(|number| number.to_string()) {
                 Some(number) => Ok(match whole_number(number.as_bytes()) {
                     Some(whole) => Datum::Int(whole),
@@ -386,7 +387,7 @@ fn scalar(scanner: &mut Scanner<'_>) -> Result<Datum, Fault> {
     }
 }
 
-/// The text in quotes that is here, if it has no escapes; else nothing is passed.
+/// Parses a quoted string without escapes. Otherwise returns `None` and consumes nothing.
 #[inline]
 fn quoted<'a>(scanner: &mut Scanner<'a>) -> Option<&'a str> {
     let start = scanner.at;
@@ -402,7 +403,7 @@ fn quoted<'a>(scanner: &mut Scanner<'a>) -> Option<&'a str> {
     None
 }
 
-/// A string in quotes.
+/// Parses a quoted string, decoding escapes.
 fn text<'a>(scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, Fault> {
     if let Some(text) = quoted(scanner) {
         return Ok(Cow::Borrowed(text));

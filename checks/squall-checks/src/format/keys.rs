@@ -1,6 +1,6 @@
-//! The names of keys: text and keywords are numbered in the order they appear, and keep their name for messages.
+//! Maps the keys of a history file to numbers, and back to names for messages.
 //!
-//! Whole numbers from 0 name themselves.
+//! Strings and keywords are numbered in order of appearance. Non-negative integers keep their value.
 
 use sim_core::peer::Peer;
 use sim_core::value::Key;
@@ -9,55 +9,55 @@ use super::datum::Datum;
 use super::unread::Unread;
 use crate::intern::Table;
 
-/// From here on count the numbers of named keys while it is not known whether the file has numbered ones too.
+/// The first provisional number for named keys, which avoids collisions with any integer keys in the file.
 const NAMED: u64 = 1 << 63;
 
-/// Which name a key had in its file; of a simulated run, how its keys and clients are called.
+/// The display names of a history's keys and, for a simulated run, of its clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyNames {
     names: Table<Box<str>, ()>,
     base: u64,
-    /// How many clients a run has; 0 for a file. Their processes take turns.
+    /// Number of clients in a simulated run; 0 for a file. Process p belongs to client p modulo this number.
     clients: u32,
 }
 
-/// Gives numbers to names while a file is read.
+/// Assigns numbers to key names while a file is parsed.
 #[derive(Debug, Default)]
 pub(super) struct KeyTable {
     names: Table<Box<str>, ()>,
     numbered: bool,
-    /// The fields that nothing reads, if somebody asked for them.
+    /// Collects the unrecognized event fields, if the caller requested them.
     pub(super) unread: Option<Unread>,
 }
 
 impl KeyNames {
-    /// For a run with so many clients. Its keys are called `x0`, `x1` and so on, as everywhere in Squall.
+    /// Returns the names for a simulated run with `clients` clients. Keys are named `x0`, `x1` and so on.
     #[must_use]
     pub fn of_run(clients: usize) -> KeyNames {
         KeyNames { clients: clients as u32, ..KeyNames::default() }
     }
 
-    /// The client of a run that was this process; `None` in a file.
+    /// Returns the client that ran this process, or `None` for a history from a file.
     #[must_use]
     pub fn client(&self, process: u32) -> Option<Peer> {
         process.checked_rem(self.clients).map(Peer::client)
     }
 
-    /// The key's name: its text where it had one, else its number; `x0` in a run.
+    /// Returns a key's display name: its text in the file, or else its number. In a simulated run, the form is `x0`.
     #[must_use]
     pub fn name(&self, key: Key) -> String {
         let sign = if self.clients == 0 { "" } else { "x" };
         self.text(key).map_or_else(|| format!("{sign}{key}"), str::to_owned)
     }
 
-    /// The key's text, if it had one.
+    /// Returns the key's text, or `None` for an integer key.
     #[must_use]
     pub fn text(&self, key: Key) -> Option<&str> {
         let index = usize::try_from(key.0.checked_sub(self.base)?).ok()?;
         self.names.get_index(index).map(|(name, ())| &**name)
     }
 
-    /// Whether every key is a number.
+    /// Returns whether every key is an integer.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.names.is_empty()
@@ -65,13 +65,13 @@ impl KeyNames {
 }
 
 impl KeyTable {
-    /// The key that is this number.
+    /// Returns the key for an integer, or `None` if the integer is too large.
     pub(super) fn number(&mut self, n: u64) -> Option<Key> {
         self.numbered = true;
         (n < NAMED).then_some(Key(n))
     }
 
-    /// The key of this name.
+    /// Returns the key for a name, assigning the next number on first use.
     pub(super) fn named(&mut self, name: &str) -> Key {
         let index = match self.names.get_index_of(name) {
             Some(index) => index,
@@ -80,7 +80,7 @@ impl KeyTable {
         Key(NAMED + index as u64)
     }
 
-    /// The names, and how much to take off each named key's number now that the whole file is known.
+    /// Returns the final names, and the offset to subtract from the provisional numbers of named keys.
     pub(super) fn finish(self) -> (KeyNames, u64) {
         let shift = if self.numbered { 0 } else { NAMED };
         let base = NAMED - shift;
@@ -88,13 +88,13 @@ impl KeyTable {
     }
 }
 
-/// The number that a key has once the whole file is known.
+/// Converts a provisional key number to its final number.
 pub(super) fn settled(key: Key, shift: u64) -> Key {
     if key.0 >= NAMED { Key(key.0 - shift) } else { key }
 }
 
 impl Datum {
-    /// The key it names, if it can name one.
+    /// Converts the value to a key. Returns `None` for nil, booleans and maps.
     pub(super) fn key(&self, keys: &mut KeyTable) -> Option<Key> {
         match self {
             Datum::Int(n) => match u64::try_from(*n) {

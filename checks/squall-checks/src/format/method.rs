@@ -1,6 +1,6 @@
-//! Operations of Maelstrom's and Jepsen's workloads that have no [`Call`] of their own.
+//! Operations of Maelstrom's and Jepsen's workloads that have no dedicated [`Call`] variant.
 //!
-//! A history holds each as a [`Call::Invoke`] with a reserved method number. The payload is the operation's `:value`.
+//! A history stores each as a [`Call::Invoke`] with a reserved method number. The payload is the operation's `:value`.
 
 use sim_core::value::{Call, Value};
 
@@ -10,9 +10,10 @@ use super::datum::Datum;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Method {
     Echo,
-    /// Asks for a unique ID.
+    /// Requests a unique ID.
     Generate,
-    /// A list of Kafka's `[:send key value]` and `[:poll]` steps. The payload is the completion's list, which has the offsets.
+    /// A Kafka operation with `[:send key value]` and `[:poll]` steps, as are `Poll` and `Txn`. The payload is the
+    /// completion's step list, which has the offsets.
     Send,
     Poll,
     Txn,
@@ -21,12 +22,12 @@ pub(crate) enum Method {
     /// An assignment with `:seek-to-beginning? true`.
     Rewind,
     Subscribe,
-    /// Replaces a client.
+    /// Crashes a Kafka client, which is then replaced.
     Crash,
     DebugTopicPartitions,
 }
 
-/// The step that lists the keys of an operation's `:rebalance-log`.
+/// The name of the synthetic step that lists the keys in an operation's `:rebalance-log`.
 pub(crate) const REBALANCE: &str = "rebalance";
 
 impl Method {
@@ -43,40 +44,41 @@ impl Method {
         ("debug-topic-partitions", Method::DebugTopicPartitions),
     ];
 
-    /// The method with this `:f`.
+    /// Parses a method from its `:f` name.
     pub(super) fn named(name: &[u8]) -> Option<Method> {
         Method::NAMES.iter().find(|(own, _)| own.as_bytes() == name).map(|(_, method)| *method)
     }
 
-    /// Its `:f`.
+    /// Returns the method's `:f` name.
     pub(crate) fn name(self) -> &'static str {
         Method::NAMES[self as usize].0
     }
 
-    /// The method and the payload of a call, if its number is reserved.
+    /// Returns the method and payload of a call with a reserved method number.
     #[inline]
     pub(crate) fn of(call: &Call) -> Option<(Method, &Value)> {
         let Call::Invoke { method, payload } = call else { return None };
         Method::NAMES.get((u32::MAX - method) as usize).map(|(_, method)| (*method, payload))
     }
 
-    /// A call of this method.
+    /// Builds a call of this method.
     pub(crate) fn call(self, payload: Value) -> Call {
         Call::Invoke { method: u32::MAX - self as u32, payload }
     }
 
-    /// Whether its payload is a list of sends and polls.
+    /// Returns whether the method's payload is a list of sends and polls.
     pub(crate) fn has_steps(self) -> bool {
         matches!(self, Method::Send | Method::Poll | Method::Txn)
     }
 
-    /// Whether it belongs to the Kafka workload.
+    /// Returns whether the method belongs to the Kafka workload.
     pub(crate) fn is_kafka(self) -> bool {
         !matches!(self, Method::Echo | Method::Generate)
     }
 }
 
-/// An operation of Maelstrom's echo, unique-ids or kafka workload as its file has it: `assign ["1"]`. `None` for other calls.
+/// Formats a call of Maelstrom's echo, unique-ids or kafka workload, such as `assign ["1"]`. Returns `None` for other
+/// calls.
 #[must_use]
 pub fn workload_call(call: &Call) -> Option<String> {
     let (method, payload) = Method::of(call)?;
@@ -87,14 +89,15 @@ pub fn workload_call(call: &Call) -> Option<String> {
     })
 }
 
-/// Whether a value is a list whose first step is a send or a poll.
+/// Returns whether a value is a list whose first step is a send or a poll.
 pub(super) fn is_kafka_txn(value: &Datum) -> bool {
     let Datum::List(steps) = value else { return false };
     matches!(steps.first(), Some(Datum::List(step))
         if matches!(step.first().and_then(Datum::text), Some("send" | "poll")))
 }
 
-/// The payload of a list of sends and polls. It ends with a [`REBALANCE`] step if there is a `rebalance_log`.
+/// Validates a list of sends and polls and converts it to a payload. Appends a [`REBALANCE`] step if there is a
+/// `rebalance_log`.
 pub(super) fn steps(value: Datum, rebalance_log: Option<&Datum>) -> Result<Value, String> {
     match value {
         Datum::List(mut steps) if steps.iter().all(is_step) => {

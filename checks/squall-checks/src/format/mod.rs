@@ -1,12 +1,13 @@
-//! Histories from elsewhere and to elsewhere: Jepsen and Knossos EDN, Jepsen's history.txt, Elle's transactions, Porcupine's
-//! etcd logs and key–value logs, and JSON lines, plain or gzipped, all read into one [`History`]; and any history of ours
-//! written as Jepsen EDN or JSON lines so that it reads back equal.
+//! Readers and writers for history files.
 //!
-//! One convention holds for all but Porcupine's logs, which have their tool's own: a read of `nil` may have read anything, and
-//! a register starts at `nil`, or at the 0 or `""` that somebody saw before anyone wrote it.
+//! The readers parse these formats, plain or gzipped, into a [`History`]: the EDN of Jepsen, Knossos and Elle, Jepsen's
+//! history.txt, Porcupine's etcd and key–value logs, and JSON lines. The writers produce Jepsen EDN or JSON lines that
+//! read back equal.
 //!
-//! Not covered: any judgement. What a format leaves open (which value a register starts with, what a read
-//! of `nil` means) is settled here, once, so that the checkers see only the vocabulary of [`sim_core::value`].
+//! A format may leave open the initial value of a register and the meaning of a `nil` read. This module decides both,
+//! so that checkers see only the types of [`sim_core::value`]. By default, a `nil` read may have returned anything. A
+//! register starts at `nil`, or at 0 or `""` if that value was read before any write of it. Porcupine's logs follow
+//! Porcupine's conventions.
 
 mod assemble;
 mod assemble_usual;
@@ -60,83 +61,84 @@ pub use read::{
 };
 pub use write::{write_jepsen_edn, write_jepsen_edn_of, write_json_lines, write_json_lines_of};
 
-/// How a file of operations is written.
+/// The format of a history file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Jepsen's EDN, in which Knossos and Elle keep their histories: one map an event, a map a line or all in one vector.
+    /// Jepsen's EDN, also used by Knossos and Elle: one map per event, either one per line or all in one vector.
     JepsenEdn,
-    /// The same events, one JSON object a line.
+    /// Jepsen's events as JSON, one object per line.
     JsonLines,
-    /// The text log of Jepsen's etcd test, as Porcupine's test data has it.
+    /// The text log of Jepsen's etcd test, as found in Porcupine's test data.
     PorcupineEtcd,
     /// The EDN of Porcupine's key–value test data: `:get`, `:put`, `:append`, with a `:key`.
     PorcupineKv,
-    /// Jepsen's history.txt: process, type, function, value and error, a line an event.
+    /// Jepsen's history.txt: one line per event, with process, type, function, value and error.
     JepsenText,
 }
 
-/// What to make of an `:ok :read` whose value is `nil`.
+/// The interpretation of an `:ok :read` whose value is `nil`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum NilReads {
-    /// Anything, as Knossos has it; nothing being there in Porcupine's logs and in files of our own.
+    /// The format's convention: `Absent` for Porcupine's logs and Squall's files, and `Anything` otherwise.
     #[default]
     AsTheFormat,
-    /// It may have read anything: Knossos' rule.
+    /// The read may have returned any value, as in Knossos.
     Anything,
-    /// Nothing was there.
+    /// The read found the register empty.
     Absent,
 }
 
-/// How to read a file.
+/// Options for reading a history file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReadOptions {
-    /// Its format; found from its content where absent.
+    /// The file's format; `None` detects it from the content.
     pub format: Option<Format>,
-    /// What a read of `nil` means.
+    /// The interpretation of a read that returns `nil`.
     pub nil_reads: NilReads,
 }
 
-/// A history that was read, and what its file says beside it.
+/// A history parsed from a file, with metadata about the file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Foreign {
-    /// The operations.
     pub history: History,
-    /// The format it was read in.
+    /// The format of the file.
     pub format: Format,
     /// The names of keys that are not numbers.
     pub keys: KeyNames,
-    /// Whether the file was written by this project, so that nothing in it is left open.
+    /// Whether Squall wrote the file, in which case nothing in it is ambiguous.
     pub ours: bool,
-    /// Whether its file has nothing in it at all: no event of anyone, no list of none.
+    /// Whether the file contains only whitespace and comments, not even an empty list.
     pub blank: bool,
 }
 
-/// Why a file could not be read.
+/// An error in reading a history file.
 #[derive(Debug, thiserror::Error)]
 pub enum FormatError {
-    /// The file could not be opened, read or unpacked.
+    /// The file could not be opened, read or decompressed.
     #[error("{file}: {source}")]
     Io {
         /// The file's name.
         file: String,
-        /// What the system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// A line is not what the format has there.
+    /// A line is invalid for the file's format.
     #[error("{file}:{line}: {reason}")]
     Malformed {
         /// The file's name.
         file: String,
-        /// The line, counted from 1.
+        /// The line number, starting at 1.
         line: usize,
-        /// What is wrong with it, and what was expected.
+        /// A description of the error and of the expected input.
         reason: String,
     },
 }
 
 impl Foreign {
-    /// What a register or a key holds before the first write, as far as the history tells: nothing, unless somebody saw 0 or
-    /// empty text before anyone had written it. Empty text in Porcupine's key–value logs.
+    /// Returns the inferred initial value of registers.
+    ///
+    /// This is nil, unless an operation read 0 or an empty string before it was written. Porcupine's key–value logs
+    /// always start with an empty string.
     #[must_use]
     pub fn initial(&self) -> Value {
         match self.format {
@@ -149,7 +151,7 @@ impl Foreign {
 }
 
 impl Format {
-    /// All of them, in the order of the command line's help.
+    /// All formats, in the order that the command-line help lists them.
     pub const ALL: [Format; 5] = [
         Format::JepsenEdn,
         Format::JepsenText,
@@ -158,7 +160,7 @@ impl Format {
         Format::PorcupineKv,
     ];
 
-    /// The name as the command line has it.
+    /// Returns the format's command-line name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -180,8 +182,10 @@ impl fmt::Display for Format {
 impl FromStr for Format {
     type Err = String;
 
+    /// Parses a format's command-line name.
+    ///
     /// # Errors
-    /// The names there are, when the text is none of them.
+    /// A message that lists the valid names.
     fn from_str(text: &str) -> Result<Format, String> {
         Format::ALL.into_iter().find(|format| format.name() == text).ok_or_else(|| {
             let names: Vec<&str> = Format::ALL.iter().map(|format| format.name()).collect_vec();

@@ -1,15 +1,15 @@
-//! Events that name no process, and whether the node that they name may stand for it.
+//! Tracks events without a `process` field, to decide whether their `node` field can substitute for it.
 //!
-//! Not covered: a guess. Clients are told apart by their nodes only if every end then has an invocation and no client has
-//! two at once.
+//! The reader uses nodes as processes only if every completion then has an invocation and no client has two concurrent
+//! operations.
 
 use super::event::{Event, Kind, NODE, Process};
 
-/// What the events that name no process have in common.
+/// Statistics about the events that name no process.
 #[derive(Debug, Default)]
 pub(super) struct Nameless {
     pub(super) events: usize,
-    /// Whether other events name theirs.
+    /// Whether any event does name a process or client.
     pub(super) has_others: bool,
     node: Option<Process>,
     has_several_nodes: bool,
@@ -17,7 +17,7 @@ pub(super) struct Nameless {
 }
 
 impl Nameless {
-    /// Takes in one event.
+    /// Updates the statistics with one event.
     #[inline]
     pub(super) fn see(&mut self, event: &Event) {
         match event.process {
@@ -42,7 +42,7 @@ impl Nameless {
         }
     }
 
-    /// Whether the nodes may tell the clients apart.
+    /// Returns whether nodes can identify the clients: all events name only a node, and there are several nodes.
     pub(super) fn have_nodes(&self) -> bool {
         self.has_several_nodes && !self.lacks_node && !self.has_others
     }

@@ -1,28 +1,28 @@
-//! Which operations of each client have not ended yet, while a file is read.
+//! Tracks each client's pending operations while a history file is parsed.
 
 use crate::intern::Table;
 
-/// Clients of a number below this are found without a search.
+/// Process numbers below this limit index a vector; higher ones use a hash table.
 const NEAR_MAX: u32 = 4096;
 
-/// All clients.
+/// The pending operations of all clients, by process number.
 #[derive(Debug, Default)]
 pub(super) struct Clients {
     near: Vec<Open>,
     far: Table<u32, Open>,
 }
 
-/// The open operations of one client, first the one invoked first. Only transactions can be several.
+/// The pending operations of one client, oldest first. Only transactions can overlap.
 #[derive(Debug, Default)]
 pub(super) struct Open {
     first: Option<usize>,
     others: Vec<usize>,
-    /// Whether it has begun any operation.
+    /// Whether the client has invoked any operation.
     has_begun: bool,
 }
 
 impl Clients {
-    /// What this client has open.
+    /// Returns the pending operations of a process.
     #[inline]
     pub(super) fn of(&mut self, process: u32) -> &mut Open {
         if process >= NEAR_MAX {
@@ -37,29 +37,29 @@ impl Clients {
 }
 
 impl Open {
-    /// The one invoked first.
+    /// Returns the oldest pending operation.
     #[inline]
     pub(super) fn first(&self) -> Option<usize> {
         self.first
     }
 
-    /// Whether it has begun any operation, ended or not.
+    /// Returns whether the client has ever invoked an operation.
     pub(super) fn has_begun(&self) -> bool {
         self.has_begun
     }
 
-    /// Whether there is more than one.
+    /// Returns whether more than one operation is pending.
     #[inline]
     pub(super) fn is_several(&self) -> bool {
         !self.others.is_empty()
     }
 
-    /// All of them, in the order of their invocation.
+    /// Iterates over the pending operations in invocation order.
     pub(super) fn all(&self) -> impl Iterator<Item = usize> {
         self.first.into_iter().chain(self.others.iter().copied())
     }
 
-    /// One more.
+    /// Adds a pending operation.
     #[inline]
     pub(super) fn push(&mut self, operation: usize) {
         self.has_begun = true;
@@ -69,14 +69,14 @@ impl Open {
         }
     }
 
-    /// Nothing is open any more.
+    /// Removes all pending operations.
     #[inline]
     pub(super) fn clear(&mut self) {
         self.first = None;
         self.others.clear();
     }
 
-    /// This one has ended.
+    /// Removes an operation that has completed.
     #[inline]
     pub(super) fn remove(&mut self, operation: usize) {
         if self.first != Some(operation) {

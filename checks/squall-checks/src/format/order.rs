@@ -1,6 +1,7 @@
-//! Whether the lines of a file are in the order in which things happened, by what their events say of it.
+//! Detects whether a history file's lines are in event order, and sorts the events if they are not.
 //!
-//! `:index` is the order where all events have one of their own, else `:time`. Not covered: clocks that differ between clients.
+//! `:index` defines the order if every event has a unique one; otherwise `:time` does. Clock skew between clients is
+//! not handled.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
@@ -8,34 +9,34 @@ use super::clock::Clock;
 use super::event::{Event, Kind, Process};
 use crate::intern::Table;
 
-/// What tells the order of events.
+/// The field that defines the order of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum By {
     Index,
     Time,
 }
 
-/// What the events of a file have said so far.
+/// Statistics about the `:index` and `:time` fields of the events read so far.
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     index: Field,
     time: Field,
     has_fractions: bool,
     has_dates: bool,
-    /// Whether an invocation or a known end has no time.
+    /// Whether an invocation, `:ok` or `:fail` event has no timestamp.
     lacks_time: bool,
 }
 
-/// One field that should never fall.
+/// Statistics about one field whose values should never decrease.
 #[derive(Debug)]
 struct Field {
-    /// The least value; more than the greatest if there is none.
+    /// The minimum value seen. Exceeds `greatest` until there is a value.
     least: u64,
     greatest: u64,
     is_missing: bool,
-    /// The offset of the first event whose value the one before it has too.
+    /// File offset of the first event that repeats the highest value so far.
     again: Option<usize>,
-    /// The offset of the first event whose value is below one before it.
+    /// File offset of the first event whose value is lower than an earlier one.
     fall: Option<usize>,
 }
 
@@ -64,12 +65,12 @@ impl Default for Field {
 }
 
 impl Watch {
-    /// Takes in one event.
+    /// Updates the statistics with one event.
     #[inline]
     pub(super) fn see(&mut self, event: &Event) {
         self.lacks_time |=
             event.time.is_none() && event.kind != Some(Kind::Info) && event.process != Process::Other;
-        // Files of ours from before their unknown ends had an index have those last.
+        // Skip nemesis events, and `:info` events without an index, which older Squall files put last.
         if event.process == Process::Other || (event.kind == Some(Kind::Info) && event.index.is_none()) {
             return;
         }
@@ -79,7 +80,7 @@ impl Watch {
         self.time.see(event.time, event.at);
     }
 
-    /// An event that says nothing of its place.
+    /// Records an event that has neither an index nor a timestamp.
     #[inline]
     pub(super) fn see_nothing(&mut self) {
         self.index.is_missing = true;
@@ -87,34 +88,34 @@ impl Watch {
         self.lacks_time = true;
     }
 
-    /// Whether some times have fractions, so that all count seconds.
+    /// Returns whether any timestamp is fractional, in which case all are in seconds.
     pub(super) fn has_fractions(&self) -> bool {
         self.has_fractions
     }
 
-    /// What the events are to be ordered by, if the lines are not in that order, and the offset of the first that shows it.
+    /// Returns the field to sort by and the offset of the first misplaced event, or `None` if the lines are in order.
     pub(super) fn disorder(&self) -> Option<(By, usize)> {
         let by_time = self.time.fall.filter(|_| !self.time.is_missing).map(|at| (By::Time, at));
         match (self.index.is_missing, self.index.fall, self.index.again) {
             (true, ..) => by_time,
             (_, Some(at), _) => Some((By::Index, at)),
-            // An index that several events have does not order them.
+            // An index with duplicates does not define an order.
             (_, None, Some(_)) => by_time,
             (_, None, None) => None,
         }
     }
 
-    /// The offset of the first event whose index the one before it has too, if all have one.
+    /// Returns the offset of the first event with a duplicate index, provided that all events have an index.
     pub(super) fn index_again(&self) -> Option<usize> {
         self.index.again.filter(|_| !self.index.is_missing)
     }
 
-    /// Whether all events have a time.
+    /// Returns whether all events have a timestamp.
     pub(super) fn has_times(&self) -> bool {
         !self.time.is_missing
     }
 
-    /// What the times count.
+    /// Returns the inferred unit of the timestamps.
     pub(super) fn clock(&self) -> Clock {
         match self {
             Watch { lacks_time: true, .. } => Clock::Absent,
@@ -125,20 +126,21 @@ impl Watch {
         }
     }
 
-    /// Whether some events have a time, and others have none.
+    /// Returns whether only some of the events have a timestamp.
     pub(super) fn has_some_times(&self) -> bool {
         self.lacks_time && self.time.least <= self.time.greatest
     }
 
-    /// The offset of the first event whose time contradicts the order that counts.
+    /// Returns the offset of the first event whose timestamp is lower than an earlier one.
     pub(super) fn odd_time(&self) -> Option<usize> {
         self.time.fall
     }
 }
 
-/// Where a second history begins in a file of several, joined end to end: each is in order, begins before all events of the
-/// first, and has clients and keys that the one before it has too. Lines that somebody sorted by client or by key lack one of
-/// these.
+/// Detects concatenated histories and returns the offset at which the second starts.
+///
+/// Each part must be in order and start no later than the first part. The first two parts must share a client and a
+/// key, which rules out files that are sorted by client or by key.
 pub(super) fn second_history(events: &[Event], by: By) -> Option<usize> {
     let told: Vec<&Event> = events.iter().filter(|event| by.place(event) < u64::MAX).collect_vec();
     let first = by.place(told.first()?);
@@ -153,8 +155,10 @@ pub(super) fn second_history(events: &[Event], by: By) -> Option<usize> {
     are_joined.then(|| two[0].at)
 }
 
-/// Where an index is that an event before it has too: such an index counts the events of each client, or operations, and orders
-/// nothing else. `None` where it begins again for everyone.
+/// Returns the offset of the first duplicate index. Such an index counts per client or per operation, and gives no
+/// global order.
+///
+/// Returns `None` if the duplicates come from concatenated histories.
 pub(super) fn repeated_index(events: &[Event]) -> Option<usize> {
     let mut seen: Table<u64, ()> = Table::default();
     let mut last: Table<(&Process, &Process), u64> = Table::default();
@@ -170,8 +174,8 @@ pub(super) fn repeated_index(events: &[Event]) -> Option<usize> {
     again.filter(|_| !begins_again || second_history(events, By::Index).is_none())
 }
 
-/// Whether the events of one client come after all those of another, as in logs of clients that were joined: then the lines tell no
-/// order.
+/// Returns whether the events are grouped by client, as in concatenated client logs. The line order is then
+/// meaningless.
 pub(super) fn is_by_client(events: &[Event]) -> bool {
     let clients = events
         .iter()
@@ -183,8 +187,8 @@ pub(super) fn is_by_client(events: &[Event]) -> bool {
     all.len() > 1 && stretches == all.len()
 }
 
-/// Puts events in order. Nothing says which of those at one instant was first: so clients invoke as early, and end as late, as
-/// their own events allow.
+/// Sorts events by index or time. Ties in time get the most permissive order: invocations as early, and completions as
+/// late, as each client's own order allows.
 pub(super) fn sorted(mut events: Vec<Event>, by: By) -> Vec<Event> {
     events.order_by_key(|event| by.place(event));
     if by == By::Index {
@@ -192,7 +196,7 @@ pub(super) fn sorted(mut events: Vec<Event>, by: By) -> Vec<Event> {
     }
     let mut ranks: Vec<(u64, u32)> = Vec::with_capacity(events.len());
     for tied in events.chunk_by(|a, b| by.place(a) == by.place(b)) {
-        // How many operations of a client have ended at this instant, and its latest end.
+        // Per client: the number of completions at this instant, and the position of the last one.
         let mut ended: Table<(&Process, &Process), (u32, usize)> = Table::default();
         for event in tied {
             let at = ranks.len();
@@ -221,7 +225,7 @@ pub(super) fn sorted(mut events: Vec<Event>, by: By) -> Vec<Event> {
 }
 
 impl By {
-    /// The place of an event.
+    /// Returns the event's sort key. An event without the field sorts last.
     pub(super) fn place(self, event: &Event) -> u64 {
         let place = match self {
             By::Index => event.index,
@@ -230,7 +234,7 @@ impl By {
         place.unwrap_or(u64::MAX)
     }
 
-    /// The field's name.
+    /// Returns the field's name.
     pub(super) fn name(self) -> &'static str {
         match self {
             By::Index => "index",

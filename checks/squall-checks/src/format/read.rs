@@ -1,6 +1,6 @@
-//! From a file's bytes to a history: its text, its format, its events in their order, and their pairs.
+//! The entry points for reading a history file: format detection, parsing, ordering and pairing of events.
 //!
-//! Not covered: reading a file piece by piece. A history is held in memory whole by every checker.
+//! Files are not streamed, because every checker needs the whole history in memory.
 
 use std::path::Path;
 
@@ -18,14 +18,13 @@ use super::scan::Fault;
 use super::unread::Unread;
 use super::{Clock, Foreign, Format, FormatError, NilReads, ReadOptions, edn_events, json, text, typo};
 
-/// A history, and what had to be assumed to read it.
+/// A parsed history, with notes on the assumptions made while reading it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reading {
-    /// The history.
     pub foreign: Foreign,
-    /// What was assumed or put right, in sentences.
+    /// Messages for the user about assumptions and repairs.
     pub notes: Vec<String>,
-    /// What the times of the file count; in the history they are nanoseconds.
+    /// The unit of the file's timestamps. The history's times are converted to nanoseconds.
     pub clock: Clock,
 }
 
@@ -41,28 +40,28 @@ pub struct Spelling {
     pub has_knossos_steps: bool,
 }
 
-/// Reads a history from a file, gzipped or not.
+/// Reads a history from a plain or gzipped file.
 ///
 /// # Errors
-/// When the file cannot be read, or a line is not what its format has there.
+/// If the file cannot be read, or a line is invalid for its format.
 pub fn read_file(path: &Path, options: &ReadOptions) -> Result<Foreign, FormatError> {
     let file = path.display().to_string();
     let bytes = std::fs::read(path).map_err(|source| FormatError::Io { file: file.clone(), source })?;
     read_bytes(&file, &bytes, options)
 }
 
-/// Reads a history from the bytes of a file; `file` is its name for messages.
+/// Parses a history from a file's bytes. `file` is the name to use in error messages.
 ///
 /// # Errors
-/// When a line is not what its format has there.
+/// If a line is invalid for the file's format.
 pub fn read_bytes(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<Foreign, FormatError> {
     read_history(file, bytes, options).map(|reading| reading.foreign)
 }
 
-/// The same, with what was assumed.
+/// Parses a history like `read_bytes`, and also returns notes on the assumptions made.
 ///
 /// # Errors
-/// When a line is not what its format has there.
+/// If a line is invalid for the file's format.
 pub fn read_history(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<Reading, FormatError> {
     let text = files::text(bytes).map_err(|source| FormatError::Io { file: file.to_owned(), source })?;
     let bytes = text.as_bytes();
@@ -87,7 +86,8 @@ pub fn read_history(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<R
     Ok(Reading { foreign: Foreign { history, format, keys: names, ours, blank }, notes, clock })
 }
 
-/// The error of a file that cannot be read. `is_guessed`: the file is in no known format, so it was read as EDN.
+/// Converts a parse error into a user-facing error with a line number and hints. `is_guessed` means that the format was
+/// detected as EDN, which is the fallback.
 fn malformed(file: &str, text: &str, fault: Fault, is_guessed: bool) -> FormatError {
     let (line, column) = files::line_and_column(text.as_bytes(), fault.at);
     let typo = typo::near(text, fault.at);
@@ -142,21 +142,21 @@ fn words(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     bytes.split(|byte| !byte.is_ascii_alphanumeric() && !b"-?_".contains(byte))
 }
 
-/// The first word of `event` that names the function of `call`.
+/// Returns the first word in `event` that names the function of `call`.
 fn function_word(event: &[u8], call: &Call) -> Option<String> {
     let is_its_own =
         |word: &&[u8]| Function::known(word).is_some_and(|function| calls::is_of(&function, call));
     words(event).find(is_its_own).map(|word| String::from_utf8_lossy(word).into_owned())
 }
 
-/// The line, counted from 1, on which an operation of a file begins, by its place in the history that
-/// [`read_bytes`] makes of these bytes; `None` if it has no such operation.
+/// Returns the 1-based line on which an operation begins, or `None` if there is no such operation. `operation` indexes
+/// the history that [`read_bytes`] returns.
 #[must_use]
 pub fn operation_line(bytes: &[u8], options: &ReadOptions, operation: usize) -> Option<usize> {
     operation_lines(bytes, options, &[operation])?.pop()
 }
 
-/// The same for several operations, with one reading of the file.
+/// Returns the 1-based lines on which several operations begin, parsing the file only once.
 #[must_use]
 pub fn operation_lines(bytes: &[u8], options: &ReadOptions, operations: &[usize]) -> Option<Vec<usize>> {
     let text = files::text(bytes).ok()?;
@@ -165,13 +165,13 @@ pub fn operation_lines(bytes: &[u8], options: &ReadOptions, operations: &[usize]
     operations.iter().map(|place| Some(files::line_and_column(bytes, *places.get(*place)?).0)).collect()
 }
 
-/// The format that a file's first lines show; `None` if it holds no text.
+/// Detects a file's format from its first lines. Returns `None` if the file is not text.
 #[must_use]
 pub fn format_of(bytes: &[u8]) -> Option<Format> {
     Some(detect(files::text(bytes).ok()?.as_bytes()))
 }
 
-/// The word that a file has for an operation, such as `add` where the history has an insertion.
+/// Returns the file's name for an operation, such as `add` for what the history stores as an insertion.
 #[must_use]
 pub fn operation_word(bytes: &[u8], options: &ReadOptions, operation: usize) -> Option<String> {
     let text = files::text(bytes).ok()?;
@@ -181,21 +181,21 @@ pub fn operation_word(bytes: &[u8], options: &ReadOptions, operation: usize) -> 
     function_word(&bytes[*places.get(operation)?..], call).filter(|_| !matches!(call, Call::Txn(_)))
 }
 
-/// The fields of a file that nothing reads although they tell its operations apart, as a key or a client of another name does, in
-/// words: ``, whatever their `register` ``. Empty if there are none.
+/// Returns a message suffix that lists ignored fields which may identify a key or client, such as ``, whatever their
+/// `register` ``. Empty if there are none.
 #[must_use]
 pub fn unread_fields(bytes: &[u8], options: &ReadOptions) -> String {
     let Ok(text) = files::text(bytes) else { return String::new() };
     let bytes = text.as_bytes();
     let mut assembly = Assembly::new(dialect(bytes, options), 0, false);
     assembly.keys.unread = Some(Unread::default());
-    // What is wrong with the file was told when it was read.
+    // Parse errors were already reported when the file was first read.
     let _ = events(bytes, &mut assembly);
     let names = assembly.keys.unread.map(Unread::telling).unwrap_or_default();
     if names.is_empty() { String::new() } else { format!(", whatever their `{}`", names.join("` and `")) }
 }
 
-/// How these bytes are to be understood.
+/// Determines the file's format and conventions.
 fn dialect(bytes: &[u8], options: &ReadOptions) -> Dialect {
     let format = options.format.unwrap_or_else(|| detect(bytes));
     let ours = match format {
@@ -211,7 +211,7 @@ fn dialect(bytes: &[u8], options: &ReadOptions) -> Dialect {
     Dialect { format, ours, nil_is_anything, seconds: false, by_node: false }
 }
 
-/// Whether the first line that says anything is the mark of our own files, however it is spaced.
+/// Returns whether the first non-blank line is Squall's EDN header, ignoring differences in whitespace.
 fn is_ours_edn(bytes: &[u8]) -> bool {
     let mut lines = bytes.split(|&byte| byte == b'\n').map(<[u8]>::trim_ascii);
     let first = lines.find(|line| !line.is_empty()).unwrap_or_default();
@@ -222,7 +222,7 @@ fn is_ours_edn(bytes: &[u8]) -> bool {
     first.starts_with(b";") && words(first) == words(HEADER_EDN.as_bytes())
 }
 
-/// Why the run of one of our own files ended before its end, if it did.
+/// Returns why the run ended early, if the header of a Squall history says that it did.
 fn cut(bytes: &[u8], dialect: Dialect) -> Option<String> {
     match dialect.format {
         _ if !dialect.ours => None,
@@ -242,7 +242,7 @@ fn cut(bytes: &[u8], dialect: Dialect) -> Option<String> {
     }
 }
 
-/// Which process is which client, where clients have names.
+/// Returns a note that maps process numbers to client names, if any clients have names.
 fn named(clients: &[Box<str>]) -> Option<String> {
     const SHOWN: usize = 8;
     let told =
@@ -252,7 +252,8 @@ fn named(clients: &[Box<str>]) -> Option<String> {
     (!told.is_empty()).then(|| format!("clients have names: process {}{more}", told.join(", ")))
 }
 
-/// Reads all events, and pairs them, in the order that they tell. A second reading is needed only where the lines are in another.
+/// Parses, orders and pairs all events. Parses the file again if the lines are out of order or an assumption about the
+/// dialect changes.
 fn assembled(bytes: &[u8], dialect: Dialect, with_places: bool) -> Result<(Assembled, Order), Fault> {
     let line = |at: usize| files::line_and_column(bytes, at).0;
     let mut assembly = Assembly::new(dialect, bytes.len() / 100 + 1, with_places);
@@ -285,7 +286,7 @@ fn assembled(bytes: &[u8], dialect: Dialect, with_places: bool) -> Result<(Assem
             (None, ..) => {}
             (Some(again), false, _) if is_by_client(waiting) => {
                 let reason =
-                    "this index is that of an earlier event, and there are no times: nothing tells the order";
+                    "this index is that of an earlier event, and there are no times: the order of events is unknown";
                 return Err(Fault::new(again, reason.to_owned()));
             }
             (Some(_), true, Some(fall)) => (by, *sorted_by, at) = (By::Time, By::Time, fall),
@@ -308,7 +309,7 @@ fn assembled(bytes: &[u8], dialect: Dialect, with_places: bool) -> Result<(Assem
         told.repairs.repeated_index = again.map(line);
     }
     match (by_lines, sorted) {
-        // Ends before their invocations: such times tell no order.
+        // Sorting put completions before their invocations, so the sort field is unreliable.
         (Ok(lines), Ok(sorted)) if sorted.repairs.orphans > lines.repairs.orphans => {
             Ok((lines, Order::Contradicted(line(at))))
         }
@@ -326,7 +327,7 @@ fn events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), Fault> {
     }
 }
 
-/// The format that a file's first lines show.
+/// Detects a file's format from its first lines.
 fn detect(bytes: &[u8]) -> Format {
     if is_ours_edn(bytes) {
         return Format::JepsenEdn;
@@ -351,7 +352,7 @@ fn detect(bytes: &[u8]) -> Format {
         let kv = |line: &[u8]| {
             has(line, b":key ") && [&b":f :get"[..], b":f :put", b":f :append"].iter().any(|f| has(line, f))
         };
-        // In Porcupine's logs a get that finds nothing answers empty text, never nil.
+        // In Porcupine's logs, a get of a missing key returns an empty string, never nil.
         let finds_nil = |line: &[u8]| has(line, b":type :ok, :f :get") && has(line, b":value nil");
         let is_theirs = kv(first) && !rest.split(|&byte| byte == b'\n').any(finds_nil);
         return if is_theirs { Format::PorcupineKv } else { Format::JepsenEdn };
@@ -365,7 +366,7 @@ fn detect(bytes: &[u8]) -> Format {
     }
 }
 
-/// Whether an object whose first member has a name in quotes is here, perhaps the first of an array.
+/// Returns whether the bytes start with a JSON object that has a quoted member name, possibly inside an array.
 fn begins_json(bytes: &[u8]) -> bool {
     let object = bytes.strip_prefix(b"[").unwrap_or(bytes).trim_ascii_start();
     object.strip_prefix(b"{").is_some_and(|inside| inside.trim_ascii_start().starts_with(b"\""))

@@ -1,43 +1,43 @@
-//! What had to be assumed or put right to read a file, and that in sentences.
+//! Records the assumptions and repairs made while reading a history file, and formats them as notes.
 
 use super::order::By;
 
-/// What had to be assumed of single events.
+/// Counts and flags for the assumptions made about individual events.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Repairs {
-    /// The fields that were taken for `process` and for `key`.
+    /// The field that was used in place of `process`, if any. `key` is the same for the key.
     pub(super) client: Option<&'static str>,
     pub(super) key: Option<&'static str>,
-    /// Operations that ended ok with `false`, which did nothing.
+    /// Number of `:ok` operations with the value `false`, which count as failed.
     pub(super) refused: usize,
-    /// Reads of nil that may have read anything.
+    /// Number of nil reads that may have returned any value.
     pub(super) nil_reads: usize,
-    /// Operations that name no key where all others do.
+    /// Number of operations without a key in a history of `[key value]` pairs.
     pub(super) keyless: usize,
-    /// Events that name no process, and whether none does.
+    /// Number of events that name no process.
     pub(super) nameless: usize,
     pub(super) all_nameless: bool,
-    /// The line of an index that an event before it has too.
+    /// Line of the first event with a duplicate index.
     pub(super) repeated_index: Option<usize>,
-    /// Whether some events have a time and others have none.
+    /// Whether only some of the events have a timestamp.
     pub(super) has_some_times: bool,
-    /// Ends without an invocation.
+    /// Number of completions without an invocation.
     pub(super) orphans: usize,
-    /// Times that are no numbers.
+    /// Whether any timestamp is neither a number nor a date.
     pub(super) odd_times: bool,
 }
 
-/// In which order the events of a file were taken.
+/// The order in which a file's events were processed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Order {
     Lines,
-    /// By a field, which the lines contradict from this line on.
+    /// Sorted by a field. The number is the first line that was out of order.
     Sorted(By, usize),
-    /// That of the lines, or of the index, though times on this line contradict it.
+    /// In line or index order, although the timestamp on this line contradicts that order.
     Contradicted(usize),
 }
 
-/// What was assumed, in sentences.
+/// Returns one user-facing note for each assumption made.
 pub(super) fn notes(repairs: &Repairs, order: Order) -> Vec<String> {
     let mut notes = Vec::new();
     let plural = |count: usize| if count == 1 { "" } else { "s" };
@@ -58,7 +58,7 @@ pub(super) fn notes(repairs: &Repairs, order: Order) -> Vec<String> {
         }
     }
     if repairs.odd_times {
-        notes.push("times that are no numbers are not used; events are in the order of the lines".to_owned());
+        notes.push("non-numeric times are not used; events are in the order of the lines".to_owned());
     }
     if repairs.has_some_times && !repairs.odd_times {
         notes.push("some events have no time; times are not used".to_owned());
@@ -68,12 +68,12 @@ pub(super) fn notes(repairs: &Repairs, order: Order) -> Vec<String> {
         notes.push(format!("{count} event{} without a process, all of one client", plural(count)));
     }
     for (name, other) in [("process", repairs.client), ("key", repairs.key)] {
-        notes.extend(other.map(|other| format!("no field `{name}`; `{other}` taken for it")));
+        notes.extend(other.map(|other| format!("no field `{name}`; using `{other}` instead")));
     }
     if repairs.orphans > 0 {
         let count = repairs.orphans;
         notes.push(format!(
-            "{count} end{} without an invocation, taken for begun before the file",
+            "{count} completion{} without an invocation, assumed to have begun before the history",
             plural(count)
         ));
     }
@@ -83,7 +83,7 @@ pub(super) fn notes(repairs: &Repairs, order: Order) -> Vec<String> {
     }
     if repairs.refused > 0 {
         let count = repairs.refused;
-        notes.push(format!("{count} operation{} answered false, taken for refused", plural(count)));
+        notes.push(format!("{count} operation{} returned false, counted as failed", plural(count)));
     }
     if repairs.nil_reads > 0 {
         let count = repairs.nil_reads;

@@ -1,29 +1,30 @@
-//! A cursor over a file's bytes: white space, numbers and faults that know where they are.
+//! A byte scanner and error type shared by the history parsers.
 //!
-//! Not covered: line counting while reading. A fault keeps its offset, and the line is counted when it is told.
+//! The scanner does not count lines. An error stores its byte offset, and the line is computed when the error is
+//! reported.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
 
-/// What is wrong, and at which byte.
+/// A parse error with its byte offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fault {
     pub(super) at: usize,
     pub(super) reason: String,
 }
 
-/// A position in a file's bytes.
+/// A cursor over a file's bytes.
 #[derive(Clone, Debug)]
 pub(super) struct Scanner<'a> {
     pub(super) bytes: &'a [u8],
     pub(super) at: usize,
-    /// How many values enclose the one being read.
+    /// The current nesting depth.
     pub(super) depth: usize,
-    /// Where a list of whole numbers is read into before its length is known.
+    /// Scratch buffer for an integer list whose length is not known yet.
     numbers: Vec<i64>,
 }
 
-/// How deep lists and maps may be nested.
+/// Maximum nesting depth of lists and maps.
 pub(super) const DEPTH_MAX: usize = 64;
 
 impl Fault {
@@ -37,7 +38,7 @@ impl<'a> Scanner<'a> {
         Scanner { bytes, at: 0, depth: 0, numbers: Vec::new() }
     }
 
-    /// One value deeper; whoever enters takes it back from `depth`.
+    /// Increments the nesting depth, or fails at the limit. The caller must decrement `depth` afterwards.
     pub(super) fn enter(&mut self) -> Result<(), Fault> {
         if self.depth >= DEPTH_MAX {
             return Err(Fault::new(self.at, "nested deeper than a history can be"));
@@ -46,19 +47,19 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    /// The byte here, without passing it.
+    /// Returns the next byte without consuming it.
     #[inline]
     pub(super) fn peek(&self) -> Option<u8> {
         self.bytes.get(self.at).copied()
     }
 
-    /// The byte this many places ahead.
+    /// Returns the byte at the given distance ahead without consuming anything.
     #[inline]
     pub(super) fn ahead(&self, places: usize) -> Option<u8> {
         self.bytes.get(self.at.checked_add(places)?).copied()
     }
 
-    /// The next eight bytes, the first lowest; zeros beyond the end.
+    /// Returns the next eight bytes as a little-endian word, padded with zeros at the end of the input.
     #[inline]
     pub(super) fn eight(&self) -> u64 {
         let rest = &self.bytes[self.at..];
@@ -68,7 +69,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Passes this byte if it is here.
+    /// Consumes the next byte if it equals `byte`, and returns whether it did.
     #[inline]
     pub(super) fn eat(&mut self, byte: u8) -> bool {
         let here = self.peek() == Some(byte);
@@ -76,7 +77,7 @@ impl<'a> Scanner<'a> {
         here
     }
 
-    /// The bytes from here while they satisfy this.
+    /// Consumes and returns bytes while they satisfy `wanted`.
     #[inline]
     pub(super) fn take_while(&mut self, wanted: impl Fn(u8) -> bool) -> &'a [u8] {
         let rest = &self.bytes[self.at..];
@@ -85,8 +86,9 @@ impl<'a> Scanner<'a> {
         &rest[..length]
     }
 
-    /// The list that is here, if it has nothing but whole numbers with one `gap` between two of them; else nothing is
-    /// passed. It has room for no more than it holds: fresh memory is most of what a large history costs.
+    /// Fast path for a list of integers separated by single `gap` bytes. Otherwise consumes nothing.
+    ///
+    /// The result has no spare capacity, because allocation dominates the cost of reading a large history.
     #[inline]
     pub(super) fn whole_list(
         &mut self,
@@ -111,7 +113,7 @@ impl<'a> Scanner<'a> {
         None
     }
 
-    /// A short, printable piece of what is here, for a message.
+    /// Returns a short excerpt of the upcoming input for an error message.
     pub(super) fn excerpt(&self) -> String {
         if self.at >= self.bytes.len() {
             return "the end of the file, as if its last line were cut off".to_owned();
@@ -125,13 +127,13 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// A fault here: this was expected.
+    /// Returns an "expected …, found …" error at the current position.
     pub(super) fn expected(&self, what: &str) -> Fault {
         Fault::new(self.at, format!("expected {what}, found {}", self.excerpt()))
     }
 }
 
-/// A text of up to eight bytes, to be compared with what [`Scanner::eight`] tells.
+/// A literal of up to eight bytes, packed for fast comparison with [`Scanner::eight`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Short {
     word: u64,
@@ -150,14 +152,14 @@ impl Short {
         Short { word, mask, length: text.len() }
     }
 
-    /// Whether these eight bytes begin with it.
+    /// Returns whether the eight packed bytes start with this literal.
     #[inline]
     pub(super) const fn begins(self, eight: u64) -> bool {
         eight & self.mask == self.word
     }
 }
 
-/// The whole number that this text is, if it is one and fits.
+/// Parses a signed integer. Returns `None` if the text is not an integer or overflows.
 #[inline]
 pub(super) fn whole_number(text: &[u8]) -> Option<i64> {
     let (negative, digits) = match text {
@@ -180,7 +182,7 @@ pub(super) fn whole_number(text: &[u8]) -> Option<i64> {
     Some(number)
 }
 
-/// This text as UTF-8; what is not is replaced.
+/// Decodes bytes as UTF-8, replacing invalid sequences.
 pub(super) fn text_of(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }

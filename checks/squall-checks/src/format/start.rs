@@ -1,13 +1,13 @@
-//! What registers held at first, by what somebody saw before anyone had written it.
+//! Infers the initial value of registers from values that were read before they were written.
 //!
-//! Only what tests start with is considered: nothing, 0 and empty text. Any other value that nobody wrote is a phantom.
+//! Only common initial values are considered: nil, 0 and the empty string. Any other unwritten value is a phantom.
 
 use sim_core::history::{Entry, History, Outcome};
 use sim_core::value::{Call, Key, Micro, Value};
 
 use crate::intern::Table;
 
-/// The value that all keys start with.
+/// Returns the inferred initial value of all keys.
 pub(super) fn start(history: &History) -> Value {
     let nothing_was_read = |entry: &Entry| seen(entry).any(|(_, value)| *value == Value::Nil);
     if history.entries.iter().any(nothing_was_read) {
@@ -17,8 +17,8 @@ pub(super) fn start(history: &History) -> Value {
     candidates.into_iter().find(|value| is_seen_unwritten(history, value)).unwrap_or_default()
 }
 
-/// Whether an operation saw this value of a key when nobody had finished writing it there. If nobody did, no order of the
-/// operations depends on the key having started with it.
+/// Returns whether some operation saw `value` before any write of it to that key had completed. If none did, no
+/// linearization needs it as the initial value.
 fn is_seen_unwritten(history: &History, value: &Value) -> bool {
     let mut written: Table<Option<Key>, u64> = Table::default();
     for entry in &history.entries {
@@ -33,7 +33,7 @@ fn is_seen_unwritten(history: &History, value: &Value) -> bool {
     })
 }
 
-/// What an operation that ended ok saw, with the key of each value.
+/// Returns the (key, value) pairs that a successful operation observed.
 fn seen(entry: &Entry) -> impl Iterator<Item = (Option<Key>, &Value)> {
     let key = entry.operation.key;
     let single = match (&entry.operation.call, entry.value()) {
@@ -52,7 +52,7 @@ fn seen(entry: &Entry) -> impl Iterator<Item = (Option<Key>, &Value)> {
     single.map(|value| (key, value)).into_iter().chain(read)
 }
 
-/// What an operation writes, if it takes effect.
+/// Returns the (key, value) pairs that an operation writes if it takes effect.
 fn writes(entry: &Entry) -> impl Iterator<Item = (Option<Key>, &Value)> {
     let key = entry.operation.key;
     let (single, steps) = match &entry.operation.call {

@@ -1,4 +1,4 @@
-//! What the formats mean, by hand-written files; every history written and read back; nothing panics.
+//! Tests of the history formats: hand-written files, round trips and absence of panics.
 
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
@@ -260,7 +260,7 @@ fn entry() -> impl Strategy<Value = Entry> {
     )
 }
 
-/// Operations that overlap, each of a process of its own.
+/// Generates overlapping operations, each from a different process.
 fn history() -> impl Strategy<Value = History> {
     vec((entry(), 0..5u64), 0..8).prop_map(|parts| {
         let mut entries = Vec::new();
@@ -334,7 +334,7 @@ fn the_line_of_an_operation_is_found_again() {
     let edn = "; a comment\n{:process 0, :type :invoke, :f :read, :value nil}\n\n{:process :nemesis :type :info :f :x}
 {:process 1, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :read, :value nil}\n";
     assert_eq!([0, 1, 2].map(|operation| line(edn, operation)), [Some(2), Some(5), None]);
-    // An end without an invocation is an operation that comes first.
+    // A completion without an invocation becomes the first operation.
     let orphan = format!("{edn}{{:process 9, :type :ok, :f :write, :value 7}}\n");
     assert_eq!([0, 1, 2].map(|operation| line(&orphan, operation)), [Some(7), Some(2), Some(5)]);
     let json = "\n{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n";
@@ -439,7 +439,7 @@ fn a_map_may_name_the_namespace_of_its_keys() {
     }
 }
 
-/// Events of few processes in the usual spelling, ends that belong to nothing among them.
+/// Generates events of a few processes in the common layout, including unmatched completions.
 fn usual_events() -> impl Strategy<Value = String> {
     let value = prop_oneof![
         Just("nil".to_owned()),
@@ -463,7 +463,7 @@ proptest! {
             let options = ReadOptions { format: Some(format), nil_reads };
             let read = |text: &str| {
                 let read = read_bytes("test", text.as_bytes(), &options);
-                // One has a column more.
+                // Ignore the column number, which differs by one between the two layouts.
                 read.map_err(|error| error.to_string().split(" (column").next().map(str::to_owned))
             };
             prop_assert_eq!(read(&text), read(&unusual));

@@ -1,6 +1,8 @@
-//! Two logs of a line an event, whose separators are any white space. Jepsen's history.txt is what `jepsen.util/prn-op` prints:
-//! `4  :invoke  :cas  [2 4]`, and an error behind the value. The log of its first etcd test, `INFO  jepsen.util - 4  :invoke
-//! :cas  [2 4]`, has the error in the value's place.
+//! A parser for two whitespace-separated text formats with one event per line.
+//!
+//! Jepsen's history.txt is the output of `jepsen.util/prn-op`: `4  :invoke  :cas  [2 4]`, with any error after the
+//! value. The log of Jepsen's first etcd test, `INFO  jepsen.util - 4  :invoke :cas  [2 4]`, has the error in place of
+//! the value.
 
 use super::Format;
 use super::assemble::Assembly;
@@ -12,7 +14,7 @@ use super::event::{Ending, Event, Kind, Process};
 use super::keys::KeyTable;
 use super::scan::{Fault, Scanner};
 
-/// All events of a file.
+/// Parses all events of a text log and passes them to `assembly`.
 pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), Fault> {
     let mut at = 0;
     for line in bytes.split(|&byte| byte == b'\n') {
@@ -26,7 +28,8 @@ pub(super) fn read_events(bytes: &[u8], assembly: &mut Assembly) -> Result<(), F
     Ok(())
 }
 
-/// One line's event, if it has one; of Jepsen's history.txt if there is a table of keys.
+/// Parses one line, returning `None` if it is blank. `keys` is `Some` for Jepsen's history.txt and `None` for the etcd
+/// log.
 fn event(line: &[u8], at: usize, keys: Option<&mut KeyTable>) -> Result<Option<Event>, String> {
     let mut scanner = Scanner::new(line);
     let mut process = None;
@@ -64,7 +67,7 @@ fn event(line: &[u8], at: usize, keys: Option<&mut KeyTable>) -> Result<Option<E
                 Function::known(name).unwrap_or_else(|| Function::named(&super::scan::text_of(name)));
             event.function = Some(function);
         }
-        _ => return Err("expected a function such as :read behind the event's type".to_owned()),
+        _ => return Err("expected a function such as :read after the event's type".to_owned()),
     }
     space(&mut scanner);
     if let Some(keys) = keys {
@@ -83,8 +86,8 @@ fn event(line: &[u8], at: usize, keys: Option<&mut KeyTable>) -> Result<Option<E
     Ok(Some(event))
 }
 
-/// The error at the end of a line, printed as it is: a keyword, a vector that begins with one, or words. Anything else is a part
-/// of the value that a script or a spreadsheet wrote in another way.
+/// Parses the optional error at the end of a line: a keyword, a vector that starts with one, or plain words. Rejects
+/// anything else, which is probably part of a reformatted value.
 fn error(scanner: &mut Scanner<'_>, kind: Kind) -> Result<Option<Ending>, String> {
     let told = word(scanner).trim_ascii_start();
     let is_error = match told.first() {
@@ -93,7 +96,7 @@ fn error(scanner: &mut Scanner<'_>, kind: Kind) -> Result<Option<Ending>, String
     };
     if !is_error {
         let found = super::scan::text_of(told);
-        return Err(format!("expected the end of the line behind the value, found \"{found}\""));
+        return Err(format!("expected the end of the line after the value, found \"{found}\""));
     }
     let told = told.strip_prefix(b"[").unwrap_or(told);
     let told = told.strip_prefix(b":").unwrap_or(told);

@@ -1,7 +1,8 @@
-//! Whether the values of a history are pairs `[key value]`, as `jepsen.independent` writes them. The invocations tell.
+//! Detects from the invocations whether a history's values are `[key value]` pairs, as `jepsen.independent` writes
+//! them.
 //!
-//! A read that asks for `[key nil]` and a compare-and-set with `[key [from to]]` leave no doubt; a write of a list of two may
-//! write just that.
+//! A read of `[key nil]` or a compare-and-set of `[key [from to]]` is conclusive. A write of a two-element list is not,
+//! because that may be the value itself.
 
 use sim_core::value::Key;
 
@@ -9,15 +10,15 @@ use super::calls::{Function, Payload};
 use super::datum::Datum;
 use super::event::{Event, Keyed, Kind, Process};
 
-/// Whether values are pairs.
+/// Whether a history's values are `[key value]` pairs.
 pub(super) enum Tuples {
     No,
     Yes,
-    /// So far nothing settles it; the events wait.
+    /// Undecided so far. Buffers the events until the question is settled.
     Perhaps(Vec<Event>),
 }
 
-/// What an event says of it.
+/// The evidence that one event gives on whether values are `[key value]` pairs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Evidence {
     Nothing,
@@ -29,7 +30,7 @@ pub(super) enum Evidence {
     Keyless,
 }
 
-/// What an event says of whether values are pairs.
+/// Returns the evidence that an event gives on whether values are pairs.
 pub(super) fn evidence(event: &Event) -> Evidence {
     if event.kind != Some(Kind::Invoke) || event.process == Process::Other {
         return Evidence::Nothing;
@@ -54,7 +55,7 @@ pub(super) fn evidence(event: &Event) -> Evidence {
     }
 }
 
-/// Whether the value begins with the key that stands beside it, as in our own files.
+/// Returns whether the value starts with the event's `:key`, as in files written by Squall.
 fn repeats_key(event: &Event) -> bool {
     let first = match &event.payload {
         Payload::Pair(first, _) => Some(*first),
@@ -67,7 +68,7 @@ fn repeats_key(event: &Event) -> bool {
     first.and_then(|first| u64::try_from(first).ok()).is_some_and(|first| event.key == Keyed::By(Key(first)))
 }
 
-/// Whether the values of these events are pairs, when no more will come.
+/// Decides whether values are pairs when the file has ended without conclusive evidence.
 pub(super) fn at_the_end(waiting: &[Event]) -> Tuples {
     let has = |wanted: Evidence| waiting.iter().any(|event| evidence(event) == wanted);
     if has(Evidence::LooksKeyed) && !has(Evidence::KeylessRead) { Tuples::Yes } else { Tuples::No }

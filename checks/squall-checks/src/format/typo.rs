@@ -1,4 +1,5 @@
-//! Common typing mistakes in a history: comments and quotes of other languages, and characters that only look right.
+//! Hints for common typing mistakes in history files: comments and quotes from other languages, and lookalike Unicode
+//! characters.
 
 use super::scan::Fault;
 
@@ -13,10 +14,11 @@ pub(super) fn check_word(word: &[u8], at: usize) -> Result<(), Fault> {
     found.map_or(Ok(()), |(offset, help)| Err(Fault::new(at + offset, help)))
 }
 
-/// The fix for text in single quotes.
+/// The hint for a string in single quotes.
 pub(super) const SINGLE_QUOTES: &str = "single quotes do not quote text; use double quotes";
 
-/// The mistake behind an error at the offset `at`: on its line, or on an earlier line that leaves a string open.
+/// Finds a likely typo that explains the error at offset `at`. Searches that line, then earlier lines with an unclosed
+/// string.
 pub(super) fn near(text: &str, at: usize) -> Option<(usize, String)> {
     on_line(text, at).or_else(|| {
         let mut start = 0;
@@ -29,7 +31,7 @@ pub(super) fn near(text: &str, at: usize) -> Option<(usize, String)> {
     })
 }
 
-/// The first mistake on the line with the offset `at`: its offset in `text`, and how to fix it.
+/// Returns the offset and a hint for the first typo on the line that contains offset `at`.
 fn on_line(text: &str, at: usize) -> Option<(usize, String)> {
     let at = text.floor_char_boundary(at);
     let start = text[..at].rfind('\n').map_or(0, |end| end + 1);
@@ -52,7 +54,7 @@ fn on_line(text: &str, at: usize) -> Option<(usize, String)> {
     quoted
 }
 
-/// The fix for syntax from another language at the start of `rest`, outside strings.
+/// Returns a hint if `rest` starts with syntax from another language. Call it only outside strings.
 fn habit(before: &str, rest: &str) -> Option<&'static str> {
     let is_apart = before.chars().next_back().is_none_or(|c| c.is_whitespace() || "{}[](),:".contains(c));
     match rest.as_bytes() {

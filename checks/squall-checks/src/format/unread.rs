@@ -1,17 +1,17 @@
-//! Fields of events that nothing reads, and that yet tell operations apart: perhaps a name of the key or of the client.
+//! Finds ignored event fields that distinguish operations, and so may be a key or client under an unknown name.
 
 use sim_core::lists::CollectVec as _;
 
 use super::datum::Datum;
 use crate::intern::Table;
 
-/// The fields that were passed over, with each of their values.
+/// The event fields that the parser ignored, with their distinct values.
 #[derive(Debug, Default)]
 pub(super) struct Unread {
     fields: Table<Box<str>, Field>,
 }
 
-/// How many events have a field, and its values.
+/// The number of events that have a field, and the field's distinct values.
 #[derive(Debug, Default)]
 struct Field {
     events: usize,
@@ -19,7 +19,7 @@ struct Field {
 }
 
 impl Unread {
-    /// One event has this field.
+    /// Records one occurrence of an ignored field.
     pub(super) fn see(&mut self, name: &str, value: &Datum) {
         let text = match value {
             Datum::Int(number) => number.to_string().into(),
@@ -31,7 +31,8 @@ impl Unread {
         field.values.insert(text, ());
     }
 
-    /// Those that have several values, each in several events, as an invocation and its end have the same.
+    /// Returns the fields with several distinct values that occur at least twice on average, as they would on an
+    /// invocation and its completion.
     pub(super) fn telling(self) -> Vec<String> {
         let tells = |field: &Field| field.values.len() > 1 && 2 * field.values.len() <= field.events;
         self.fields.into_iter().filter(|(_, field)| tells(field)).map(|(name, _)| name.into()).collect_vec()

@@ -1,10 +1,11 @@
-//! A history of ours as Jepsen EDN or as JSON lines, so that other tools read it and we read it back equal.
+//! Writes a history as Jepsen EDN or JSON lines, which other tools can read and Squall reads back unchanged.
 //!
-//! A keyed operation's value is the pair `[key value]`, as `jepsen.independent` has it, and a `:key` beside it. A
-//! compare-and-set that answered no is a `:fail` with `:error :mismatch`. What Jepsen's form leaves open stands in
-//! fields of its own (`:answer`, `:attempts`, `:node`). When an unknown end became known is nothing that a history holds: these
-//! ends stand last. They have an index and a time all the same, for `jepsen.history` looks events up by their index, and takes a
-//! history for one with indices if its first event has one.
+//! A keyed operation has a `:key`, and its value is the pair `[key value]`, as in `jepsen.independent`. A
+//! compare-and-set that returned false is a `:fail` with `:error :mismatch`. Extra fields (`:answer`, `:attempts`,
+//! `:node`) carry what Jepsen's format cannot express.
+//!
+//! A history does not record when an operation with an unknown outcome ended, so those completions come last. They
+//! still get an index and a time: if the first event has an index, `jepsen.history` looks up all events by index.
 
 use std::io::{self, Write};
 
@@ -17,14 +18,14 @@ use super::header::{CUT, CUT_EDN, HEADER_EDN, HEADER_JSON, MARK};
 use super::keys::KeyNames;
 use super::{calls, event};
 
-/// The two ways of writing the same fields.
+/// The output syntax.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Style {
     Edn,
     Json,
 }
 
-/// One event on its way out.
+/// A writer for one event's line.
 struct Line<'a, W> {
     out: &'a mut W,
     style: Style,
@@ -32,18 +33,18 @@ struct Line<'a, W> {
     first: bool,
 }
 
-/// Writes a history as Jepsen's EDN, a map a line.
+/// Writes a history as Jepsen EDN, one map per line.
 ///
 /// # Errors
-/// Those of `out`.
+/// If writing to `out` fails.
 pub fn write_jepsen_edn(history: &History, names: &KeyNames, out: &mut impl Write) -> io::Result<()> {
     write_jepsen_edn_of(history, names, None, out)
 }
 
-/// The same for a run that ended before its end, if `cut` says why. Whoever reads the file is told.
+/// Writes a history as Jepsen EDN. If the run ended early, `cut` gives the reason to record in the header.
 ///
 /// # Errors
-/// Those of `out`.
+/// If writing to `out` fails.
 pub fn write_jepsen_edn_of(
     history: &History,
     names: &KeyNames,
@@ -57,18 +58,18 @@ pub fn write_jepsen_edn_of(
     write_events(history, names, Style::Edn, out)
 }
 
-/// Writes a history as JSON, an object a line.
+/// Writes a history as JSON, one object per line.
 ///
 /// # Errors
-/// Those of `out`.
+/// If writing to `out` fails.
 pub fn write_json_lines(history: &History, names: &KeyNames, out: &mut impl Write) -> io::Result<()> {
     write_json_lines_of(history, names, None, out)
 }
 
-/// The same for a run that ended before its end, if `cut` says why. Whoever reads the file is told.
+/// Writes a history as JSON lines. If the run ended early, `cut` gives the reason to record in the header.
 ///
 /// # Errors
-/// Those of `out`.
+/// If writing to `out` fails.
 pub fn write_json_lines_of(
     history: &History,
     names: &KeyNames,
@@ -90,7 +91,7 @@ pub fn write_json_lines_of(
     write_events(history, names, Style::Json, out)
 }
 
-/// Invocations and ends in the order of their positions.
+/// Writes all invocations and completions in history order.
 fn write_events(history: &History, names: &KeyNames, style: Style, out: &mut impl Write) -> io::Result<()> {
     let mut order: Vec<(u64, bool, usize)> = Vec::with_capacity(2 * history.entries.len());
     for (index, entry) in history.entries.iter().enumerate() {
@@ -194,7 +195,8 @@ impl<W: Write> Line<'_, W> {
         self.out.write_all(b"]")
     }
 
-    /// A transaction's steps. What an ended one did not see is told apart from nothing being there by Knossos' word.
+    /// Writes a transaction's steps. In a completion, a read with an unknown result uses Knossos' `read`, to
+    /// distinguish it from an `r` of nil.
     fn steps(&mut self, steps: &[Micro], ended: bool) -> io::Result<()> {
         self.name("value")?;
         self.out.write_all(b"[")?;
@@ -226,7 +228,7 @@ impl<W: Write> Line<'_, W> {
         self.out.write_all(if self.style == Style::Edn { b" " } else { b"," })
     }
 
-    /// The name of the next field, with what separates it from the one before.
+    /// Writes a separator, if needed, and the name of the next field.
     fn name(&mut self, name: &str) -> io::Result<()> {
         let comma = if self.first { "" } else { "," };
         self.first = false;
@@ -237,7 +239,7 @@ impl<W: Write> Line<'_, W> {
         }
     }
 
-    /// A word of the format: a keyword in EDN.
+    /// Writes a keyword in EDN, or a string in JSON.
     fn word(&mut self, word: &str) -> io::Result<()> {
         match self.style {
             Style::Edn => write!(self.out, ":{word}"),
@@ -271,7 +273,7 @@ impl<W: Write> Line<'_, W> {
         }
     }
 
-    /// A string; both formats escape alike.
+    /// Writes a quoted string. Both formats use the same escapes.
     fn text(&mut self, text: &str) -> io::Result<()> {
         self.out.write_all(b"\"")?;
         for c in text.chars() {

@@ -1,17 +1,17 @@
-//! Strongly connected components by Tarjan's algorithm (SIAM J. Computing 1:2, 1972), with its stack on the heap.
+//! Strongly connected components by an iterative version of Tarjan's algorithm (SIAM J. Computing 1:2, 1972).
 
 use super::Graph;
 
-/// The strongly connected components that hold a cycle, and an order of the nodes.
+/// The strongly connected components of a graph.
 #[derive(Clone, Debug, Default)]
 pub struct Components {
-    /// Those of two nodes or more, and single nodes with an edge to themselves; each in ascending order.
+    /// The components that contain a cycle: two or more nodes, or one node with a self-loop. Each is sorted.
     pub cyclic: Vec<Vec<u32>>,
-    /// The component of every node, numbered so that an edge never leads to a higher number.
+    /// The component number of each node. No edge leads to a component with a higher number.
     pub of: Vec<u32>,
 }
 
-/// A place in the search: the node, and the next of its edges to look at.
+/// A frame of the depth-first search: a node and the next edge to visit.
 struct Frame {
     node: u32,
     next: u32,
@@ -20,7 +20,7 @@ struct Frame {
 struct Search<'g> {
     graph: &'g Graph,
     mask: u8,
-    /// 0 for unseen, else the order of discovery counted from 1; `DONE` once its component is known.
+    /// Per node: 0 if unvisited, else its discovery order from 1, or `DONE` once it has a component.
     index: Vec<u32>,
     low: Vec<u32>,
     stack: Vec<u32>,
@@ -32,7 +32,7 @@ struct Search<'g> {
 
 const DONE: u32 = u32::MAX;
 
-/// The components of the graph restricted to edges that carry one of the labels in `mask`.
+/// Returns the strongly connected components, using only edges that carry a label in `mask`.
 #[must_use]
 pub fn components(graph: &Graph, mask: u8) -> Components {
     let nodes = graph.nodes();
@@ -118,7 +118,7 @@ mod tests {
     use crate::graph::{Edge, Graph};
     use proptest::prelude::{Strategy, any, prop, proptest};
 
-    /// Which nodes reach which, by repeated squaring in the plainest form.
+    /// Computes the transitive closure with Warshall's algorithm.
     fn reach(nodes: usize, edges: &[Edge]) -> Vec<Vec<bool>> {
         let mut reach = vec![vec![false; nodes]; nodes];
         edges.iter().for_each(|e| reach[e.from as usize][e.to as usize] = true);

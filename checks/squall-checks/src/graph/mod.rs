@@ -1,7 +1,7 @@
-//! Dense directed graphs for the checkers: nodes are numbers from 0, edges carry a small set of labels, rows lie one
-//! after another in memory. Strongly connected components, shortest paths, and shortest cycles through an edge.
+//! Compact directed graphs for the checkers, with strongly connected components, shortest paths and shortest cycles.
 //!
-//! Not covered: node weights, removal, and recursion: a history may hold a chain of a million operations.
+//! Nodes are numbered from 0, and edges carry a bit set of labels. Graphs are immutable and unweighted. No algorithm
+//! recurses, because a history can contain a chain of a million operations.
 
 mod components;
 mod paths;
@@ -11,18 +11,18 @@ pub use components::{Components, components};
 pub use paths::{Searcher, shortest_cycle};
 pub use topological::topological;
 
-/// An edge before the graph is built: from, to, labels.
+/// A labelled edge, used as input to build a graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Edge {
-    /// Where it starts.
+    /// The source node.
     pub from: u32,
-    /// Where it ends.
+    /// The target node.
     pub to: u32,
-    /// The labels it carries, a bit each.
+    /// The edge's labels, one bit each.
     pub labels: u8,
 }
 
-/// A graph in compressed rows: the successors of a node lie together, in ascending order, each once.
+/// A directed graph in compressed sparse row form. Each node's successors are sorted and unique.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     starts: Vec<u32>,
@@ -31,7 +31,7 @@ pub struct Graph {
 }
 
 impl Edge {
-    /// An edge with one or more labels.
+    /// Creates an edge with the given label bits.
     #[must_use]
     pub fn new(from: u32, to: u32, labels: u8) -> Edge {
         Edge { from, to, labels }
@@ -39,10 +39,10 @@ impl Edge {
 }
 
 impl Graph {
-    /// The graph of these edges over `nodes` nodes; the labels of parallel edges are united.
+    /// Builds a graph with `nodes` nodes, merging the labels of parallel edges.
     ///
     /// # Panics
-    /// If an edge ends outside the nodes, or there are 2³² edges or more.
+    /// If an edge refers to a node that is out of range, or there are 2³² edges or more.
     #[must_use]
     pub fn new(nodes: usize, edges: &[Edge]) -> Graph {
         assert!(u32::try_from(edges.len()).is_ok(), "a graph has fewer than 2^32 edges");
@@ -62,7 +62,7 @@ impl Graph {
         Graph::merged(&starts, &mut rows)
     }
 
-    /// Sorts each row and unites its parallel edges.
+    /// Sorts each row and merges its parallel edges.
     fn merged(starts: &[u32], rows: &mut [(u32, u8)]) -> Graph {
         let nodes = starts.len() - 1;
         let mut graph = Graph {
@@ -88,25 +88,25 @@ impl Graph {
         graph
     }
 
-    /// How many nodes.
+    /// Returns the number of nodes.
     #[must_use]
     pub fn nodes(&self) -> usize {
         self.starts.len().saturating_sub(1)
     }
 
-    /// How many edges, parallel ones counted once.
+    /// Returns the number of edges, counting parallel edges once.
     #[must_use]
     pub fn edge_count(&self) -> usize {
         self.targets.len()
     }
 
-    /// The successors of a node with the labels of the edges to them.
+    /// Iterates over a node's outgoing edges as (target, labels).
     pub fn row(&self, node: u32) -> impl Iterator<Item = (u32, u8)> {
         let range = self.range(node);
         self.targets[range.clone()].iter().copied().zip(self.labels[range].iter().copied())
     }
 
-    /// The labels of the edge between two nodes; 0 if there is none.
+    /// Returns the labels of the edge between two nodes, or 0 if there is none.
     #[must_use]
     pub fn labels(&self, from: u32, to: u32) -> u8 {
         let range = self.range(from);
@@ -116,7 +116,7 @@ impl Graph {
         }
     }
 
-    /// All edges, by their start.
+    /// Iterates over all edges, ordered by source node.
     pub fn edges(&self) -> impl Iterator<Item = Edge> {
         (0..self.nodes() as u32)
             .flat_map(|from| self.row(from).map(move |(to, labels)| Edge::new(from, to, labels)))

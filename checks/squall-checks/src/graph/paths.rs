@@ -2,7 +2,7 @@
 
 use super::Graph;
 
-/// A breadth-first searcher over one graph. A search costs what it visits, not the size of the graph.
+/// A reusable breadth-first search over one graph. Each search takes time proportional to the part that it visits.
 #[derive(Debug)]
 pub struct Searcher<'g> {
     graph: &'g Graph,
@@ -10,20 +10,20 @@ pub struct Searcher<'g> {
     seen: Vec<u32>,
     round: u32,
     queue: Vec<u32>,
-    /// Edges looked at so far, over all searches: a caller that has many to make can stop in time.
+    /// Total number of edges examined by all searches, which lets the caller enforce a work limit.
     pub work: u64,
 }
 
 impl<'g> Searcher<'g> {
-    /// A searcher over the graph.
+    /// Creates a searcher for the graph.
     #[must_use]
     pub fn new(graph: &'g Graph) -> Searcher<'g> {
         let nodes = graph.nodes();
         Searcher { graph, parent: vec![0; nodes], seen: vec![0; nodes], round: 0, queue: Vec::new(), work: 0 }
     }
 
-    /// A shortest path of at least one edge from `from` to `to`, both ends included, of edges that `allow` takes, and
-    /// of fewer than `limit` edges.
+    /// Returns a shortest non-empty path from `from` to `to`, including both ends. Uses only edges that `allow`
+    /// accepts, and fewer than `limit` of them.
     pub fn path(
         &mut self,
         from: u32,
@@ -72,9 +72,10 @@ impl<'g> Searcher<'g> {
     }
 }
 
-/// A shortest cycle among these nodes over edges that carry one of the labels in `mask`, its first node not repeated
-/// at the end. Of several the one found from the lowest node. When more than `work` edges have been looked at, the
-/// shortest so far.
+/// Returns a shortest cycle through one of `members`, using only edges with a label in `mask`. The first node is not
+/// repeated at the end.
+///
+/// Ties go to the earliest member. After examining more than `work` edges, returns the shortest cycle found so far.
 #[must_use]
 pub fn shortest_cycle(graph: &Graph, members: &[u32], mask: u8, work: u64) -> Option<Vec<u32>> {
     let mut searcher = Searcher::new(graph);

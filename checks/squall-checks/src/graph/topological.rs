@@ -1,11 +1,11 @@
-//! An order of the nodes in which every edge leads forward, if there is one, without building a [`super::Graph`]: first
-//! the order of their numbers is tried, then Kahn's (CACM 5:11, 1962).
+//! Topological sorting of an edge list, without building a [`super::Graph`]. Tries the numeric node order first, then
+//! Kahn's algorithm (CACM 5:11, 1962).
 
 use sim_core::lists::CollectVec as _;
 
 use super::Edge;
 
-/// Nodes in an order that all edges agree with; `None` if they hold a cycle.
+/// Returns the nodes in topological order, or `None` if the edges contain a cycle.
 #[must_use]
 pub fn topological(nodes: usize, edges: &[Edge]) -> Option<Vec<u32>> {
     if edges.iter().all(|edge| edge.from < edge.to) {

@@ -1,5 +1,5 @@
-//! What a violation is called, and one sentence that says what happened: the shapes that people know, sought among the
-//! few operations that are left of it.
+//! Classifies a minimized linearizability violation as a well-known anomaly, such as a stale read, and summarizes it in
+//! one sentence.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -9,20 +9,20 @@ use super::Model;
 use super::explain::Teller;
 use super::problem::Deed;
 
-/// A name and a sentence.
+/// An anomaly's name and its one-sentence headline.
 type Named = (String, String);
 
 fn named(anomaly: &str, headline: String) -> Option<Named> {
     Some((anomaly.to_owned(), headline))
 }
 
-/// Whether the first ended before the second began.
+/// Returns whether `a` completed before `b` was invoked.
 fn before(a: &Deed<'_>, b: &Deed<'_>) -> bool {
     a.returned < b.invoked
 }
 
 impl Teller<'_> {
-    /// The anomaly's name, and what happened in one sentence.
+    /// Returns the anomaly's name and a one-sentence headline.
     pub(super) fn name_it(&self) -> Named {
         let found = self.unfounded().or_else(|| self.taken_twice()).or_else(|| match self.model {
             Model::Queue | Model::Stack | Model::PriorityQueue => self.overtaken(),
@@ -44,7 +44,7 @@ impl Teller<'_> {
         self.options.names.who(self.entry(index).process)
     }
 
-    /// A value that nobody had brought in by then.
+    /// Detects a read of a value that was never written, whose writes all failed, or that was written only later.
     fn unfounded(&self) -> Option<Named> {
         let object = self.object();
         for (index, deed) in self.deeds.iter().enumerate().rev() {
@@ -76,7 +76,7 @@ impl Teller<'_> {
         None
     }
 
-    /// The same number written as one, where it was read as a text, or the other way round.
+    /// Finds a written value that differs from `seen` only in type, such as `1` and `"1"`.
     fn written_alike(&self, seen: &Value) -> Option<&Value> {
         let plain = |value: &Value| match value {
             Value::Text(text) => text.to_string(),
@@ -89,14 +89,14 @@ impl Teller<'_> {
         written.find(|value| *value != seen && plain(value) == plain(seen))
     }
 
-    /// Whether an entry of the whole history brings this value into the object.
+    /// Returns whether `entry` writes the value `seen` to the object that `deed` read.
     pub(super) fn is_writer(&self, entry: &Entry, deed: &Deed<'_>, seen: &Value) -> bool {
         let same = self.key.is_none() || entry.operation.key == self.key;
         let call = &entry.operation.call;
         same && call != deed.call && (Deed { call, answer: None, ..*deed }).brings(seen)
     }
 
-    /// One value taken by two.
+    /// Detects a value that was added once but removed twice.
     fn taken_twice(&self) -> Option<Named> {
         let takes = |deed: &Deed<'_>| matches!(deed.call, Call::Dequeue | Call::Pop);
         for (index, deed) in self.deeds.iter().enumerate().filter(|(_, deed)| takes(deed)) {
@@ -115,7 +115,8 @@ impl Teller<'_> {
         None
     }
 
-    /// A value taken, or nothing found, though another was there that should have been taken first.
+    /// Detects a dequeue or pop that skipped a value which should have come first, or that wrongly found the container
+    /// empty.
     fn overtaken(&self) -> Option<Named> {
         let object = self.object();
         for (index, deed) in self.deeds.iter().enumerate().rev() {
@@ -151,13 +152,13 @@ impl Teller<'_> {
         None
     }
 
-    /// A lock taken while it was held.
+    /// Detects a lock that was acquired while another process held it.
     fn held_twice(&self) -> Option<Named> {
         let is_taken = |deed: &Deed<'_>| *deed.call == Call::Acquire && deed.is_required();
         let last = self.deeds.iter().rposition(is_taken)?;
         let holder = self.deeds[..last].iter().rposition(is_taken)?;
         let (from, until) = (self.deeds[holder].returned, self.deeds[last].returned);
-        // The holder alone may release it.
+        // Only a release by the holder counts.
         let is_release = |entry: &Entry| {
             entry.operation.call == Call::Release
                 && entry.operation.key == self.key
@@ -174,7 +175,7 @@ impl Teller<'_> {
         )
     }
 
-    /// Several values at once, where all that was ever brought in are whole values.
+    /// Detects a read that returned a list of siblings, although only single values were written.
     fn siblings(&self) -> Option<Named> {
         if !matches!(self.model, Model::Register | Model::KeyValue) {
             return None;
@@ -198,7 +199,7 @@ impl Teller<'_> {
         named("siblings", what)
     }
 
-    /// A read of what had been replaced, or that lacks what had been added.
+    /// Detects a read that returned an overwritten value, or that missed a completed addition.
     fn stale(&self) -> Option<Named> {
         let object = self.object();
         for (index, reader) in self.deeds.iter().enumerate().rev() {
@@ -226,7 +227,7 @@ impl Teller<'_> {
         None
     }
 
-    /// Two compare-and-sets from one value that was there once.
+    /// Detects two successful compare-and-sets from the same value.
     fn lost_update(&self) -> Option<Named> {
         let did = |deed: &&Deed<'_>| {
             matches!((deed.call, deed.value()), (Call::Cas { .. }, Some(Value::Bool(true))))
@@ -247,7 +248,7 @@ impl Teller<'_> {
     }
 }
 
-/// What the object holds right after this operation, if that is one value.
+/// Returns the object's value right after this operation, if the operation determines it.
 fn holds_after<'a>(deed: &Deed<'a>) -> Option<&'a Value> {
     match deed.call {
         Call::Write(value) => Some(value),

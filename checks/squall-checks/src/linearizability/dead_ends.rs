@@ -1,4 +1,4 @@
-//! The orders of a few operations that cannot go on: what an explanation tells of a violation.
+//! Enumerates the partial linearizations of a few operations that cannot be extended, to explain a violation.
 
 use sim_core::lists::CollectVec as _;
 
@@ -6,18 +6,18 @@ use super::problem::{Deed, PENDING, Spec};
 use super::solve::{Task, specify};
 use super::{Model, Options};
 
-/// An order of operations that real time allows and that cannot go on.
+/// A partial linearization that respects real time but cannot be extended.
 #[derive(Clone, Debug)]
 pub(super) struct Dead {
     /// The operations that took effect, in order.
     pub order: Vec<usize>,
-    /// The ones of which one would have to be next.
+    /// The operations that real time allows next, but whose results do not fit the state.
     pub blocked: Vec<usize>,
-    /// What the object is by then, in words.
+    /// A description of the object's state after `order`.
     pub state: String,
 }
 
-/// All orders of a few operations that cannot go on; none if they are too many to tell.
+/// Returns all dead ends of a few operations, or an empty list if there are too many orders to try.
 pub(super) fn dead_ends(model: Model, deeds: &[Deed<'_>], options: &Options) -> Vec<Dead> {
     struct Enumerate<'a, 'd>(&'a [Deed<'d>]);
     impl Task for Enumerate<'_, '_> {
@@ -35,10 +35,10 @@ pub(super) fn dead_ends(model: Model, deeds: &[Deed<'_>], options: &Options) -> 
     specify(model, deeds, options, Enumerate(deeds))
 }
 
-/// How many orders are tried for an explanation.
+/// Maximum number of search steps for one explanation.
 const WALK_MAX: u32 = 2_000;
 
-/// All orders, one after another.
+/// A depth-first enumeration of all orders.
 struct Walk<'a, 'd, S: Spec> {
     spec: &'a mut S,
     deeds: &'a [Deed<'d>],
@@ -63,7 +63,7 @@ impl<S: Spec> Walk<'_, '_, S> {
             let required = self.deeds[index].is_required();
             let after = self.actions[index].and_then(|action| self.spec.step(state, action));
             match after {
-                // A pending operation that changes nothing need not be told.
+                // Omit pending operations that do not change the state.
                 Some(after) if required || after != state => {
                     stuck &= !required;
                     self.order.push(index);

@@ -1,4 +1,5 @@
-//! The verdict alone, without its explanation: each part by the quickest method that fits it.
+//! Decides linearizability without building an explanation, using the fastest applicable method for each independent
+//! object.
 
 use sim_core::history::History;
 
@@ -11,7 +12,7 @@ use super::values::Values;
 use super::{Model, Options};
 use crate::verdict::Verdict;
 
-/// Whether a history is linearizable, and if not, which part of it is not.
+/// The result of a linearizability check. For a violation, it identifies the offending part of the history.
 #[derive(Debug)]
 pub struct Decision<'a> {
     history: &'a History,
@@ -22,12 +23,12 @@ pub struct Decision<'a> {
 #[derive(Debug)]
 enum Finding<'a> {
     Holds,
-    /// Some part has no linearization, already none up to this position.
+    /// A part of the history is not linearizable, and its prefix up to this position already shows that.
     Violated(Part<'a>, u64),
     Open(String),
 }
 
-/// Judges a history without explaining.
+/// Decides whether a history is linearizable, without explaining a violation.
 #[must_use]
 pub fn decide<'a>(history: &'a History, model: Model, options: &Options) -> Decision<'a> {
     let mut open = None;
@@ -50,7 +51,7 @@ pub fn decide<'a>(history: &'a History, model: Model, options: &Options) -> Deci
 }
 
 impl Decision<'_> {
-    /// `pass`, `fail` or `unknown`.
+    /// Returns the verdict as `pass`, `fail` or `unknown`.
     #[must_use]
     pub fn word(&self) -> &'static str {
         match self.finding {
@@ -60,7 +61,7 @@ impl Decision<'_> {
         }
     }
 
-    /// The verdict, with its witness if it is a violation.
+    /// Returns the verdict. For a violation, minimizes the history and builds a witness.
     #[must_use]
     pub fn explain(&self, options: &Options) -> Verdict {
         match &self.finding {

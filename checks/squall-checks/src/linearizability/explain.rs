@@ -1,5 +1,7 @@
-//! A violation in words: the few operations that [`super::shrink`] left, what real time fixes about their order, and
-//! why each order that is left is impossible.
+//! Explains a linearizability violation in text.
+//!
+//! The explanation lists the operations left by [`super::shrink`], their real-time order, and why each remaining order
+//! fails.
 
 use sim_core::history::{Entry, History};
 use sim_core::lists::CollectVec as _;
@@ -13,19 +15,19 @@ use super::{Model, Options};
 use crate::naming::moment;
 use crate::verdict::{Witness, WitnessEdge};
 
-/// How many operations are told, the last ones if there are more.
+/// Maximum number of operations to list. If there are more, the last ones are shown.
 const LINES_MAX: usize = 40;
 
-/// How much of an order is told, its end if it is longer.
+/// Maximum number of operations shown for one order. A longer order shows only its end.
 const ORDER_MAX: usize = 12;
 
-/// How many impossible orders are told one by one.
+/// Maximum number of failed orders to list.
 const ORDERS_TOLD: usize = 6;
 
-/// How many changes before the operations of a violation are told.
+/// Maximum number of earlier writes to show as context for a violation.
 const CHANGES_TOLD: usize = 3;
 
-/// The witness of these operations, which have no linearization.
+/// Builds the witness for a minimized set of operations that has no linearization.
 pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk: &Shrunk<'_>) -> Witness {
     let Shrunk { deeds, options, after } = shrunk;
     let teller = Teller { history, model, key, deeds, options };
@@ -57,7 +59,7 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
     let (anomaly, mut headline) = teller.name_it();
     let mut witness =
         Witness { anomaly, headline: String::new(), story, entries: Vec::new(), edges: teller.edges(&edges) };
-    // One answer that contradicts the state before it: the change that made that state is half of the argument.
+    // If a single result contradicts the preceding state, add the write that produced that state to the witness.
     let required = (0..deeds.len()).filter(|index| deeds[*index].is_required()).collect_vec();
     if let (&[only], &[change], "not linearizable") =
         (required.as_slice(), changes.as_slice(), witness.anomaly.as_str())
@@ -72,7 +74,8 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
     Witness { headline, ..witness }
 }
 
-/// The changes of a register that were over by this event, of which none had ended before another began.
+/// Returns the candidates for a register's last write: those completed by `position` that no other such write follows
+/// in real time.
 fn last_changes(history: &History, key: Option<Key>, position: u64) -> Vec<usize> {
     let changes = |entry: &Entry| match entry.operation.call {
         Call::Read => false,
@@ -89,7 +92,7 @@ fn last_changes(history: &History, key: Option<Key>, position: u64) -> Vec<usize
         .collect_vec()
 }
 
-/// One operation in words, as an order of processes needs it: who did what to which object.
+/// Describes one operation as a sentence with its process, action and object.
 pub(super) fn told_entry(history: &History, entry: usize, model: Model, options: &Options) -> String {
     let it = &history.entries[entry];
     let Some(deed) = Deed::of(entry, it) else {
@@ -101,7 +104,7 @@ pub(super) fn told_entry(history: &History, entry: usize, model: Model, options:
     format!("{} {}{end}", options.names.who(it.process), teller.act(0))
 }
 
-/// What is told of.
+/// The context for describing a violation's operations in text.
 pub(super) struct Teller<'a> {
     pub(super) history: &'a History,
     pub(super) model: Model,
@@ -115,7 +118,7 @@ impl Teller<'_> {
         &self.history.entries[self.deeds[index].entry]
     }
 
-    /// What the object is called.
+    /// Returns the object's display name, such as "key 3" or "the queue".
     pub(super) fn object(&self) -> String {
         match (self.key, self.model) {
             (Some(key), _) if self.options.names.client(0).is_some() => self.options.names.called(key),
@@ -125,7 +128,7 @@ impl Teller<'_> {
         }
     }
 
-    /// The state of the object at an event before all these operations, and the changes that may have come last.
+    /// Describes the object's state before the violation's operations, and the writes that may have produced it.
     fn before(&self, position: u64, state: &str, changes: &[usize]) -> Vec<String> {
         let last = self.history.entries.iter().find(|entry| entry.completed_index == position);
         let (when, object) =
@@ -145,7 +148,7 @@ impl Teller<'_> {
         [start].into_iter().chain(changes.iter().map(change)).collect_vec()
     }
 
-    /// The operations after an event that would explain the last answer, had they not failed.
+    /// Returns a note on failed writes after `position` that would have explained the last result.
     fn failed_writes(&self, position: u64) -> Option<String> {
         let reader = self.deeds.iter().rfind(|deed| deed.is_required())?;
         let seen = reader.sees()?;
@@ -164,7 +167,7 @@ impl Teller<'_> {
         })
     }
 
-    /// One operation with its number, its process, its life and its end.
+    /// Formats one operation with its number, process, action, and start and end times.
     fn line(&self, index: usize) -> String {
         let entry = self.entry(index);
         let began = moment(entry.invoked, entry.invoked_index);
@@ -181,7 +184,7 @@ impl Teller<'_> {
         format!("({}) {} {}, {end}", index + 1, self.options.names.who(entry.process), self.act(index))
     }
 
-    /// What the operation did, as the predicate of a sentence.
+    /// Describes an operation as a verb phrase, such as "wrote 5 to the register".
     pub(super) fn act(&self, index: usize) -> String {
         let deed = &self.deeds[index];
         let object = self.object();
@@ -219,7 +222,7 @@ impl Teller<'_> {
         }
     }
 
-    /// Pairs of which the first ended before the second began, without those that follow from others.
+    /// Returns the real-time order of the operations as (earlier, later) pairs, omitting pairs implied by transitivity.
     fn realtime(&self) -> Vec<(usize, usize)> {
         let before = |a: usize, b: usize| self.deeds[a].returned < self.deeds[b].invoked;
         let count = self.deeds.len();
@@ -235,7 +238,7 @@ impl Teller<'_> {
         pairs
     }
 
-    /// Real time, and who saw whose value.
+    /// Returns the witness's edges: real-time order and reads-from.
     fn edges(&self, realtime: &[(usize, usize)]) -> Vec<WitnessEdge> {
         let edge = |from: usize, to: usize, why: &str| WitnessEdge {
             from: self.deeds[from].entry,
@@ -255,7 +258,7 @@ impl Teller<'_> {
         edges
     }
 
-    /// The orders that real time allows, and where each comes to nothing.
+    /// Describes each order that real time allows, and where it gets stuck.
     fn orders(&self, dead: &[Dead]) -> Vec<String> {
         let numbers = |indexes: &[usize]| {
             let words: Vec<String> = indexes.iter().map(|index| format!("({})", index + 1)).collect_vec();
@@ -276,10 +279,10 @@ impl Teller<'_> {
             0 => lines
                 .push("No order of them gives these answers; there are too many orders to list.".to_owned()),
             n if n > ORDERS_TOLD => {
-                lines.push(format!("{} more orders come to nothing in the same way.", n - ORDERS_TOLD));
+                lines.push(format!("{} more orders fail in the same way.", n - ORDERS_TOLD));
             }
             _ => lines.push(
-                "Real time allows no other order, so these answers are not those of one object.".to_owned(),
+                "Real time allows no other order, so no single object could have returned these results.".to_owned(),
             ),
         }
         lines

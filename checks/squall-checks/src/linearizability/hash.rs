@@ -1,23 +1,23 @@
-//! A fixed, quick hash for the checkers' own tables, and an interner over it.
+//! A fast, deterministic hasher and an interner for the linearizability checker.
 //!
-//! Not covered: any defence against chosen collisions. Equality is always compared in full, so a collision
-//! costs time and never a verdict.
+//! The hash does not resist collision attacks. Keys are always compared in full, so a collision costs time but cannot
+//! change a verdict.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 use indexmap::IndexSet;
 
-/// Multiply and rotate, a word at a time.
+/// A multiply-and-rotate hasher that processes one word at a time.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct QuickHasher(u64);
 
-/// Builds [`QuickHasher`]s, all alike.
+/// A `BuildHasher` for [`QuickHasher`] with a fixed seed.
 pub(crate) type Quick = BuildHasherDefault<QuickHasher>;
 
-/// An odd constant with well-mixed bits: the golden ratio of 2⁶⁴.
+/// An odd constant with well-mixed bits: 2⁶⁴ divided by the golden ratio.
 const MIX: u64 = 0x9E37_79B9_7F4A_7C15;
 
-/// Spreads one word over all its bits.
+/// Mixes a word so that each input bit affects all output bits.
 #[inline]
 pub(crate) fn mix(word: u64) -> u64 {
     let word = (word ^ (word >> 32)).wrapping_mul(MIX);
@@ -60,7 +60,7 @@ impl Hasher for QuickHasher {
     }
 }
 
-/// Numbers things from 0 in the order they are first seen.
+/// Assigns dense ids to values, from 0 in order of first appearance.
 #[derive(Clone, Debug)]
 pub(crate) struct Interner<T> {
     things: IndexSet<T, Quick>,
@@ -71,12 +71,12 @@ impl<T: Hash + Eq> Interner<T> {
         Interner { things: IndexSet::default() }
     }
 
-    /// The number of this thing.
+    /// Returns the value's id, assigning the next one on first use.
     pub(crate) fn number(&mut self, thing: T) -> u32 {
         u32::try_from(self.things.insert_full(thing).0).expect("fewer than 2^32 different things")
     }
 
-    /// The number of this thing, cloned only if it is new.
+    /// Returns the value's id, cloning the value only if it is new.
     pub(crate) fn number_of(&mut self, thing: &T) -> u32
     where
         T: Clone,
@@ -87,7 +87,7 @@ impl<T: Hash + Eq> Interner<T> {
         }
     }
 
-    /// The thing with this number.
+    /// Returns the value with this id.
     pub(crate) fn get(&self, number: u32) -> &T {
         &self.things[number as usize]
     }

@@ -1,25 +1,25 @@
-//! The configurations already tried: sets of bits with a hash kept as bits flip, and a table of what was seen.
+//! The cache of configurations that the linearizability search has visited, stored as incrementally hashed bit sets.
 //!
-//! A configuration that was reached with more pending operations used than an equal one before it is not new.
+//! A configuration also counts as visited if an otherwise equal one used a subset of its pending operations.
 
 use super::hash::mix;
 
-/// No entry.
+/// Sentinel for the end of a bucket's chain.
 const NONE: u32 = u32::MAX;
 
-/// What was seen, and the configuration that the search stands in.
+/// The visited configurations, and the search's current configuration.
 #[derive(Debug)]
 pub(crate) struct Memory {
-    /// Which of the open operations took effect, then which pending ones were used: as words.
+    /// The current configuration as a bit set: linearized open operations first, then used pending operations.
     words: Vec<u64>,
-    /// How many of the words are of open operations.
+    /// Number of words that hold the bits of open operations.
     open_words: usize,
-    /// The hash of the first part.
+    /// Incremental hash of the open operations' bits.
     hash: u64,
-    /// The newest entry of each bucket.
+    /// Index of the newest entry in each hash bucket.
     heads: Vec<u32>,
     entries: Vec<Seen>,
-    /// The words of all entries.
+    /// The bit sets of all entries, concatenated.
     stored: Vec<u64>,
 }
 
@@ -32,27 +32,27 @@ struct Seen {
 }
 
 impl Memory {
-    /// For this many operations open at one time, and this many pending ones.
+    /// Creates a cache for up to `slots` concurrent open operations and `optional` pending operations.
     pub(crate) fn new(slots: u32, optional: u32) -> Memory {
         let open_words = slots.div_ceil(64) as usize;
         let words = vec![0; open_words + optional.div_ceil(64) as usize];
         Memory { words, open_words, hash: 0, heads: vec![NONE; 64], entries: Vec::new(), stored: Vec::new() }
     }
 
-    /// An open operation took effect, or this is taken back, or its end was passed.
+    /// Toggles an open operation's bit when the search linearizes it, backtracks, or passes its completion.
     #[inline]
     pub(crate) fn flip(&mut self, slot: u32) {
         self.words[slot as usize / 64] ^= 1 << (slot % 64);
         self.hash ^= mix(u64::from(slot) + 1);
     }
 
-    /// A pending operation was used, or this is taken back.
+    /// Toggles a pending operation's bit when the search uses it or backtracks.
     #[inline]
     pub(crate) fn flip_used(&mut self, index: u32) {
         self.words[self.open_words + index as usize / 64] ^= 1 << (index % 64);
     }
 
-    /// Whether this configuration was not tried yet; it counts as tried from now on.
+    /// Marks the current configuration as visited. Returns `true` if it had not been visited before.
     pub(crate) fn is_new(&mut self, end: u32, state: u32) -> bool {
         let hash = mix(self.hash ^ mix(u64::from(end) << 32 | u64::from(state)));
         let bucket = hash as usize & (self.heads.len() - 1);
@@ -79,7 +79,7 @@ impl Memory {
         true
     }
 
-    /// About how many words of memory this takes.
+    /// Returns the approximate memory use in 64-bit words.
     pub(crate) fn weight(&self) -> u64 {
         (self.stored.len() + 4 * self.entries.len()) as u64
     }

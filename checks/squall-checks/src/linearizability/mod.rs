@@ -1,8 +1,10 @@
-//! Linearizability: whether every operation of a history can have taken effect at one instant between its invocation
-//! and its end, so that the answers are those of one object used by one client at a time (Herlihy & Wing, 1990).
+//! The linearizability checker (Herlihy & Wing, 1990).
 //!
-//! A history is parted into objects that know nothing of each other; each is judged by a near-linear algorithm where
-//! its values are unique, and by a search otherwise; a violation is shrunk to a few operations and told in words.
+//! A history is linearizable if each operation can take effect at one instant between its invocation and its
+//! completion, with the same results as in sequential execution.
+//!
+//! The checker splits a history into independent objects. It uses a near-linear algorithm where an object's values are
+//! unique, and a search otherwise. A violation is minimized to a few operations and explained in text.
 
 mod anomaly;
 mod dead_ends;
@@ -38,12 +40,12 @@ pub use decide::{Decision, decide};
 pub use object::{Object, check_object};
 pub use partition::objects;
 
-/// What kind of object the history is of. Every kind may be keyed: then each key is an object of its own.
+/// The data type to check a history against. If operations have keys, each key is a separate object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Model {
     /// A register with read, write and compare-and-set.
     Register,
-    /// Several registers, read and written several at once by transactions.
+    /// Several registers, which transactions read and write atomically.
     MultiRegister,
     /// A map: read, write, compare-and-set, delete and append, by key.
     KeyValue,
@@ -53,26 +55,26 @@ pub enum Model {
     Queue,
     /// A stack.
     Stack,
-    /// A queue that gives out its least element.
+    /// A priority queue that returns its smallest element first.
     PriorityQueue,
     /// A counter: add, read.
     Counter,
-    /// A lock: acquire, release. It does not know who holds it.
+    /// A lock: acquire, release. The holder is not tracked.
     Mutex,
     /// A log: append, read.
     Log,
 }
 
-/// How to judge.
+/// Options of the linearizability checker.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Options {
-    /// What a register, a key, a counter or a log holds before the first operation.
+    /// The initial value of each object.
     pub initial: Value,
-    /// After how many configurations of a search, per object, to give up with [`Verdict::Unknown`].
+    /// Maximum number of configurations to search per object before returning [`Verdict::Unknown`].
     pub configurations_max: u64,
     /// The names of keys, for messages.
     pub names: KeyNames,
-    /// Whether the near-linear algorithms may be used; off, everything is searched.
+    /// Whether to use the near-linear algorithms. If false, every object uses the general search.
     pub fast_paths: bool,
 }
 
@@ -87,14 +89,15 @@ impl Default for Options {
     }
 }
 
-/// Judges a history, and explains a violation.
+/// Checks a history for linearizability, and explains any violation.
 #[must_use]
 pub fn check(history: &History, model: Model, options: &Options) -> Verdict {
     decide(history, model, options).explain(options)
 }
 
 impl Model {
-    /// All of them with their names; the first name of each is its own, the others are those of other tools.
+    /// The names of all models. The first entry for a model is its canonical name; the others are aliases from other
+    /// tools.
     pub const NAMES: [(&'static str, Model); 20] = [
         ("register", Model::Register),
         ("cas-register", Model::Register),
@@ -118,7 +121,7 @@ impl Model {
         ("lifo-stack", Model::Stack),
     ];
 
-    /// Its own name.
+    /// Returns the model's canonical name.
     #[must_use]
     pub fn name(self) -> &'static str {
         Model::NAMES.iter().find(|(_, model)| *model == self).map_or("register", |(name, _)| name)
@@ -134,8 +137,10 @@ impl fmt::Display for Model {
 impl FromStr for Model {
     type Err = String;
 
+    /// Parses a model's name or alias.
+    ///
     /// # Errors
-    /// The names there are, when the text is none of them.
+    /// A message that lists the valid names.
     fn from_str(text: &str) -> Result<Model, String> {
         Model::NAMES.iter().find(|(name, _)| *name == text).map(|(_, model)| *model).ok_or_else(|| {
             let names: Vec<&str> = Model::NAMES.iter().map(|(name, _)| *name).collect_vec();

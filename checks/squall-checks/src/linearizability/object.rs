@@ -1,4 +1,4 @@
-//! Linearizability of objects that other crates define, by a specification of their own.
+//! Linearizability checking for custom data types, which other crates specify with the `Object` trait.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -14,14 +14,14 @@ use super::problem::{Deed, Solved, Spec};
 use super::{Model, Options, search};
 use crate::verdict::{Verdict, Witness};
 
-/// An object as a single client would find it. Clients ask for operations of its own by `Invoke(n)`.
+/// The sequential specification of a custom data type. Clients call its custom operations with `Invoke(n)`.
 ///
 /// ```
 /// use checks::linearizability::Object;
 /// use sim_core::history::Answer;
 /// use sim_core::value::{Call, Value};
 ///
-/// /// A machine that gives out the tickets 1, 2, 3 …
+/// /// A machine that issues the tickets 1, 2, 3 …
 /// struct Tickets;
 ///
 /// impl Object for Tickets {
@@ -35,21 +35,22 @@ use crate::verdict::{Verdict, Witness};
 /// }
 /// ```
 pub trait Object {
-    /// What it holds.
+    /// The object's state.
     type State: Clone + Debug + Eq + Hash;
 
-    /// The state before all operations.
+    /// Returns the initial state.
     fn initial(&self) -> Self::State;
 
-    /// The state after an operation, or `None` if the operation cannot have this answer in this state. The answer is `None` if
-    /// no client received one.
+    /// Returns the state after an operation, or `None` if `answer` is impossible in this state. `answer` is `None` if
+    /// the client received no reply.
     fn apply(&self, state: &Self::State, call: &Call, answer: Option<&Answer>) -> Option<Self::State>;
 }
 
-/// Operations of a violation that are told, the last ones.
+/// Maximum number of operations listed in a witness. The last ones are shown.
 const TOLD: usize = 12;
 
-/// Judges a history of such an object. With keys, each key is an object of its own. `options.initial` has no effect.
+/// Checks a history for linearizability against a custom specification. Each key is a separate object.
+/// `options.initial` has no effect.
 #[must_use]
 pub fn check_object<O: Object>(history: &History, object: &O, options: &Options) -> Verdict {
     if !history.entries.iter().any(Entry::is_ok) {
@@ -71,7 +72,7 @@ pub fn check_object<O: Object>(history: &History, object: &O, options: &Options)
     open.map_or(Verdict::Pass, Verdict::Unknown)
 }
 
-/// The operation whose answer fits no order, and those before it.
+/// Builds a witness from the operation whose result fits no order, and the operations before it.
 fn witness(history: &History, deeds: &[Deed<'_>], position: u64) -> Witness {
     let before: Vec<usize> =
         deeds.iter().filter(|deed| deed.invoked < position).map(|deed| deed.entry).collect_vec();
@@ -107,7 +108,7 @@ fn witness(history: &History, deeds: &[Deed<'_>], position: u64) -> Witness {
     }
 }
 
-/// The specification as the search wants it: states and operations by number.
+/// Adapts an `Object` to the search by interning its states and operations.
 struct Own<'o, O: Object> {
     object: &'o O,
     states: IndexSet<O::State, Quick>,
@@ -136,7 +137,7 @@ impl<O: Object> Spec for Own<'_, O> {
         false
     }
 
-    // The object does not say, and an endless search would end at its budget only.
+    // A custom object may have infinitely many states, so assume that it does.
     fn is_finite(&self) -> bool {
         false
     }
@@ -159,7 +160,7 @@ mod tests {
     use super::{Object, check_object};
     use crate::linearizability::Options;
 
-    /// Gives out the tickets 1, 2, 3 …
+    /// An object that issues the tickets 1, 2, 3 …
     struct Tickets;
 
     impl Object for Tickets {
@@ -173,7 +174,7 @@ mod tests {
         }
     }
 
-    /// Tickets with the events of their operations: (begin, end, ticket); an end of 0 is not known.
+    /// Checks a history given as (invocation, completion, ticket). A completion of 0 means an unknown outcome.
     fn check(tickets: &[(u64, u64, i64)]) -> &'static str {
         let entry = |(process, &(begin, end, ticket)): (usize, &(u64, u64, i64))| Entry {
             process: process as u32,

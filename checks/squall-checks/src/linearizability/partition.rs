@@ -1,9 +1,9 @@
-//! One history into the histories of objects that know nothing of each other: linearizability is local (Herlihy &
-//! Wing, "Linearizability", 1990, §3.2), so each is judged alone.
+//! Splits a history into independent objects. Linearizability is local (Herlihy & Wing, "Linearizability", 1990, §3.2),
+//! so each object is checked separately.
 //!
-//! Keys part a history of registers, a map or anything else keyed. Transactions part into the groups of keys that
-//! some transaction joins. A set that is never read as a whole parts into its elements. Not covered: parts
-//! of queues and stacks, whose elements are bound to each other.
+//! Registers, maps and other keyed objects are split by key. Transactions are split into groups of keys that some
+//! transaction connects. A set that is never read as a whole is split by element. Queues and stacks are not split
+//! further, because their elements depend on each other.
 
 use indexmap::IndexMap;
 use sim_core::history::{Entry, History};
@@ -15,16 +15,16 @@ use super::hash::Quick;
 use super::problem::Deed;
 use crate::intern::Keys;
 
-/// One object's part of a history.
+/// The operations of a history on one object.
 #[derive(Clone, Debug)]
 pub(crate) struct Part<'a> {
-    /// Its key; `None` for the only object, and for a group of keys.
+    /// The object's key. `None` for a history with one unkeyed object, and for a group of keys.
     pub key: Option<Key>,
-    /// Its operations, in the order of their invocation.
+    /// The operations, in invocation order.
     pub deeds: Vec<Deed<'a>>,
 }
 
-/// How many objects a history's operations are on, by their keys.
+/// Returns the number of objects (distinct keys) in a history.
 #[must_use]
 pub fn objects(history: &History) -> usize {
     let mut keys = Keys::default();
@@ -34,7 +34,7 @@ pub fn objects(history: &History) -> usize {
     keys.len()
 }
 
-/// The parts, in the order of their first operation.
+/// Splits a history into independent objects, ordered by their first operation.
 pub(crate) fn parts(history: &History, model: Model) -> Vec<Part<'_>> {
     match model {
         Model::MultiRegister => groups(history),
@@ -51,7 +51,7 @@ fn deeds(history: &History) -> impl Iterator<Item = (Deed<'_>, &Entry)> {
 fn by<'a>(history: &'a History, key: impl Fn(&Entry) -> Option<Key>) -> Vec<Part<'a>> {
     let mut keys = Keys::default();
     let mut counted: Vec<(Option<Key>, usize)> = Vec::new();
-    // A history is larger than the caches, so what is asked of it is kept of one walk.
+    // Scan the history only once, because it does not fit in the CPU caches.
     let mut all: Vec<(u32, Deed<'a>)> = Vec::with_capacity(history.entries.len());
     for (deed, entry) in deeds(history) {
         let key = key(entry);
@@ -70,7 +70,7 @@ fn by<'a>(history: &'a History, key: impl Fn(&Entry) -> Option<Key>) -> Vec<Part
     parts
 }
 
-/// The groups of keys that transactions join.
+/// Splits a history into groups of keys that transactions connect (union-find).
 fn groups(history: &History) -> Vec<Part<'_>> {
     let mut leaders: IndexMap<Key, usize, Quick> = IndexMap::default();
     let mut parents: Vec<usize> = Vec::new();
@@ -107,7 +107,6 @@ fn groups(history: &History) -> Vec<Part<'_>> {
     parts
 }
 
-/// The keys that an operation touches.
 fn keys(entry: &Entry) -> Vec<Key> {
     let mut keys: Vec<Key> = entry.operation.key.into_iter().collect_vec();
     if let Call::Txn(steps) = &entry.operation.call {
@@ -118,7 +117,7 @@ fn keys(entry: &Entry) -> Vec<Key> {
     keys
 }
 
-/// A set's elements, each alone, unless something reads the whole set.
+/// Splits a set's operations by element, unless some operation reads the whole set.
 fn elements(part: Part<'_>) -> Vec<Part<'_>> {
     let element = |deed: &Deed<'_>| match deed.call {
         Call::Insert(element) | Call::Remove(element) | Call::Contains(element) => Some(element.clone()),

@@ -1,7 +1,7 @@
-//! Which of two values of a priority queue comes first: numbers by their value, whatever their size; lists by their first element
-//! that differs, so that `[priority item]` is ordered by its priority.
+//! The ordering of values in a priority queue. Numbers of any size compare by value. Lists compare by their first
+//! differing element, so `[priority item]` is ordered by priority.
 //!
-//! Not covered: an order of numbers among texts. A history that needs one is not judged.
+//! A mix of numbers and strings has no defined order, and such a history is not checked.
 
 use std::cmp::Ordering;
 
@@ -11,7 +11,7 @@ use sim_core::value::{Call, Value};
 
 use crate::format::{Decimal, as_written};
 
-/// The order in which a priority queue gives out two values.
+/// Compares two values in the order in which a priority queue dequeues them.
 pub(super) fn compare(a: &Value, b: &Value) -> Ordering {
     match (a, b) {
         (Value::Text(_), Value::Int(_) | Value::Text(_)) | (Value::Int(_), Value::Text(_)) => {
@@ -28,8 +28,9 @@ pub(super) fn compare(a: &Value, b: &Value) -> Ordering {
     }
 }
 
-/// Why nothing tells which of a history's values comes first, if nothing does: a number that is not whole is text here, so among
-/// other texts it may be one; and a queue may give out 1 and 1.0 in any order.
+/// Returns the reason why the enqueued values have no clear order, or `None` if they do. Fractional numbers are stored
+/// as text, so they are ambiguous among other strings. Equal priorities such as 1 and 1.0 may be dequeued in either
+/// order.
 pub(crate) fn unclear(history: &History) -> Option<String> {
     let added = history.entries.iter().filter_map(|entry| match &entry.operation.call {
         Call::Enqueue(value) => Some(value),
@@ -47,7 +48,7 @@ pub(crate) fn unclear(history: &History) -> Option<String> {
     Some(format!("{} and {} have the same priority", as_written(tied[0]), as_written(tied[1])))
 }
 
-/// The part of a value that orders it first.
+/// Returns the primary sort key of a value: the first element of a list, otherwise the value itself.
 fn priority(value: &Value) -> &Value {
     match value {
         Value::List(items) => items.first().map_or(value, priority),

@@ -1,118 +1,121 @@
-//! One object's operations, stripped to what a linearization must respect: what was asked, what was answered, and
-//! between which two positions of the history it happened.
+//! The input of the linearizability search: one object's operations (call, reply, start and end position) and the trait
+//! for its sequential specification.
 //!
-//! Not covered: failed operations, which did not happen, and unanswered reads, which bind nothing.
+//! Failed operations are omitted because they had no effect. Reads without a reply are omitted because they constrain
+//! nothing.
 
 use sim_core::history::{Answer, Entry, Outcome};
 use sim_core::value::{Call, Value};
 
-/// The position of an end that is not known.
+/// The completion position of an operation whose outcome is unknown.
 pub(crate) const PENDING: u64 = u64::MAX;
 
-/// One operation that happened, or may have.
+/// An operation that took effect, or may have.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Deed<'a> {
-    /// Its position in the history's entries.
+    /// Index into the history's entries.
     pub entry: usize,
-    /// The position of its invocation.
+    /// Position of the invocation in the history.
     pub invoked: u64,
-    /// The position of its end; [`PENDING`] if it may have happened, may yet, or never will.
+    /// Position of the completion in the history, or [`PENDING`] if the outcome is unknown.
     pub returned: u64,
-    /// What was asked.
     pub call: &'a Call,
-    /// What was answered; `None` while pending.
+    /// The reply. `None` for a pending operation.
     pub answer: Option<&'a Answer>,
 }
 
-/// What a specification makes of operations: small actions on small states, both cheap to copy and compare.
+/// The sequential specification of an object, as a state machine whose states and actions are cheap to copy and
+/// compare.
 pub(crate) trait Spec {
-    /// An operation with its answer. Equal actions are interchangeable.
+    /// An operation with its reply. Equal actions are interchangeable.
     type Action: Copy + PartialEq + std::fmt::Debug;
 
-    /// Whether [`Spec::leads_to`] can tell anything.
+    /// True if the specification implements [`Spec::leads_to`], which lets the search prune by looking ahead.
     const FORESEES: bool = false;
 
-    /// The action of a deed; `None` if it binds nothing and changes nothing.
+    /// Converts an operation to an action. Returns `None` if the operation constrains nothing and changes nothing.
     ///
     /// # Errors
-    /// In words, when the object has no such operation.
+    /// Returns a message if the object does not support the operation.
     fn action(&mut self, deed: &Deed<'_>) -> Result<Option<Self::Action>, String>;
 
-    /// The state before all operations.
+    /// Returns the initial state.
     fn initial(&mut self) -> u32;
 
-    /// The state after this action, if the action with its answer is possible in this state.
+    /// Applies `action` to `state`. Returns `None` if the action's reply is impossible in that state.
     fn step(&mut self, state: u32, action: Self::Action) -> Option<u32>;
 
-    /// Whether the action changes nothing in any state in which it is possible.
+    /// Returns true if the action never changes the state.
     fn is_observation(action: Self::Action) -> bool;
 
-    /// The initial value of an object that is in this state from the start, if there is one.
+    /// Returns the initial value that would start an object in this state, if there is one.
     fn as_initial(&self, _state: u32) -> Option<Value> {
         None
     }
 
-    /// The position by which these operations cannot have a linearization, where that shows without a search.
+    /// Tries to disprove linearizability without a search. Returns the history position by which the contradiction is
+    /// complete.
     fn refute(&mut self, _deeds: &[Deed<'_>]) -> Option<u64> {
         None
     }
 
-    /// Whether a pending operation of this action is of no use to anyone. Asked once all deeds were made actions.
+    /// Returns true if a pending operation with this action cannot help to explain any reply. Called after all
+    /// operations were converted to actions.
     fn is_idle(&self, _action: Self::Action) -> bool {
         false
     }
 
-    /// Whether a pending operation need not take effect just before this next action (itself pending or not), since it
-    /// may as well do so later, or not at all. `before` is the state without it.
+    /// Returns true if the pending action need not take effect just before the next action, because it could equally
+    /// take effect later or never. `before` is the state without the pending action.
     fn may_wait(&self, _before: u32, _pending: Self::Action, _next: Self::Action, _next_pends: bool) -> bool {
         false
     }
 
-    /// Whether there are finitely many states if pending operations happen again and again. Asked once all deeds were
-    /// made actions.
+    /// Returns true if the state space stays finite when pending operations may repeat without limit. Called after all
+    /// operations were converted to actions.
     fn is_finite(&self) -> bool {
         true
     }
 
-    /// About how many words of memory the states seen so far take.
+    /// Returns the approximate memory use of the states seen so far, in machine words.
     fn weight(&self) -> u64 {
         0
     }
 
-    /// The state in words, behind "then": `it holds 5`.
+    /// Describes a state for a report, as a clause that follows "then": `it holds 5`.
     fn show(&self, state: u32) -> String;
 
-    /// Whether the action sees the whole state, so that [`Spec::leads_to`] can be asked of it.
+    /// Returns true if the action reads the whole state, so that it can be passed to [`Spec::leads_to`].
     fn observes(&self, _action: Self::Action) -> bool {
         false
     }
 
-    /// Whether the action may replace what was there by something unrelated.
+    /// Returns true if the action may overwrite the state with an unrelated value.
     fn resets(&self, _action: Self::Action) -> bool {
         true
     }
 
-    /// Whether, without a reset, this state can become one in which this observer is possible.
+    /// Returns true if, without a reset, the state can evolve into one that allows the observing action.
     fn leads_to(&self, _state: u32, _observer: Self::Action) -> bool {
         true
     }
 }
 
-/// What a search found.
+/// The result of a linearizability search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Solved {
     /// There is a linearization.
     Yes,
-    /// There is none; already none for what happened up to this position.
+    /// No linearization exists, even for the prefix of the history up to this position.
     No(u64),
-    /// The budget was spent, or the memory for states.
+    /// The search ran out of steps or memory.
     Spent,
-    /// The object has no such operation; in words.
+    /// The object does not support one of the operations. Contains the error message.
     Unfit(String),
 }
 
 impl<'a> Deed<'a> {
-    /// The one value that an operation saw.
+    /// Returns the single value that the operation observed, if any.
     pub(super) fn sees(&self) -> Option<&'a Value> {
         match self.call {
             Call::Read | Call::Dequeue | Call::Pop => {
@@ -123,7 +126,7 @@ impl<'a> Deed<'a> {
         }
     }
 
-    /// Whether an operation brings this value in, or part of it.
+    /// Returns true if the operation could have produced `value` or part of it.
     pub(super) fn brings(&self, value: &Value) -> bool {
         match self.call {
             Call::Write(v) | Call::Enqueue(v) | Call::Push(v) => v == value,
@@ -138,7 +141,7 @@ impl<'a> Deed<'a> {
         }
     }
 
-    /// The deed of an entry, if it can have happened.
+    /// Converts a history entry. Returns `None` for a failed operation, or a read whose outcome is unknown.
     pub(crate) fn of(index: usize, entry: &'a Entry) -> Option<Deed<'a>> {
         let (returned, answer) = match &entry.outcome {
             Outcome::Failed(_) => return None,
@@ -155,7 +158,7 @@ impl<'a> Deed<'a> {
         })
     }
 
-    /// The value answered.
+    /// Returns the value in the reply, if any.
     pub(crate) fn value(&self) -> Option<&'a Value> {
         match self.answer {
             Some(Answer::Value(value)) => Some(value),
@@ -163,12 +166,12 @@ impl<'a> Deed<'a> {
         }
     }
 
-    /// The same operation as if its end were not known.
+    /// Returns a copy of the operation with an unknown outcome.
     pub(crate) fn relaxed(self) -> Deed<'a> {
         Deed { returned: PENDING, answer: None, ..self }
     }
 
-    /// Whether it must have happened.
+    /// Returns true if the operation succeeded, so every linearization must include it.
     pub(crate) fn is_required(&self) -> bool {
         self.answer.is_some()
     }

@@ -1,9 +1,10 @@
-//! Sequential consistency of any object (Lamport, IEEE Trans. Computers 1979): one order of all operations that each
-//! process's own order agrees with, real time or not. It is not local, so all objects are searched together.
+//! Checks sequential consistency (Lamport, IEEE Trans. Computers 1979): there must be a total order of all operations
+//! that respects each process's order, but not necessarily real time. The property is not local, so all objects are
+//! searched together.
 //!
-//! A configuration is how far each process has come, the state of each object, and which pending operations were used;
-//! none is tried twice, and an operation that only observes takes effect as soon as it can. Not covered:
-//! anything quicker. The problem is NP-complete (Gibbons & Korach, 1997).
+//! A configuration consists of each process's progress, each object's state, and the pending operations used. The
+//! search visits each configuration once and applies read-only operations as early as possible. There is no fast path,
+//! and the problem is NP-complete (Gibbons & Korach, 1997).
 
 use indexmap::{IndexMap, IndexSet};
 use sim_core::history::History;
@@ -18,18 +19,18 @@ use super::solve::{Task, specify};
 use super::{Model, Options};
 use crate::verdict::{Verdict, Witness};
 
-/// How many operations a violation may have to be made smaller.
+/// Violations with more operations than this are not shrunk.
 const SHRINK_MAX: usize = 400;
-/// How many configurations one attempt to make it smaller may cost.
+/// Configuration budget of one shrinking attempt.
 const ATTEMPT_MAX: u64 = 20_000;
 
-/// Judges a history of any model.
+/// Checks that a history is sequentially consistent with respect to `model`.
 #[must_use]
 pub fn check(history: &History, model: Model, options: &Options) -> Verdict {
     verdict(history, model, options).unwrap_or_else(|| explain(history, model, options))
 }
 
-/// The verdict, or `None` for a violation, which [`explain`] then explains.
+/// Returns the verdict, or `None` for a violation. Call [`explain`] to get the witness.
 pub(crate) fn verdict(history: &History, model: Model, options: &Options) -> Option<Verdict> {
     if decide(history, model, options).word() == "pass" {
         return Some(Verdict::Pass);
@@ -51,7 +52,7 @@ pub(crate) fn explain(history: &History, model: Model, options: &Options) -> Ver
     Verdict::Fail(Box::new(witness(history, model, &parts(history, model), options)))
 }
 
-/// Whether these entries have an order.
+/// Searches for a sequentially consistent order of the given entries.
 fn solve(
     history: &History,
     model: Model,
@@ -72,7 +73,7 @@ fn solve(
     specify(model, &all, options, search)
 }
 
-/// The task of finding an order.
+/// The search for a total order, as a `Task` that runs with any specification.
 struct Ordering<'a, 'd> {
     history: &'a History,
     deeds: &'a [(u32, Deed<'d>)],
@@ -87,7 +88,7 @@ struct Step<A> {
     action: A,
 }
 
-/// A pending operation: it may happen once its process has come this far.
+/// A pending operation. It may take effect once `process` has completed `after` steps.
 struct Optional<A> {
     process: u32,
     after: u32,
@@ -141,7 +142,8 @@ struct Search<'s, S: Spec> {
 }
 
 impl<S: Spec> Search<'_, S> {
-    /// A configuration is the next step of each process, the state of each object, and a mark for each pending operation.
+    /// Runs a depth-first search. A configuration is a vector of each process's next step, each object's state, and a
+    /// used flag per pending operation.
     fn run(&mut self, mut first: Vec<u32>, budget: u64) -> Solved {
         self.settle(&mut first);
         let mut left = vec![first];
@@ -156,7 +158,7 @@ impl<S: Spec> Search<'_, S> {
             if self.seen.len() as u64 >= budget || weight > 1 << 28 {
                 return Solved::Spent;
             }
-            // The last one pushed is tried first: the processes in their order, then what is pending.
+            // Reverse the successors so that the stack pops processes in order, then pending operations.
             let from = left.len();
             self.successors(&configuration, &mut left);
             left[from..].reverse();
@@ -202,7 +204,7 @@ impl<S: Spec> Search<'_, S> {
         }
     }
 
-    /// Lets everything that only observes take effect that can.
+    /// Advances each process past the read-only operations that the current state allows.
     fn settle(&mut self, configuration: &mut [u32]) {
         let processes = self.plan.required.len();
         for process in 0..processes {
@@ -216,7 +218,7 @@ impl<S: Spec> Search<'_, S> {
     }
 }
 
-/// The fewest operations that still have no order, found by leaving out what only says what was seen.
+/// Builds a small witness by removing reads as long as the remaining operations still have no valid order.
 fn witness(history: &History, model: Model, parts: &[Part<'_>], options: &Options) -> Witness {
     let mut kept: Vec<usize> =
         parts.iter().flat_map(|part| part.deeds.iter().map(|deed| deed.entry)).collect_vec();
@@ -248,13 +250,13 @@ fn witness(history: &History, model: Model, parts: &[Part<'_>], options: &Option
         story.push(format!("… and {} more.", told.len() - TOLD_MAX));
     }
     story.push(
-        "No single order of them that keeps each process's own gives these answers: all were tried."
+        "No total order that respects each process's order produces these results. All orders were tried."
             .to_owned(),
     );
     Witness {
         anomaly: "sequential consistency violation".to_owned(),
         headline: format!(
-            "no order of {} operations that keeps each process's own explains the answers",
+            "no order of {} operations that respects each process's order explains the results",
             kept.len()
         ),
         story,

@@ -1,9 +1,9 @@
-//! From a part that has no linearization to the fewest of its operations that still have none.
+//! Shrinks a non-linearizable history of one object to a small witness.
 //!
-//! Every step keeps the argument sound: were the whole linearizable, so would be what is left. What happened after
-//! the contradiction is cut off; a read may go; an operation's end may be forgotten; a pending operation may go if
-//! nothing that is left speaks of its value; and all operations of one value may go together where values are
-//! independent. Not covered: the very smallest sub-history; what is found is one from which nothing more can go.
+//! Every step is sound: if the original were linearizable, the result would be too. The steps are: cut off everything
+//! after the contradiction, remove a read, make an operation's outcome unknown, remove a pending operation whose value
+//! nobody observes, and remove all operations on one value if values are independent. The result is a local minimum,
+//! not necessarily the smallest witness.
 
 use indexmap::IndexSet;
 use sim_core::history::Answer;
@@ -15,27 +15,27 @@ use super::problem::{Deed, Solved};
 use super::solve::{outcome, solve};
 use super::{Model, Options};
 
-/// How many configurations one attempt may cost, and four for each operation beside.
+/// Configuration budget of one shrinking attempt. Four more are added per operation.
 const ATTEMPT_MAX: u64 = 20_000;
 
-/// A violation with more operations than this is told from a quiet moment on, if there is one.
+/// For a witness with more operations than this, shrinking also tries to start the history at a quiescent point.
 const LONG: usize = 10;
 
-/// How many quiet moments are tried.
+/// Maximum number of quiescent points to try.
 const MOMENTS_MAX: usize = 60;
 
-/// What is left of a violation.
+/// A violation after shrinking.
 #[derive(Clone, Debug)]
 pub(super) struct Shrunk<'a> {
-    /// Its operations.
     pub deeds: Vec<Deed<'a>>,
-    /// As they were, with what the object holds before these operations.
+    /// The check's options, with `initial` set to the object's value before these operations.
     pub options: Options,
-    /// If they begin in the midst of the history: after which position, and what the object was then, in words.
+    /// Set if the witness starts mid-history: the position after which it starts, and a description of the object's
+    /// state there.
     pub after: Option<(u64, String)>,
 }
 
-/// The operations of a violation, few of them. `position` is where the search found the contradiction complete.
+/// Shrinks a violation to a few operations. `position` is where the search found the contradiction.
 pub(super) fn shrink<'a>(model: Model, deeds: &[Deed<'a>], position: u64, options: &Options) -> Shrunk<'a> {
     let configurations_max = ATTEMPT_MAX + 4 * deeds.len() as u64;
     let options = Options { configurations_max, ..options.clone() };
@@ -54,7 +54,7 @@ fn fails(model: Model, deeds: &[Deed<'_>], options: &Options) -> bool {
     matches!(solve(model, deeds, options), Solved::No(_))
 }
 
-/// Leaves out what can be left out.
+/// Applies all reductions until none makes progress.
 fn fewer<'a>(model: Model, mut left: Vec<Deed<'a>>, options: &Options) -> Vec<Deed<'a>> {
     let fails = |deeds: &[Deed<'a>]| fails(model, deeds, options);
     if independent(model, &left) {
@@ -71,8 +71,8 @@ fn fewer<'a>(model: Model, mut left: Vec<Deed<'a>>, options: &Options) -> Vec<De
     }
 }
 
-/// Where nothing but pending operations was under way, and the object can only have been in one state, the history may
-/// as well begin there; the latest such moment after which it still fails.
+/// Tries to drop a prefix of the history. Finds the latest point where only pending operations are open, the object has
+/// exactly one possible state, and the rest of the history still fails.
 fn from_quiet_moment<'a>(model: Model, deeds: &[Deed<'a>], options: &Options) -> Option<Shrunk<'a>> {
     let mut ends: Vec<u64> =
         deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.returned).collect_vec();
@@ -94,7 +94,7 @@ fn from_quiet_moment<'a>(model: Model, deeds: &[Deed<'a>], options: &Options) ->
     None
 }
 
-/// What is left of an operation if the history ends here.
+/// Returns the operation as it would appear in a history truncated at `position`.
 fn cut_off(deed: Deed<'_>, position: u64) -> Option<Deed<'_>> {
     if deed.invoked > position {
         return None;
@@ -106,14 +106,14 @@ fn cut_off(deed: Deed<'_>, position: u64) -> Option<Deed<'_>> {
 }
 
 impl Deed<'_> {
-    /// Whether it only says what was seen, so that leaving it out asks for less.
+    /// Returns true for a read or a failed compare-and-set. Removing these only removes constraints.
     fn is_harmless(&self) -> bool {
         let refused = matches!(self.call, Call::Cas { .. }) && self.value() == Some(&Value::Bool(false));
         self.call.is_read_only() || refused
     }
 }
 
-/// Leaves out operations of this kind, many at once first, as long as it still fails.
+/// Removes operations that match `may_go` as long as the history still fails, trying large chunks first.
 fn without<'a>(
     mut left: Vec<Deed<'a>>,
     fails: &impl Fn(&[Deed<'a>]) -> bool,
@@ -140,7 +140,7 @@ fn without<'a>(
     left
 }
 
-/// Forgets ends, many at once first.
+/// Makes the outcomes of updates unknown as long as the history still fails, trying large chunks first.
 fn relaxed<'a>(mut left: Vec<Deed<'a>>, fails: &impl Fn(&[Deed<'a>]) -> bool) -> Vec<Deed<'a>> {
     let mut size = left.len().next_power_of_two();
     while size > 0 {
@@ -164,7 +164,7 @@ fn relaxed<'a>(mut left: Vec<Deed<'a>>, fails: &impl Fn(&[Deed<'a>]) -> bool) ->
     left
 }
 
-/// Leaves out the pending operations whose values nothing else speaks of: they can be of no use to anyone.
+/// Removes pending operations whose values no other operation observes.
 fn without_unspoken<'a>(
     model: Model,
     left: Vec<Deed<'a>>,
@@ -190,7 +190,7 @@ fn without_unspoken<'a>(
     }
 }
 
-/// Whether a value, or a text or list with it, is among those seen.
+/// Returns true if `value` was observed, either directly or as part of a string or list.
 fn is_spoken(spoken: &IndexSet<Value, Quick>, value: &Value) -> bool {
     spoken.contains(value)
         || spoken.iter().any(|seen| match (seen, value) {
@@ -200,7 +200,7 @@ fn is_spoken(spoken: &IndexSet<Value, Quick>, value: &Value) -> bool {
         })
 }
 
-/// The values that an operation's answer or condition speaks of.
+/// Returns the values in an operation's reply or precondition.
 fn seen(deed: &Deed<'_>) -> Vec<Value> {
     let mut values: Vec<Value> = match deed.answer {
         Some(Answer::Value(value)) => vec![value.clone()],
@@ -223,7 +223,7 @@ fn seen(deed: &Deed<'_>) -> Vec<Value> {
     values
 }
 
-/// The values that an operation brings in; `None` where it does more than that.
+/// Returns the values that an operation writes, or `None` if it has other effects.
 fn brought(deed: &Deed<'_>) -> Option<Vec<Value>> {
     match deed.call {
         Call::Write(v) | Call::Append(v) | Call::Insert(v) | Call::Enqueue(v) | Call::Push(v) => {
@@ -243,19 +243,19 @@ fn brought(deed: &Deed<'_>) -> Option<Vec<Value>> {
     }
 }
 
-/// Whether leaving out all operations of one value leaves a linearizable history linearizable.
+/// Returns true if removing all operations on one value preserves linearizability.
 fn independent(model: Model, deeds: &[Deed<'_>]) -> bool {
     match model {
         Model::Register | Model::KeyValue => {
             deeds.iter().all(|deed| matches!(deed.call, Call::Read | Call::Write(_) | Call::Delete))
         }
-        // A pending take that took the value in question is left out with it: it need not have happened.
+        // A pending dequeue or pop of the removed value need not have happened, so removal is safe.
         Model::Queue | Model::Stack | Model::PriorityQueue => true,
         _ => false,
     }
 }
 
-/// Leaves out all operations of a value, many values at once first.
+/// Removes all operations on a value as long as the history still fails, trying many values at once first.
 fn without_values<'a>(mut left: Vec<Deed<'a>>, fails: &impl Fn(&[Deed<'a>]) -> bool) -> Vec<Deed<'a>> {
     let value_of = |deed: &Deed<'a>| match deed.call {
         Call::Write(v) | Call::Enqueue(v) | Call::Push(v) => v.clone(),

@@ -1,4 +1,4 @@
-//! One object judged by the quickest method that fits it, and what else its specification can tell.
+//! Selects the specification for an object's model, and checks the object with a fast path or the general search.
 
 use sim_core::value::{Call, Value};
 
@@ -13,13 +13,13 @@ use super::search;
 use super::values::Values;
 use super::{Model, Options, fast};
 
-/// Something to be done with the specification of an object, whichever it is.
+/// A computation that is generic over the object's specification.
 pub(super) trait Task {
     type Outcome;
     fn with<S: Spec>(self, spec: &mut S) -> Self::Outcome;
 }
 
-/// Does it with the specification of this model.
+/// Builds the specification of `model` and runs `task` with it.
 pub(super) fn specify<T: Task>(model: Model, deeds: &[Deed<'_>], options: &Options, task: T) -> T::Outcome {
     match model {
         Model::Register | Model::KeyValue => task.with(&mut Cell::new(&options.initial)),
@@ -34,7 +34,8 @@ pub(super) fn specify<T: Task>(model: Model, deeds: &[Deed<'_>], options: &Optio
     }
 }
 
-/// Whether a log counts its positions from 0 or from 1: from 1 only if somebody was told a position, and nobody 0.
+/// Infers whether a log's positions start at 0 or 1. Returns 1 only if some append returned a position and none
+/// returned 0.
 fn first_position(deeds: &[Deed<'_>]) -> i64 {
     let positions = deeds.iter().filter_map(|deed| match (deed.call, deed.value()) {
         (Call::Append(_), Some(Value::Int(position))) => Some(*position),
@@ -43,12 +44,12 @@ fn first_position(deeds: &[Deed<'_>]) -> i64 {
     i64::from(positions.min().is_some_and(|least| least > 0))
 }
 
-/// Judges one object.
+/// Checks one object's operations for linearizability.
 pub(super) fn solve(model: Model, deeds: &[Deed<'_>], options: &Options) -> Solved {
     solve_with(model, deeds, options, &mut Values::default())
 }
 
-/// Judges one object after another, with one table of values.
+/// Like `solve`, but reuses the `values` table across objects.
 pub(super) fn solve_with<'a>(
     model: Model,
     deeds: &[Deed<'a>],
@@ -70,8 +71,8 @@ pub(super) fn solve_with<'a>(
     specify(model, deeds, options, Search(deeds, options.configurations_max))
 }
 
-/// The only value that the object can hold once these operations are over, and that in words; `None` if it may hold
-/// several, or no value says what it holds.
+/// Returns the object's value after these operations, with a description. Returns `None` if several states are possible
+/// or no value represents the state.
 pub(super) fn outcome(model: Model, deeds: &[Deed<'_>], options: &Options) -> Option<(Value, String)> {
     struct Finals<'a, 'd>(&'a [Deed<'d>], u64);
     impl Task for Finals<'_, '_> {

@@ -1,37 +1,38 @@
-//! Numbers an object's values from 0 in the order in which they are first seen, one object after another with one table.
+//! Interns an object's values as dense IDs from 0, in order of first appearance. One table is reused for all objects,
+//! one round per object.
 //!
-//! Most values are small whole numbers: those are looked up in a list, which is never emptied; each of its places says in which round
-//! it was written.
+//! Most values are small integers, which index directly into a vector. The vector is never cleared: each slot records
+//! the round that wrote it.
 
 use indexmap::IndexMap;
 use sim_core::value::Value;
 
 use super::hash::Quick;
 
-/// No whole number from this on is small.
+/// Upper bound on the integers that are looked up by direct indexing.
 const SMALL: u64 = 1 << 20;
-/// Below this all are, and below so much more for each value that was numbered in the rounds before: the list is no longer than
-/// fits what it is used for.
+/// Initial limit for direct indexing. It grows by `FOR_EACH` per value interned in earlier rounds, so the vector stays
+/// proportional to the input.
 const FIRST: u64 = 1 << 10;
 const FOR_EACH: u64 = 8;
 
-/// The values seen in one round.
+/// A table that interns the values of one object at a time.
 #[derive(Debug, Default)]
 pub(super) struct Values<'a> {
     round: u32,
     count: u32,
-    /// How many were numbered in the rounds before.
+    /// Number of values interned in earlier rounds.
     before: u64,
-    /// In this round, whole numbers below this are small.
+    /// In this round, integers below this limit index directly into `small`.
     reach: u64,
-    /// By the value: in which round it was seen last, and its number then.
+    /// For each small integer, the last round that saw it and its ID in that round.
     small: Vec<(u32, u32)>,
     nil: (u32, u32),
     others: IndexMap<&'a Value, u32, Quick>,
 }
 
 impl<'a> Values<'a> {
-    /// Begins with another object: no value has been seen.
+    /// Starts a new round for the next object, forgetting all values.
     pub(super) fn begin(&mut self) {
         self.round += 1;
         self.before += u64::from(self.count);
@@ -40,7 +41,7 @@ impl<'a> Values<'a> {
         self.others.clear();
     }
 
-    /// The number of a value.
+    /// Returns the ID of `value`, assigning the next free ID if the value is new.
     #[inline]
     pub(super) fn number(&mut self, value: &'a Value) -> u32 {
         let seen = match value {
@@ -86,7 +87,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The twin is a set in the order of insertion, a new one each round.
+        /// Compares with an `IndexSet` that is recreated for each round.
         #[test]
         fn it_numbers_as_a_set_does(
             rounds in proptest::collection::vec(proptest::collection::vec(value(), 0..20), 1..4),

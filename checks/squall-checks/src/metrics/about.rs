@@ -1,53 +1,52 @@
-//! What a metric says of itself, and the table of metrics by name.
+//! Metric descriptors (name, description, preferred direction) and the map of metric values.
 
 use indexmap::IndexMap;
 
-/// Names with values.
+/// Metric values by name.
 pub type Metrics = IndexMap<String, f64>;
 
-/// Which way is better.
+/// The preferred direction of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Better {
     /// Less is better: latencies, outages, messages.
     Less,
     /// More is better: availability, throughput.
     More,
-    /// It depends; the numbers are given without advice.
+    /// Neither direction is better in general, so reports make no recommendation.
     Unknown,
 }
 
-/// A metric, or all metrics whose names differ in one part.
+/// Describes a metric, or a family of metrics whose names differ in one part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct About {
-    /// Its name, which ends in its unit or has it before its last words; `<…>` stands for a part that varies.
+    /// The metric's name. The unit comes last, or before a final qualifier. `<…>` is a placeholder for a variable part.
     pub name: &'static str,
-    /// What it is, in a few words.
+    /// A short description.
     pub text: &'static str,
-    /// Which way it is better.
     pub better: Better,
 }
 
 impl About {
-    /// One of which more is better.
+    /// Describes a metric where higher is better.
     #[must_use]
     pub const fn more(name: &'static str, text: &'static str) -> About {
         About { name, text, better: Better::More }
     }
 
-    /// One of which less is better.
+    /// Describes a metric where lower is better.
     #[must_use]
     pub const fn less(name: &'static str, text: &'static str) -> About {
         About { name, text, better: Better::Less }
     }
 
-    /// One that is given without advice.
+    /// Describes a metric with no preferred direction.
     #[must_use]
     pub const fn open(name: &'static str, text: &'static str) -> About {
         About { name, text, better: Better::Unknown }
     }
 
-    /// Whether a metric of this name is meant.
+    /// Returns true if `name` matches this descriptor, treating `<…>` as a wildcard.
     #[must_use]
     pub fn fits(&self, name: &str) -> bool {
         match self.name.split_once('<') {
@@ -60,7 +59,7 @@ impl About {
     }
 }
 
-/// How many metrics several modules declare.
+/// Returns the total number of metrics in the per-module lists.
 pub(super) const fn count(declared: &[&[About]]) -> usize {
     let (mut module, mut all) = (0, 0);
     while module < declared.len() {
@@ -70,7 +69,7 @@ pub(super) const fn count(declared: &[&[About]]) -> usize {
     all
 }
 
-/// The metrics of several modules in one list.
+/// Concatenates the per-module lists of metrics.
 pub(super) const fn flat<const N: usize>(declared: &[&[About]]) -> [About; N] {
     let mut all = [About::open("", ""); N];
     let (mut module, mut place) = (0, 0);
@@ -85,7 +84,7 @@ pub(super) const fn flat<const N: usize>(declared: &[&[About]]) -> [About; N] {
     all
 }
 
-/// Names and texts alone.
+/// Returns the name and description of each metric.
 pub(super) const fn pairs<const N: usize>(metrics: &[About]) -> [(&'static str, &'static str); N] {
     let mut all = [("", ""); N];
     let mut place = 0;

@@ -1,8 +1,9 @@
-//! Reads that went back in their session, and acknowledged writes that no replica holds any more, counted in registers of
-//! unique values, over the run and by its parts.
+//! Metrics that count session anomalies (reads older than what the session already saw) and lost acknowledged writes,
+//! per run and per phase. They require registers with unique written values.
 //!
-//! Both are counted only where they are certain ([`crate::weak::kept`], [`super::lost`]), and absent where nothing could be
-//! judged: no session that met a key twice, no look at replicas after a write. Proofs are in `weak::sessions` and `weak::durability`.
+//! Only certain cases count ([`crate::weak::kept`], [`super::lost`]). A metric is absent if there was nothing to check:
+//! no session touched a key twice, or no replica was sampled after a write. `weak::sessions` and `weak::durability`
+//! produce the witnesses.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -18,7 +19,6 @@ use crate::metrics::parts::parts;
 use crate::metrics::{Metrics, elections_won};
 use crate::weak::kept::{Version, Writers, fates, older, writers};
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less(
         "session_anomalies",
@@ -38,11 +38,11 @@ pub(super) const METRICS: &[About] = &[
     ),
     About::less(
         "recovery_point_ms",
-        "longest stretch of time of which one failure or takeover lost writes, from the first of them to the last",
+        "longest window of writes lost in one failure or failover, from the first lost write to the last",
     ),
 ];
 
-/// When something was invoked that could have been an anomaly, and whether it was one.
+/// The invocation time of a checked read, and whether the read was an anomaly.
 type Seen = (Time, bool);
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
@@ -60,21 +60,22 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     lost.iter().for_each(|lost| lost.count(record, metrics));
 }
 
-/// Lost writes.
+/// The acknowledged writes that a run lost.
 struct Lost {
-    /// Each from when to when it took.
+    /// Invocation and completion time of each lost write.
     all: Vec<(Time, Time)>,
-    /// The invocation of each acknowledged write, and whether a look at the replicas judged it; `None` if a log judged all.
+    /// The invocation time of each acknowledged write, and whether a replica sample covered it. `None` if a log was
+    /// available to check all writes.
     judged: Option<Vec<(Time, bool)>>,
 }
 
 impl Lost {
-    /// Those that a log lacks.
+    /// Wraps the writes that are missing from a log.
     fn certain(all: Vec<(Time, Time)>) -> Lost {
         Lost { all, judged: None }
     }
 
-    /// Those that no replica held when somebody looked; `None` if nobody did.
+    /// Finds the writes that no replica had when sampled. Returns `None` if no sample covered any write.
     fn seen(record: &Record, writers: &Writers<'_>) -> Option<Lost> {
         let fates = fates(record, writers, |_| true);
         let entry = |write: usize| &record.history.entries[write];
@@ -93,7 +94,7 @@ impl Lost {
         let mut put = |name: String, from: Time, to: Time| {
             let is_in = |at: &Time| (from..to).contains(at);
             let lost = self.all.iter().filter(|(asked, _)| is_in(asked)).count();
-            // 0 says that all is well, so it requires that there were writes and that all of them were judged.
+            // Report 0 only if there were writes and all were checked, because 0 claims that nothing was lost.
             let is_complete = |writes: &Vec<(Time, bool)>| {
                 let mut writes = writes.iter().filter(|(asked, _)| is_in(asked)).peekable();
                 writes.peek().is_some() && writes.all(|(_, is_judged)| *is_judged)
@@ -109,10 +110,10 @@ impl Lost {
     }
 }
 
-/// Counts reads that went back.
+/// Records the `session_anomalies` metrics: reads older than what their session already saw.
 fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
     let entries = &record.history.entries;
-    // A read of siblings is as new as the newest of them.
+    // A read that returns siblings counts as its newest sibling.
     let source = |entry: &Entry| -> Option<Version> {
         let write = |value: &Value| writers.get(&(entry.operation.key, value)).copied();
         match entry.value()? {
@@ -137,11 +138,13 @@ fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
     }
 }
 
-/// The longest stretch from the invocation of a lost write to the completion of another, with no takeover between them.
+/// Returns the longest time from the invocation of a lost write to the completion of another, with no failover between
+/// them.
 fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> Span {
     let mut takeovers = elections(record);
     if takeovers.is_empty() {
-        // Without leaders, a crash loses the writes before it, and any other fault those during it.
+        // Without elections, group by faults: a crash loses the writes before it, and any other fault loses the writes
+        // during it.
         let end = |fault: &Injection| {
             if fault.fault == "Crash" { fault.at } else { fault.until.unwrap_or(record.ended) }
         };
@@ -157,7 +160,7 @@ fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> Span {
     stretches.values().map(|(from, to)| to.since(*from)).max().unwrap_or_default()
 }
 
-/// Reads of what their session had read or written before, and whether they saw an older version.
+/// Returns each read of a key that its session had already read or written, flagged if it returned an older version.
 fn back(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Version>) -> Vec<Seen> {
     let mut newest: SortedMap<(u32, Option<Key>), Version> = SortedMap::new();
     let mut seen = Vec::new();
@@ -192,8 +195,8 @@ mod tests {
     use sim_core::time::{Span, Time};
     use sim_core::value::{Call, Key, Operation, Value};
 
-    /// Process, from, to, and what was written (`w5`) or read (`r5`, `r-` for nothing); and what all replicas held, from
-    /// when to when.
+    /// Counts anomalies. An operation is (process, start, end, call): `w5` writes, `r5` reads, `r-` reads nothing.
+    /// `held` lists intervals in which all replicas had the given values.
     fn count(
         operations: &[(u32, u64, u64, &str)],
         held: &[(u64, u64, &[i64])],
@@ -262,7 +265,7 @@ mod tests {
         let writes = [(0, 0, 10, "w1"), (0, 20, 30, "w2"), (0, 60, 70, "w3")];
         let lost = |held: &[(u64, u64, &[i64])]| count(&writes, held).1;
         assert_eq!(lost(&[(12, 15, &[1]), (35, 55, &[2]), (80, 90, &[3])]), Some(0.0));
-        // A stale read of the old value is no loss, whatever clients see.
+        // A stale read of the old value does not count as a lost write.
         let read = (1, 75, 78, "r1");
         assert_eq!(count(&[writes[0], writes[1], writes[2], read], &[(80, 90, &[3])]).1, Some(0.0));
         assert_eq!(

@@ -1,4 +1,4 @@
-//! How many operations ended how, and which share of them ended ok: before, during and after the faults.
+//! Availability metrics: operation counts by outcome, and the success rate before, during and after faults.
 
 use std::ops::Range;
 
@@ -10,7 +10,6 @@ use super::About;
 use crate::metrics::walk::Walk;
 use crate::metrics::{Metrics, Phases, share_of, share_ok};
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::open("operations", "operations that clients invoked"),
     About::more("operations_ok", "operations that succeeded"),
@@ -37,7 +36,7 @@ pub(super) const METRICS: &[About] = &[
     About::less("attempts_per_operation", "mean number of attempts per operation"),
 ];
 
-/// Answers how many ended ok.
+/// Records the availability metrics and returns the number of successful operations.
 pub(super) fn measure(
     record: &Record,
     phases: &Phases,
@@ -66,7 +65,7 @@ pub(super) fn measure(
     let faulty = faulty_spans(record, phases);
     if let (Some((first, _)), Some(last)) = (faulty.first(), faulty.iter().map(|span| span.1).max()) {
         let during = |entry: &&Entry| {
-            // The spans are sorted and do not overlap: only the last that begins by then can hold it.
+            // The intervals are sorted and disjoint, so only the last one that starts by the invocation can contain it.
             let next = faulty.partition_point(|(from, _)| *from <= entry.invoked);
             next > 0 && entry.invoked < faulty[next - 1].1
         };
@@ -88,11 +87,11 @@ pub(super) fn measure(
     ok
 }
 
-/// When at least one fault was in force: sorted, overlaps joined.
+/// Returns the sorted, merged intervals during which at least one fault was active.
 fn faulty_spans(record: &Record, phases: &Phases) -> Vec<(Time, Time)> {
     let mut spans: Vec<(Time, Time)> = Vec::new();
     for fault in record.effective_faults() {
-        // A fault without a length is over as it strikes, and one without an end lasts until all heals.
+        // An instantaneous fault ends when it is injected. A fault with no end lasts until the heal phase.
         let until = fault.until.unwrap_or(phases.heal_at.min(record.ended)).max(fault.at);
         match spans.last_mut() {
             Some(last) if fault.at <= last.1 => last.1 = last.1.max(until),

@@ -1,5 +1,5 @@
-//! How long replicas went on giving different answers once writes and faults were over, as clients saw it, and how long
-//! they held different states, where somebody looked.
+//! Convergence metrics: how long replicas differed after the last write and the last fault, measured from client reads
+//! and from sampled replica states.
 
 use sim_core::history::Entry;
 use sim_core::record::Record;
@@ -11,7 +11,6 @@ use crate::intern::Keys;
 use crate::metrics::Metrics;
 use crate::weak::agreement;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less(
         "converged_ms",
@@ -23,14 +22,14 @@ pub(super) const METRICS: &[About] = &[
     ),
 ];
 
-/// What is known of a key.
+/// Convergence data for one key.
 #[derive(Default)]
 struct Object<'r> {
-    /// When its last write was over.
+    /// Time when the last write to the key ended.
     quiet: Option<Time>,
     /// The read that was invoked last.
     last: Option<&'r Entry>,
-    /// When the last read was invoked that saw something else.
+    /// Invocation time of the last read that differed from the final value.
     differed: Option<Time>,
 }
 
@@ -43,7 +42,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
 
 fn read(record: &Record, metrics: &mut Metrics) {
     let (mut keys, mut objects) = (Keys::default(), Vec::<Object<'_>>::new());
-    // From the last to the first, so that the first read of an object that is met is its last.
+    // Iterate backward, so that the first read found for a key is its final read.
     for entry in record.history.entries.iter().rev() {
         let place = keys.number(entry.operation.key);
         objects.resize_with(keys.len(), Object::default);

@@ -1,14 +1,12 @@
-//! The cost of a run, by the prices in its scenario. The model counts what is paid for.
+//! The `cost` metric: the cost of a run at the prices in its scenario. The model counts the billable usage.
 
 use sim_core::record::Record;
 
 use super::{About, Metrics};
 
-/// What is measured here.
 pub(super) const METRICS: &[About] =
     &[About::less(NAME, "cost of the run by the prices in the scenario, in their currency")];
 
-/// The metric's name.
 pub const NAME: &str = "cost";
 
 /// The same as [`Record::set_cost`].

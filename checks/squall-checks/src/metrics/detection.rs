@@ -1,15 +1,18 @@
-//! How well failures are detected: mistakes of detectors (Chen, Toueg & Aguilera 2002, §2.2), and the detection and
-//! dissemination of crashes (Das et al. 2002, §3.1).
+//! Failure-detector metrics: false suspicions (Chen, Toueg & Aguilera 2002, §2.2), and crash detection and
+//! dissemination times (Das et al. 2002, §3.1).
 //!
-//! Read from what nodes measured about others, the value being the other's index: `watches` (from now on; -1 for all
-//! others), `suspected`, `trusted` (again), `declared_dead`, `unanswered` (with `unanswered_for_ns`, how long ago that
-//! probe began). Whether a node was really up comes from the record's lives; a paused or slow node is up.
+//! The inputs are measures whose value is another node's index: `watches` (monitoring starts; -1 means all other
+//! nodes), `suspected`, `trusted` (suspicion ends), `declared_dead`, and `unanswered` (paired with `unanswered_for_ns`,
+//! the age of that probe). The record's process events say whether a node was really up. A paused or slow node counts
+//! as up.
 //!
-//! A run is a window on a process that goes on, so means over whole gaps between mistakes would leave out the long
-//! ones, which the window cuts. All three numbers are ratios of totals instead, each pair of watcher and watched being
-//! observed while both are up: recurrence is the time observed by the number of mistakes, duration the time mistaken by
-//! their number (mistakes that the end cuts count with what was seen of them), accuracy the share of the time observed
-//! in which the watched is trusted.
+//! Averaging only the complete gaps between mistakes would drop the long gaps that the end of the run truncates. So
+//! these three metrics are ratios of totals, over the time that both watcher and watched node are up:
+//!
+//! - Recurrence is the observed time divided by the number of mistakes.
+//! - Duration is the time spent mistaken divided by the number of mistakes. A mistake still open at the end counts up
+//!   to the end.
+//! - Accuracy is the share of the observed time in which the watched node is trusted.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +24,6 @@ use sim_core::time::Time;
 use super::About;
 use crate::metrics::Metrics;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("mistakes", "detectors: false suspicions of live nodes"),
     About::open(
@@ -30,7 +32,7 @@ pub(super) const METRICS: &[About] = &[
     ),
     About::open(
         "mistake_recurrence_ms",
-        "detectors: observation time per false suspicion; absent without one",
+        "detectors: observation time per false suspicion; absent if there were none",
     ),
     About::less(
         "mistake_duration_ms",
@@ -40,7 +42,7 @@ pub(super) const METRICS: &[About] = &[
     About::less("false_positives", "membership: declarations of death of live members"),
     About::less(
         "false_positives_healthy",
-        "membership: false positives about members that no fault ever struck",
+        "membership: false positives about members that no fault targeted",
     ),
     About::less("false_positive_members", "membership: number of members with such a false positive"),
     About::open(
@@ -54,7 +56,7 @@ pub(super) const METRICS: &[About] = &[
     About::open("disseminated", "membership: share of the other nodes that declared the crashed node dead"),
 ];
 
-/// When each node that ever went down was down: by index, in order.
+/// Downtime intervals in time order, keyed by node index. Nodes that never went down are absent.
 pub(super) type Outages = SortedMap<i64, Vec<(Time, Time)>>;
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
@@ -89,21 +91,21 @@ fn is_up(outages: &Outages, node: i64, at: Time) -> bool {
     outages.get(&node).is_none_or(|list| !list.iter().any(|(from, until)| (*from..*until).contains(&at)))
 }
 
-/// How long one of these outages and the time from `from` to `until` have in common.
+/// Returns the total overlap of `outages` with the interval from `from` to `until`, in nanoseconds.
 fn down_in(outages: Option<&Vec<(Time, Time)>>, from: Time, until: Time) -> u128 {
     let common =
         |(down, up): &(Time, Time)| u128::from((*up).min(until).0.saturating_sub((*down).max(from).0));
     outages.into_iter().flatten().map(common).sum()
 }
 
-/// When a node's present life ends: at its next crash, or with the run.
+/// Returns the time of the node's next crash after `after`, or the end of the run.
 fn life_ends(record: &Record, outages: &Outages, node: u32, after: Time) -> Time {
     let downs = outages.get(&i64::from(node)).into_iter().flatten().map(|(down, _)| *down);
     downs.filter(|down| *down > after).min().unwrap_or(record.ended).min(record.ended)
 }
 
-/// For how long nodes that were up were watched by nodes that were up, in nanoseconds over all pairs; `None` if nobody
-/// said that it watches.
+/// Returns the total time that live nodes monitored live nodes, in nanoseconds summed over all pairs. Returns `None` if
+/// no node recorded `watches`.
 fn watched(record: &Record, outages: &Outages) -> Option<u128> {
     let begun = record.measures.get("watches")?;
     let mut total = 0;
@@ -124,20 +126,20 @@ fn watched(record: &Record, outages: &Outages) -> Option<u128> {
     Some(total)
 }
 
-/// A suspicion, right or wrong.
+/// An interval in which one node suspected another of having failed, rightly or not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Suspicion {
-    /// The index of who suspects.
+    /// Index of the suspecting node.
     pub by: u32,
-    /// The index of who is suspected.
+    /// Index of the suspected node.
     pub of: i64,
-    /// Since when.
+    /// Start of the suspicion.
     pub from: Time,
-    /// Until when: trust, the watcher's own end, or the run's.
+    /// End of the suspicion: the watcher trusts the node again, the watcher crashes, or the run ends.
     pub until: Time,
 }
 
-/// All suspicions of a run, by who suspects whom.
+/// Returns all suspicions of a run, sorted by watcher and then by suspect.
 #[must_use]
 pub fn suspicions(record: &Record) -> Vec<Suspicion> {
     let outages = &outages(record);
@@ -165,7 +167,7 @@ pub fn suspicions(record: &Record) -> Vec<Suspicion> {
 
 fn mistakes(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     let Some(watched) = watched(record, outages).filter(|watched| *watched > 0) else { return };
-    // A suspicion is a mistake if the node was up when it began, and one until that node goes down.
+    // A suspicion is a mistake if the node was up when it began. The mistake ends early if the node goes down.
     let (mut mistakes, mut mistaken, mut wrong) = (0_u64, 0, 0);
     for suspicion in suspicions(record) {
         let of = outages.get(&suspicion.of);
@@ -189,7 +191,7 @@ fn mistakes(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     put("accuracy", 1.0 - wrong as f64 / watched as f64);
 }
 
-/// Members that were declared dead and were not.
+/// Records the false-positive metrics: live members that were declared dead.
 fn declarations(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     if list(record, "unanswered").is_empty() && list(record, "declared_dead").is_empty() {
         return;
@@ -207,12 +209,14 @@ fn declarations(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     metrics.insert("false_positive_members".into(), members.len() as f64);
 }
 
-/// For each crash: when it was first probed, suspected and declared, and when the last one up knew.
+/// Records the mean times from a crash to the first probe, suspicion and declaration of death, and until the last node
+/// knew.
 fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     let mut found: SortedMap<&str, Vec<f64>> = SortedMap::new();
     for (node, spans) in outages {
         for (from, until) in spans {
-            // Each watcher's first that it does not take back: a heartbeat in flight can end a suspicion after the crash.
+            // Use each watcher's first suspicion that it does not retract: a heartbeat in flight can end a suspicion
+            // after the crash.
             let is_about = |m: &&Measure| m.value == *node && (*from..*until).contains(&m.at);
             let trusted: BTreeMap<_, _> =
                 list(record, "trusted").iter().filter(is_about).map(|m| (m.node, m.at)).collect();
@@ -246,7 +250,8 @@ fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     }
 }
 
-/// When the first probe began that a crash left without an answer. A prober's clock that runs fast may count more than there was.
+/// Returns the start of the first probe of `node` that went unanswered during the outage. A prober with a fast clock
+/// may overstate a probe's age.
 fn first_probe(record: &Record, node: i64, from: Time, until: Time) -> Option<Time> {
     let pairs = list(record, "unanswered").iter().zip(list(record, "unanswered_for_ns"));
     let begun = pairs
@@ -268,7 +273,8 @@ mod tests {
         Time::ZERO + Span::secs(s)
     }
 
-    /// A hundred seconds of three nodes; (name, seconds, who, about whom), and (seconds, who, up again?).
+    /// Checks the metrics of a 100 s run with three nodes. `told` lists (measure, second, observer, subject); `lives`
+    /// lists (second, node, is up).
     fn check(told: &[(&str, u64, u32, i64)], lives: &[(u64, u32, bool)], expected: &[(&str, Option<f64>)]) {
         let mut record = Record { ended: at(100), node_count: 3, ..Record::default() };
         for &(name, s, who, value) in told {
@@ -299,7 +305,7 @@ mod tests {
             &[],
             &[("accuracy", Some(1.0)), ("mistakes", Some(0.0)), ("mistake_recurrence_ms", None)],
         );
-        // One pair makes a mistake of 4 s, the other none: 200 s were watched.
+        // One of two pairs has a 4 s false suspicion, in 200 s of monitoring in total.
         let told =
             [("watches", 0, 0, 1), ("watches", 0, 1, 2), ("suspected", 10, 0, 1), ("trusted", 14, 0, 1)];
         check(
@@ -317,7 +323,8 @@ mod tests {
     fn what_the_end_cuts_counts_with_what_was_seen_of_it() {
         let told = [("watches", 0, 0, 1), ("suspected", 90, 0, 1)];
         check(&told, &[], &[("mistake_duration_ms", Some(10_000.0)), ("accuracy", Some(0.9))]);
-        // A watcher's own end ends its watch and its mistakes, the end of the watched makes a suspicion right.
+        // A crash of the observer ends its monitoring and its false suspicions. A crash of the subject makes the
+        // suspicion correct.
         let told = [("watches", 0, 0, 1), ("suspected", 20, 0, 1)];
         check(&told, &[(40, 0, false)], &[("watched_ms", Some(40_000.0)), ("accuracy", Some(0.5))]);
         check(&told, &[(30, 1, false)], &[("watched_ms", Some(30_000.0)), ("mistakes", Some(1.0))]);

@@ -1,8 +1,8 @@
-//! Which way a metric is better, for comparisons that end in advice.
+//! Looks up whether higher or lower values of a metric are better, so that comparisons can recommend a candidate.
 
 pub use super::about::Better;
 
-/// Which way the metric of this name is better.
+/// Returns the preferred direction of the named metric, or `Unknown` if there is no such metric.
 #[must_use]
 pub fn better(name: &str) -> Better {
     super::about(name).map_or(Better::Unknown, |metric| metric.better)

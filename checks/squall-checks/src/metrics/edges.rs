@@ -1,5 +1,5 @@
-//! What the edges of a service graph carried, and what its services did, from the figures that their nodes tell window
-//! by window under agreed names: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `requests`, `errors`.
+//! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
+//! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `requests` and `errors`.
 
 use indexmap::IndexMap;
 use sim_core::record::Record;
@@ -8,7 +8,6 @@ use super::About;
 use super::Metrics;
 use crate::services::instance::service_of;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("amplification_<edge>", "attempts per call on an edge between services"),
     About::open("failures_<edge>", "share of calls on an edge that failed"),

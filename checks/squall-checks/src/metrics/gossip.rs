@@ -1,9 +1,9 @@
-//! How news spreads: residue, traffic and delay (Demers et al., PODC'87, §1.4).
+//! Gossip metrics: residue, traffic and delay (Demers et al., PODC'87, §1.4).
 //!
-//! Read from the measure `heard_round` (a node heard the rumor; the value is the round it was) and the mark
-//! `rumor sent`; for many updates, from the measure `applied` (a node has an update, which the value names). A node that
-//! forgot the rumor in a crash and heard it again counts once, at the first time. Of averages (Kempe, Dobra & Gehrke,
-//! FOCS'03, §2) from `settled` (whether a node is within the tolerance, when that changes) and `error_ppb`.
+//! A single rumor is tracked by the measure `heard_round` (the round in which a node heard it) and the mark
+//! `rumor sent`. Multiple updates are tracked by the measure `applied`, whose value identifies the update. A node that
+//! forgets a rumor in a crash and hears it again counts only the first time. Gossip averaging (Kempe, Dobra & Gehrke,
+//! FOCS'03, §2) is tracked by `error_ppb` and `settled` (recorded when a node enters or leaves the tolerance).
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
@@ -16,7 +16,6 @@ use crate::metrics::Metrics;
 use crate::metrics::detection::{Outages, outages};
 use crate::statistics::summary::percentile;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("residue", "gossip: share of nodes that a rumor never reached"),
     About::less("traffic", "gossip: rumor messages sent per node"),
@@ -61,7 +60,7 @@ pub(super) const METRICS: &[About] = &[
     About::less("bytes_per_node", "bytes per node"),
 ];
 
-/// The measure that says who heard when.
+/// Name of the measure that a node records when it hears the rumor. The value is the round.
 pub const HEARD: &str = "heard_round";
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
@@ -90,7 +89,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     put("delay_ms_last", last.at.since(start.at).as_ms_f64());
 }
 
-/// Each node's first hearing, in the order of time.
+/// Returns the first `heard_round` measure of each node, in time order.
 #[must_use]
 pub fn first_hearings(record: &Record) -> Vec<Measure> {
     let list = record.measures.get(HEARD).map_or(&[][..], Vec::as_slice);
@@ -102,7 +101,7 @@ pub fn first_hearings(record: &Record) -> Vec<Measure> {
     list.iter().filter(is_first).copied().collect_vec()
 }
 
-/// One update: when it began, how many nodes got it, the sum of their delays, and when the last one got it.
+/// Delivery statistics of one update: start time, nodes reached, sum of delays, and time of the last delivery.
 struct Spread {
     start: Time,
     nodes: u64,
@@ -110,21 +109,21 @@ struct Spread {
     last: Time,
 }
 
-/// How far a broadcast went.
+/// Hop counts of one broadcast.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Reach {
-    /// When it began.
+    /// Start time of the broadcast.
     pub start: Time,
-    /// The hops it made to the node that was farthest (the papers' last delivery hop).
+    /// Hops to the farthest node ("last delivery hop" in the papers).
     pub last: i64,
-    /// The sum of the hops to all nodes that it reached.
+    /// Sum of the hop counts of all nodes reached.
     pub sum: i64,
-    /// How many those are.
+    /// Number of nodes reached.
     pub nodes: u64,
 }
 
-/// How far each broadcast went, in the order of their starts, from the measures `applied` and `hops`, which nodes tell
-/// in pairs. Empty where they do not.
+/// Returns the hop counts of each broadcast, in start order. Nodes must record the measures `applied` and `hops` in
+/// pairs, or the result is empty.
 #[must_use]
 pub fn reaches(record: &Record) -> Vec<Reach> {
     let told = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
@@ -148,7 +147,8 @@ pub fn reaches(record: &Record) -> Vec<Reach> {
     list
 }
 
-/// Of the nodes that were up from an update's start until its last arrival, the share that has it; `None` if there were none.
+/// Returns the share of nodes that received an update, among those that stayed up from its start to its last delivery.
+/// Returns `None` if no node stayed up.
 fn reliability(
     record: &Record,
     outages: &Outages,
@@ -162,7 +162,7 @@ fn reliability(
     (correct > 0.0).then(|| (spread.nodes - with) as f64 / correct)
 }
 
-/// The spread of many updates.
+/// Records the metrics of runs that gossip many updates: coverage, reliability, delay, redundancy and hops.
 fn updates(record: &Record, metrics: &mut Metrics) {
     let Some(list) = record.measures.get("applied") else { return };
     let mut seen = SortedSet::new();
@@ -215,7 +215,7 @@ fn updates(record: &Record, metrics: &mut Metrics) {
     }
 }
 
-/// How good averages by gossip are: in the end, and since when all are within the tolerance.
+/// Records the metrics of gossip averaging: the final error, and the time until all nodes stayed within the tolerance.
 fn averages(record: &Record, metrics: &mut Metrics) {
     let mut put = |name: &str, value: f64| {
         metrics.insert(name.to_string(), value);

@@ -1,4 +1,5 @@
-//! Consumer groups: the time from publishing a record until a group is done with it, the group's lag, and its mistakes.
+//! Consumer-group metrics: the time from publishing a record until a group has processed it, consumer lag, and
+//! duplicate or unhandled records.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -10,7 +11,6 @@ use crate::metrics::Metrics;
 use crate::statistics::summary::percentile;
 use crate::workloads::consumed::{self, Fates};
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less(
         "done_ms_<group>_p50",
@@ -33,7 +33,7 @@ pub(super) const METRICS: &[About] = &[
         "queue_age_ms_<group>_max",
         "longest time that an acknowledged record waited for a consumer group",
     ),
-    About::less("repeats_<group>", "effects of records that a consumer group had handled before"),
+    About::less("repeats_<group>", "duplicate effects of records that a consumer group had already handled"),
     About::less(
         "unhandled_<group>",
         "acknowledged records that a consumer group had not handled at the end of the run, its backlog included",
@@ -73,7 +73,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     }
 }
 
-/// From when until when an acknowledged record waited for a group; `None` if the group was done before the
+/// Returns the interval in which an acknowledged record waited for a group, or `None` if the group finished before the
 /// acknowledgement arrived.
 fn wait(record: &Record, fates: &Fates<'_>, append: usize) -> Option<(Time, Time)> {
     let Entry { completed, .. } = record.history.entries[append];
@@ -81,7 +81,7 @@ fn wait(record: &Record, fates: &Fates<'_>, append: usize) -> Option<(Time, Time
     (until > completed).then_some((completed, until))
 }
 
-/// Mean and maximum number of records that wait at the same time.
+/// Returns the time-weighted mean and the maximum number of waiting records.
 fn lag(waits: &[(Time, Time)], ended: Time) -> (f64, f64) {
     let mut changes: Vec<(Time, i64)> =
         waits.iter().flat_map(|(from, until)| [(*from, 1), (*until, -1)]).collect_vec();

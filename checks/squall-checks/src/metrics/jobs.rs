@@ -1,5 +1,5 @@
-//! Jobs that clients hand over, however that is done: a record for consumers of a log, a task for workers of a queue, or a call
-//! that a service carries out while its client waits. These metrics compare the three.
+//! Job metrics that compare three ways to hand off work: a record for the consumers of a log, a task for the workers of
+//! a queue, and a synchronous call to a service.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -14,7 +14,6 @@ use crate::metrics::{Metrics, backlog};
 use crate::statistics::summary::percentile;
 use crate::workloads::effects::carried;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("job_ms_p50", "median time from the request for a job until it is done"),
     About::less("job_ms_p99", "99th percentile of the time from the request for a job until it is done"),
@@ -29,7 +28,7 @@ pub(super) const METRICS: &[About] = &[
     ),
 ];
 
-/// The measures in which nodes keep the value of a job that is done.
+/// Names of the measures that nodes record, with the job's value, when they finish a job.
 const DONE: [&str; 2] = ["handled", "task_done"];
 
 pub(super) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metrics) {
@@ -38,7 +37,7 @@ pub(super) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
         ends.entry(measure.value).or_insert(measure.at);
     }
     let backlog = backlog::values(record);
-    // The end of each job, if it was done.
+    // `None` if the entry is not a trackable job, otherwise its completion time if it finished.
     let end = |entry: &Entry| match carried(&entry.operation.call)? {
         // A service with a backlog goes on working after its reply, and the record does not link that work to the call.
         _ if matches!(entry.operation.call, Call::Invoke { .. }) => {
@@ -149,7 +148,7 @@ mod tests {
         ] {
             assert!((found[name] - value).abs() < 1e-9, "{name}: {found:?}");
         }
-        // Nobody does jobs in a run without consumers.
+        // A run without consumers has no job metrics.
         assert!(metrics(vec![append(1, 0, true)], None).is_empty());
     }
 }

@@ -1,4 +1,4 @@
-//! How long operations that ended ok took, overall and by kind.
+//! Latency metrics of successful operations: overall, by kind of operation, by client and by fault phase.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::record::Record;
@@ -10,7 +10,6 @@ use crate::metrics::walk::Done;
 use crate::statistics::sorting::sort_by_number;
 use crate::statistics::summary::percentile;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("latency_ms_mean", "mean latency of successful operations, in ms"),
     About::less("latency_ms_p50", "median latency of successful operations"),
@@ -54,9 +53,9 @@ pub(super) fn measure(record: &Record, kinds: Vec<&'static str>, done: &[Done], 
     let mut kinds: Vec<(&str, Vec<u64>)> = kinds.into_iter().map(|name| (name, Vec::new())).collect_vec();
     let mut clients: Vec<Vec<u64>> = vec![Vec::new(); record.clients.len().min(CLIENTS_MAX)];
     let few = (2..=CLIENTS_MAX).contains(&record.clients.len());
-    // A client's processes are its index and whole numbers of clients further on.
+    // A process ID modulo the number of clients is the client's index.
     let client = |process: u32| if few { process as usize % record.clients.len() } else { 0 };
-    // Each with the places of its kind and its client, so that all are sorted at once.
+    // Tag each latency with its kind and client index, so that one sort serves all groups.
     let mut sorted: Vec<(u64, u32, u32)> =
         done.iter().map(|one| (one.took().0, one.kind, client(one.process) as u32)).collect_vec();
     if sorted.is_empty() {
@@ -94,10 +93,11 @@ pub(super) fn measure(record: &Record, kinds: Vec<&'static str>, done: &[Done], 
     }
 }
 
-/// Up to this many clients have metrics of their own.
+/// Per-client metrics are reported only for runs with at most this many clients.
 pub(super) const CLIENTS_MAX: usize = 16;
 
-/// Before, during and after the faults; by kind only before them, which is the usual operation.
+/// Records latency before, during and after the faults. Per-kind latency is recorded only before the faults, as the
+/// baseline.
 fn by_part(record: &Record, done: &[Done], kinds: &[&str], metrics: &mut Metrics) {
     for (part, from, to) in parts(record) {
         let within = done.iter().filter(|one| (from..to).contains(&one.invoked));

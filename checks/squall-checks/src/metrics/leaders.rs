@@ -1,4 +1,5 @@
-//! Leadership: elections, failovers, and time without a leader. The start-up of a run is none of the latter two.
+//! Leadership metrics: elections, failovers and time without a leader. The start-up of a run counts neither as a
+//! failover nor as leaderless time.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,6 @@ use sim_core::time::{Span, Time};
 use super::{About, Metrics};
 use crate::services::service_of;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("elections_won", "number of times that a node became leader; the first leaders count as one"),
     About::less("leader_changes", "number of times that leadership moved to another node after the start-up"),
@@ -31,13 +31,14 @@ pub fn leads(role: &str) -> bool {
     Roles::default().class_of(role).leads()
 }
 
-/// How often a node became leader. The first leaders of a run, one for each partition or database, count as one.
+/// Returns the number of times a node became leader. The initial leaders of a run, one per partition or database, count
+/// as one election.
 #[must_use]
 pub fn elections_won(record: &Record) -> u64 {
     Leadership::of(record).elections.len() as u64
 }
 
-/// The stretches of time without a live leader, from the start on; none where nobody ever led.
+/// Returns the intervals without a live leader, including start-up. Empty if no node ever led.
 #[must_use]
 pub fn leaderless(record: &Record) -> Vec<(Time, Time)> {
     let leadership = Leadership::of(record);
@@ -45,7 +46,7 @@ pub fn leaderless(record: &Record) -> Vec<(Time, Time)> {
     start_up.into_iter().chain(leadership.leaderless).collect()
 }
 
-/// The instant of each election.
+/// Returns the time of each election.
 pub(super) fn elections(record: &Record) -> Vec<Time> {
     Leadership::of(record).elections.iter().map(|election| election.at).collect()
 }
@@ -69,21 +70,22 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     }
 }
 
-/// The history of leadership in a run. A node leads from when it says so until it says otherwise or goes down.
+/// The history of leadership in a run. A node is a leader from when it reports a leader role until it reports another
+/// role or goes down.
 #[derive(Default)]
 struct Leadership<'r> {
     elections: Vec<&'r StatusChange>,
     changes: u64,
-    /// Stretches without a leader, after the first election.
+    /// Intervals without a leader, after the first election.
     leaderless: Vec<(Time, Time)>,
     failovers: Vec<Span>,
-    /// The nodes that lead, with their epochs.
+    /// The current leaders, with their epochs.
     leading: BTreeMap<Peer, u64>,
-    /// Whether the run began with several leaders, each of a part of the data.
+    /// True if the run began with several leaders, one per shard of the data.
     is_shared: bool,
-    /// Whether any leader has stepped down, or any node has crashed.
+    /// True once a leader has stepped down or any node has crashed.
     is_past_start_up: bool,
-    /// The start of the present stretch without a leader.
+    /// Start of the current leaderless interval, if any.
     vacant_since: Option<Time>,
     /// Leaders that crashed since the last election.
     crashed: Vec<(Time, Peer)>,
@@ -100,7 +102,7 @@ impl<'r> Leadership<'r> {
         let mut crashes = crashes.peekable();
         let mut leadership = Leadership::default();
         for status in &record.statuses {
-            // At one instant, a node may take over and be crashed for it, or crash and boot again.
+            // Order events with equal timestamps: a node may become leader and then crash, or crash and then restart.
             while let Some(crash) = crashes.next_if(|crash| {
                 crash.at < status.at || crash.at == status.at && leadership.leading.contains_key(&crash.node)
             }) {
@@ -119,7 +121,8 @@ impl<'r> Leadership<'r> {
 
     fn claim(&mut self, record: &Record, status: &'r StatusChange) {
         let before = self.leading.insert(status.node, status.epoch);
-        // A sole leader's new epoch is a reconfiguration. Where leadership is shared, it takes over another part.
+        // For a single leader, a new epoch is only a reconfiguration. With sharded leadership, it means that the node
+        // took over another shard.
         if before.is_some_and(|epoch| !self.is_shared || epoch >= status.epoch) {
             return;
         }
@@ -137,7 +140,7 @@ impl<'r> Leadership<'r> {
         self.failovers.extend(self.crashed.drain(..).map(|(at, _)| status.at.since(at)));
     }
 
-    /// Whether a node joins the first leader as the first leader of another partition or database.
+    /// Returns true if `status` announces the initial leader of another partition or database, rather than a failover.
     fn is_start_up(&self, record: &Record, status: &StatusChange) -> bool {
         let [first] = self.elections.as_slice() else { return false };
         let is_calm =

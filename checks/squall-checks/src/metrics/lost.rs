@@ -1,5 +1,5 @@
-//! Acknowledged writes that are in no log any more, as the model tells at the end of a run. Unlike a look at replicas, a log shows
-//! a loss that a later write hides.
+//! Stores and reads the acknowledged writes that the model finds in no log at the end of a run. Unlike sampling
+//! replicas, a log also reveals a loss that a later write overwrote.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -8,13 +8,14 @@ use sim_core::record::{Measure, Record};
 use sim_core::sorted::SortedMap;
 use sim_core::time::{Span, Time};
 
-/// The measure that keeps them: when each was acknowledged, and how long it took.
+/// Name of the measure that stores lost writes. Its timestamp is the acknowledgement, and its value is the write's
+/// latency.
 pub(super) const KEPT: &str = "lost_write_ns";
 
-/// A client's process and the number of an operation in it; when the operation was asked for, and when it ended.
+/// A write as `((process, sequence number), invoked, completed)`.
 pub type Write = ((u32, u32), Time, Time);
 
-/// The acknowledged writes of a history.
+/// Returns the acknowledged writes of a history.
 #[must_use]
 pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
     let mut numbers: SortedMap<u32, u32> = SortedMap::new();
@@ -27,7 +28,7 @@ pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
     entries.iter().filter_map(write).collect_vec()
 }
 
-/// Keeps the lost writes in the record.
+/// Stores the lost writes in the record.
 pub fn keep(record: &mut Record, lost: impl Iterator<Item = Write>) {
     let measure = |(_, asked, at): Write| {
         let value = i64::try_from(at.since(asked).0).unwrap_or(i64::MAX);
@@ -36,7 +37,8 @@ pub fn keep(record: &mut Record, lost: impl Iterator<Item = Write>) {
     record.measures.insert(KEPT.to_string(), lost.map(measure).collect_vec());
 }
 
-/// When each lost write was asked for and acknowledged; `None` if the model cannot tell.
+/// Returns the invocation and acknowledgement time of each lost write, or `None` if the model does not report lost
+/// writes.
 pub(crate) fn kept(record: &Record) -> Option<Vec<(Time, Time)>> {
     let list = record.measures.get(KEPT)?;
     let times = |measure: &Measure| (measure.at - Span(measure.value.unsigned_abs()), measure.at);

@@ -1,6 +1,6 @@
-//! Metrics: numbers about one finished run, by name. Their summaries over many runs are in [`crate::statistics`].
+//! Computes the named metrics of one finished run. [`crate::statistics`] summarizes them over many runs.
 //!
-//! All come from the record alone. A metric that a run says nothing about is absent rather than zero.
+//! Metrics depend only on the run's record. A metric that does not apply to a run is absent rather than zero.
 
 pub(crate) mod about;
 mod anomalies;
@@ -44,24 +44,24 @@ pub use recovery::{resolution, sustained_recovery};
 
 use self::walk::Walk;
 
-/// The parts of a run.
+/// The times that divide a run into phases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Phases {
-    /// When everything heals for good.
+    /// Time at which all faults end permanently.
     pub heal_at: Time,
-    /// From when on liveness is judged.
+    /// Start of the quiet period, in which liveness is checked.
     pub calm_from: Time,
-    /// When clients stop asking.
+    /// Time at which clients stop sending requests.
     pub stop_at: Time,
 }
 
-/// All metrics of a run.
+/// Computes all metrics of a run.
 #[must_use]
 pub fn compute(record: &Record, phases: &Phases) -> Metrics {
     compute_for_load(record, phases, Time::ZERO..phases.stop_at)
 }
 
-/// All metrics of a run whose clients offer their load during this interval.
+/// Computes all metrics of a run whose clients generate load during `load`.
 #[must_use]
 pub fn compute_for_load(record: &Record, phases: &Phases, load: Range<Time>) -> Metrics {
     let mut metrics = Metrics::new();
@@ -88,7 +88,7 @@ pub fn compute_for_load(record: &Record, phases: &Phases, load: Range<Time>) -> 
     metrics
 }
 
-/// The share of operations that ended ok; `None` if there are none.
+/// Returns the share of operations that succeeded, or `None` if there are no operations.
 pub fn share_ok<'a>(entries: impl Iterator<Item = &'a Entry>) -> Option<f64> {
     let (mut all, mut ok) = (0_u64, 0_u64);
     for entry in entries {
@@ -98,12 +98,12 @@ pub fn share_ok<'a>(entries: impl Iterator<Item = &'a Entry>) -> Option<f64> {
     share_of(ok, all)
 }
 
-/// So many of so many; `None` of none.
+/// Returns `some / all`, or `None` if `all` is zero.
 fn share_of(some: u64, all: u64) -> Option<f64> {
     (all > 0).then(|| some as f64 / all as f64)
 }
 
-/// Each module declares what it measures, and measures it.
+/// The metrics that each module declares and computes.
 const DECLARED: [&[About]; 18] = [
     availability::METRICS,
     latency::METRICS,
@@ -127,27 +127,27 @@ const DECLARED: [&[About]; 18] = [
 
 const COUNT: usize = about::count(&DECLARED);
 
-/// The built-in metrics. [`all`] has those of other crates too.
+/// The built-in metrics. [`all`] also includes custom metrics.
 pub const METRICS: &[About] = &about::flat::<COUNT>(&DECLARED);
 
-/// Every metric's name with a sentence about it. `<…>` stands for a name that varies.
+/// The name and description of each built-in metric. `<…>` is a placeholder for a variable part.
 #[deprecated = "METRICS also says which way each is better"]
 pub const CATALOGUE: &[(&str, &str)] = &about::pairs::<COUNT>(METRICS);
 
-/// What is known of the metric of this name.
+/// Looks up a metric's descriptor by name. An exact match takes priority over a pattern.
 #[must_use]
 pub fn about(name: &str) -> Option<&'static About> {
     all().find(|metric| metric.name == name).or_else(|| all().find(|metric| metric.fits(name)))
 }
 
-/// Whether a metric can be of this name.
+/// Returns true if `name` matches a built-in or custom metric.
 #[must_use]
 pub fn is_known(name: &str) -> bool {
     about(name).is_some()
 }
 
-/// Measures that metrics of their own are made from, most of them names of something (a node, an update) and no
-/// quantities: there is no mean of their values.
+/// Measures that are excluded from the generic `measure_<name>_*` metrics. They feed dedicated metrics, and most of
+/// their values are IDs (of a node or an update), not quantities.
 pub const IDENTITIES: &[&str] = &[
     "applied",
     backlog::MEASURE,
@@ -166,7 +166,7 @@ pub const IDENTITIES: &[&str] = &[
     "watches",
 ];
 
-/// Whether a metric is of one client alone: tables and pictures leave those out, documents have them.
+/// Returns true for a per-client metric. Tables and charts omit these, but JSON output includes them.
 #[must_use]
 pub fn of_one_client(metric: &str) -> bool {
     let client = metric.strip_prefix("latency_c").or_else(|| metric.strip_prefix("stale_c"));

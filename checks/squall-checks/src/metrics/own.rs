@@ -1,4 +1,5 @@
-//! Metrics of other crates. Once a program has added them, every run has them, and they are known by name as the built-in ones.
+//! The registry of custom metrics that other crates define. Registered metrics are computed for every run and looked up
+//! by name like built-in ones.
 
 use std::any::type_name;
 use std::sync::{PoisonError, RwLock};
@@ -7,16 +8,16 @@ use sim_core::record::Record;
 
 use super::{About, METRICS, Metrics, Phases};
 
-/// Metrics that belong together, as a type without content.
+/// A group of custom metrics, implemented on a marker type.
 pub trait MetricSet: 'static {
-    /// Their names, each with its meaning and its better direction.
+    /// The name, description and preferred direction of each metric.
     const METRICS: &'static [About];
 
-    /// Measures a finished run. A metric that the run says nothing about is left out.
+    /// Computes the metrics of a finished run. Omit a metric that does not apply to the run.
     fn measure(record: &Record, phases: &Phases, metrics: &mut Metrics);
 }
 
-/// A set that the program has added.
+/// A registered `MetricSet`, with its type erased.
 #[derive(Clone, Copy)]
 struct Added {
     name: &'static str,
@@ -26,10 +27,10 @@ struct Added {
 
 static ADDED: RwLock<Vec<Added>> = RwLock::new(Vec::new());
 
-/// Adds metrics to those of every run. Adding them again changes nothing.
+/// Registers custom metrics for all runs. Registering the same set again has no effect.
 ///
 /// # Panics
-/// Another metric has one of the names.
+/// If a name collides with an existing metric.
 pub fn add<S: MetricSet>() {
     let mut added = ADDED.write().unwrap_or_else(PoisonError::into_inner);
     let name = type_name::<S>();
@@ -44,19 +45,19 @@ pub fn add<S: MetricSet>() {
     added.push(Added { name, metrics: S::METRICS, measure: S::measure });
 }
 
-/// All metrics that this program knows.
+/// Returns the descriptors of all built-in and custom metrics.
 pub fn all() -> impl Iterator<Item = &'static About> {
     let added = added();
     METRICS.iter().chain(added.into_iter().flat_map(|set| set.metrics))
 }
 
-/// Whether the program has metrics of its own.
+/// Returns true if any custom metrics are registered.
 #[must_use]
 pub fn is_extended() -> bool {
     !ADDED.read().unwrap_or_else(PoisonError::into_inner).is_empty()
 }
 
-/// Measures a run by all sets.
+/// Computes all custom metrics of a run.
 pub(super) fn measure(record: &Record, phases: &Phases, metrics: &mut Metrics) {
     for set in added() {
         let mut own = Metrics::new();

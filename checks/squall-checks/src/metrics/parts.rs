@@ -1,9 +1,10 @@
-//! The parts of a run that faults divide it into: before the first, until the last has ended, and after.
+//! Divides a run into three fault phases: before the first fault, until the last fault ends, and after.
 
 use sim_core::record::Record;
 use sim_core::time::Time;
 
-/// Name, beginning and end of each part; none where no fault changed anything. A fault without an end lasts as long as the run.
+/// Returns the name, start and end of each phase, or nothing if no fault had an effect. A fault with no end lasts until
+/// the run ends.
 pub(super) fn parts(record: &Record) -> Vec<(&'static str, Time, Time)> {
     let Some(first) = record.effective_faults().map(|fault| fault.at).min() else { return Vec::new() };
     let ends = record.effective_faults().map(|fault| fault.until.unwrap_or(record.ended));

@@ -1,4 +1,5 @@
-//! Outages, and the time that the service takes to recover: from the start of each fault, and from the end of all faults.
+//! Outage and recovery metrics. Recovery time is measured from the start of each fault and from the end of the last
+//! fault.
 
 use sim_core::history::Entry;
 use sim_core::record::Record;
@@ -10,7 +11,6 @@ use crate::in_flight::InFlight;
 use crate::metrics::latency::CLIENTS_MAX;
 use crate::metrics::{Metrics, Phases, elections_won};
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less(
         "outage_ms_longest",
@@ -25,7 +25,7 @@ pub(super) const METRICS: &[About] = &[
         "longest outage of one client's reads, or of its updates, for up to 16 clients",
     ),
     About::open("outage_client_resolution_ms", "largest possible error of `outage_client_ms_longest`"),
-    About::less("recovery_time_ms", "longest outage of writes, where nodes take over from each other"),
+    About::less("recovery_time_ms", "longest write outage, in systems with leader failover"),
     About::open("recovery_time_resolution_ms", "largest possible error of `recovery_time_ms`"),
     About::less(
         "recover_injection_ms_mean",
@@ -45,14 +45,15 @@ pub(super) const METRICS: &[About] = &[
     ),
 ];
 
-/// The length of a window of sustained success, and the share of operations that must end ok in each.
+/// Window length for sustained recovery. In each window, at least the share `SUSTAINED` of operations must succeed.
 const WINDOW: Span = Span::ms(250);
 const SUSTAINED: f64 = 0.9;
 
-/// Measures one kind of outage; `None` where the run has no such operations.
+/// A function that measures one kind of outage. It returns `None` if the run has no relevant operations.
 type Measure = fn(&Record, &Timeline<'_>) -> Option<Downtime>;
 
-/// Each metric of an outage, with the metric of its resolution.
+/// For each outage metric: its name, the name of its resolution (error bound) metric, and the function that measures
+/// it.
 const OUTAGES: [(&str, &str, Measure); 3] = [
     ("outage_ms_longest", "outage_resolution_ms", |_, timeline| timeline.of_all()),
     ("outage_client_ms_longest", "outage_client_resolution_ms", |record, timeline| {
@@ -63,17 +64,18 @@ const OUTAGES: [(&str, &str, Measure); 3] = [
     }),
 ];
 
-/// A finer resolution than this is not worth a reader's attention.
+/// Resolutions below this many milliseconds are not reported to the user.
 const SPARSE_MS: f64 = 100.0;
 
-/// The name and value of the metric that has the resolution of this one, if requests were too sparse to ignore it.
+/// Returns the name and value of an outage metric's resolution (error bound), if requests were so sparse that the error
+/// matters.
 #[must_use]
 pub fn resolution(metric: &str, value_of: impl Fn(&str) -> Option<f64>) -> Option<(&'static str, f64)> {
     let (_, name, _) = OUTAGES.iter().find(|(outage, ..)| *outage == metric)?;
     value_of(name).filter(|ms| *ms >= SPARSE_MS).map(|ms| (*name, ms))
 }
 
-/// The outage that a metric measures; `None` for other metrics.
+/// Returns the outage that `metric` measures, or `None` if it is not an outage metric.
 pub(crate) fn downtime(record: &Record, phases: &Phases, metric: &str) -> Option<Downtime> {
     let (.., measure) = OUTAGES.iter().find(|(outage, ..)| *outage == metric)?;
     measure(record, &Timeline::new(record, phases.stop_at, InFlight::of(record)))
@@ -109,13 +111,13 @@ pub(super) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, met
     }
 }
 
-/// When the last fault ended.
+/// Returns the time at which the last fault ended.
 fn last_heal(record: &Record, phases: &Phases) -> Time {
     let ends = record.effective_faults().map(|fault| fault.until.unwrap_or(phases.heal_at).max(fault.at));
     ends.max().unwrap_or(phases.heal_at).min(phases.heal_at)
 }
 
-/// For each operation, when the first success came among it and those invoked after it.
+/// Returns, for each operation, the earliest successful completion among that operation and all later ones.
 fn first_success_since(entries: &[Entry]) -> Vec<Time> {
     let mut first = Time::NEVER;
     let mut times = vec![first; entries.len()];
@@ -128,8 +130,8 @@ fn first_success_since(entries: &[Entry]) -> Vec<Time> {
     times
 }
 
-/// The time from an instant to the first success of an operation invoked since. As in an outage, the idle time before the first
-/// of these operations counts only if one failed, or waited longer than that.
+/// Returns the time from `at` to the first success of an operation invoked since. As for outages, idle time before the
+/// first invocation counts only if an operation failed or the wait was at least as long as the idle time.
 fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -> Option<Span> {
     let next = entries.partition_point(|entry| entry.invoked < at);
     let success = firsts.get(next).copied().filter(|first| *first != Time::NEVER)?;
@@ -141,8 +143,8 @@ fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -
     Some(if is_noticed { whole } else { Span(whole.0 - idle.0) })
 }
 
-/// How long after the end of all faults the service was back for good: from then on, in every 250 ms, at least 90% of
-/// the operations asked end ok. `None` if it never was, or nobody asked.
+/// Returns the time from the end of the last fault until at least 90% of operations succeed in every later 250 ms
+/// window. Returns `None` if that never happens or there were no operations.
 #[must_use]
 pub fn sustained_recovery(record: &Record, phases: &Phases) -> Option<Span> {
     sustained(record, phases, InFlight::of(record))

@@ -1,5 +1,5 @@
-//! How far news had spread by when: the infection curve of a run, in a hundred points, so that the curves of many runs
-//! can be kept and laid over each other.
+//! The infection curve of a run: how far gossip had spread over time. It is reduced to 100 points so that the curves of
+//! many runs can be stored and overlaid.
 
 use serde::{Deserialize, Serialize};
 use sim_core::lists::CollectVec as _;
@@ -9,29 +9,29 @@ use sim_core::time::Time;
 
 use super::gossip::first_hearings;
 
-/// What spreads.
+/// The kind of information that an infection curve tracks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum News {
-    /// A rumor, over the nodes, since the first heard it.
+    /// A single rumor, timed from when the first node heard it.
     Rumor,
-    /// Updates, each over the nodes since it was made; all of them together.
+    /// All updates together, each timed from its creation.
     Updates,
-    /// Deaths, each over the other nodes since the crash; all of them together.
+    /// All declarations of death together, each timed from the crash.
     Deaths,
 }
 
-/// An infection curve.
+/// An infection curve: the share of nodes reached over time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Curve {
-    /// What spreads.
+    /// The kind of information that spreads.
     pub news: News,
-    /// After how many nanoseconds each hundredth of all that there was to reach had been reached; shorter than a hundred
-    /// where the rest never was.
+    /// Nanoseconds until 1%, 2%, … 100% of the possible deliveries had happened. Has fewer than 100 entries if the
+    /// spread was incomplete.
     pub reached_ns: Vec<u64>,
 }
 
 impl Curve {
-    /// The curve of a run; `None` if nothing in it spreads.
+    /// Returns the curve of a run, or `None` if the run has no rumors, updates or detected crashes.
     #[must_use]
     pub fn of(record: &Record) -> Option<Curve> {
         let nodes = record.node_count as usize;
@@ -53,7 +53,7 @@ impl Curve {
     }
 }
 
-/// How old updates were when they came to a node, and how many updates there are.
+/// Returns the age of each update on first delivery to each node, and the number of updates.
 fn updates(record: &Record) -> (Vec<u64>, usize) {
     let list = record.measures.get("applied").map_or(&[][..], Vec::as_slice);
     let mut starts: SortedMap<i64, Time> = SortedMap::new();
@@ -65,7 +65,7 @@ fn updates(record: &Record) -> (Vec<u64>, usize) {
     (first.map(age).collect_vec(), starts.len())
 }
 
-/// How long after a crash others declared the crashed one dead, and how many crashes there are.
+/// Returns the delay from each crash to each node's declaration of death, and the number of crashes.
 fn deaths(record: &Record) -> Option<(Vec<u64>, usize)> {
     let list = record.measures.get("declared_dead")?;
     let (mut ages, mut crashes) = (Vec::new(), 0);
@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn a_rumor_reaches_each_hundredth_when_so_many_have_heard() {
         let told = [("heard_round", 100, 0, 0), ("heard_round", 130, 1, 1), ("heard_round", 190, 2, 2)];
-        // A second hearing after a crash tells nothing.
+        // A node that hears the rumor again after a crash is not counted twice.
         let again = [("heard_round", 200, 1, 2)];
         let curve = Curve::of(&record(&[&told[..], &again].concat(), 4)).expect("a curve");
         assert_eq!((curve.news, curve.reached_ns.len()), (News::Rumor, 75));

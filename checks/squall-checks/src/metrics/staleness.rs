@@ -1,6 +1,6 @@
-//! How often reads were stale, and by how many versions, before, during and after faults.
+//! Staleness metrics: how often reads were stale and by how many versions, before, during and after faults.
 //!
-//! Only of registers of unique values; other histories say nothing of the age of an answer.
+//! They require registers with unique written values. Other histories do not reveal the age of a read.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -14,7 +14,6 @@ use crate::metrics::latency::CLIENTS_MAX;
 use crate::metrics::parts::parts;
 use crate::weak::staleness::{self, Age};
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::less("stale_share", "share of reads that missed a write completed before they began"),
     About::less("stale_share_before", "share of stale reads among those invoked before the first fault"),
@@ -35,11 +34,11 @@ pub(super) const METRICS: &[About] = &[
     About::less("stale_<client>_ms_max", "maximum age of a stale read by client"),
 ];
 
-/// Keys and values that were written, or brought by compare-and-sets.
+/// A key and the value that a write or compare-and-set stored in it.
 type Written<'r> = (Option<Key>, &'r Value);
 
-/// Whether a read saw what a compare-and-set `brought` and no write did: then nobody can tell how old it was, which a search
-/// of all reads and writes would find out in the end.
+/// Returns true if a read saw a value that only a compare-and-set stored. Staleness cannot be measured then, and this
+/// test is much cheaper than finding out in the full analysis.
 fn sees_an_exchange<'r>(
     entries: &'r [Entry],
     wrote: &[Written<'r>],
@@ -54,7 +53,7 @@ fn sees_an_exchange<'r>(
     !brought.is_empty() && entries.iter().filter_map(exchanged).take(MANY).any(|seen| !wrote.contains(&seen))
 }
 
-/// How many reads of what was exchanged are looked at: each takes a walk over all writes.
+/// Maximum number of reads that `sees_an_exchange` tests. Each test scans all writes.
 const MANY: usize = 8;
 
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
@@ -65,7 +64,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
             Call::Read | Call::Delete => {}
             Call::Write(value) => wrote.push((entry.operation.key, value)),
             Call::Cas { to, .. } => drop(brought.insert((entry.operation.key, to), ())),
-            // Not a register's.
+            // Not a register history.
             _ => return,
         }
     }

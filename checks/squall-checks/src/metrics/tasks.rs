@@ -1,6 +1,6 @@
-//! Tasks of a queue: from the enqueueing client to the result, and the state of the queue in between.
+//! Task-queue metrics: the time from enqueue to result, redeliveries, and queue depth and age.
 //!
-//! The nodes keep the value of each task whose result is written, and the length of their work.
+//! Nodes record the value of each task when its result is written, and the time that they worked on it.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::{Measure, Record};
@@ -12,10 +12,9 @@ use crate::intern::Table;
 use crate::metrics::Metrics;
 use crate::statistics::summary::percentile;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::more("tasks_done", "tasks with a result"),
-    About::less("tasks_repeated", "results of tasks that had one already"),
+    About::less("tasks_repeated", "duplicate results of tasks that were already done"),
     About::less("task_ms_p50", "median time from the enqueueing of a task to its first result"),
     About::less(
         "task_ms_p99",
@@ -24,7 +23,7 @@ pub(super) const METRICS: &[About] = &[
     About::less("task_ms_max", "maximum time from the enqueueing of a task to its first result"),
     About::more(
         "worker_tasks_per_s",
-        "tasks that a worker ends per second of work; time without tasks does not count",
+        "tasks that a worker completes per second, excluding idle time",
     ),
     About::less(
         "redeliveries",
@@ -70,7 +69,7 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     }
 }
 
-/// How long each task took until its first result, the shortest first.
+/// Returns the time from enqueue to first result for each task, in ascending order.
 fn lengths(record: &Record, done: &[Measure]) -> Vec<u64> {
     let mut ends: Table<i64, Time> = Table::default();
     done.iter().for_each(|measure| _ = ends.entry(measure.value).or_insert(measure.at));

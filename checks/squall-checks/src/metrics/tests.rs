@@ -1,4 +1,4 @@
-//! Hand-written records, and what is to be measured of them.
+//! Tests of metrics on hand-written records.
 
 use sim_core::history::{Answer, Entry, Outcome, Reason};
 use sim_core::peer::Peer;
@@ -14,7 +14,7 @@ fn at(ms: u64) -> Time {
     Time::ZERO + Span::ms(ms)
 }
 
-/// An operation asked at `from` and answered at `to`, both in ms; 0 for one that ended unknown.
+/// Builds an operation from `from` to `to`, in ms. A `to` of 0 means an unknown outcome.
 fn op(process: u32, from: u64, to: u64) -> Entry {
     let ok = to > 0;
     Entry {
@@ -47,7 +47,7 @@ fn fault(from: u64, until: Option<u64>) -> Injection {
 const PHASES: Phases =
     Phases { heal_at: Time(3_000_000_000), calm_from: Time(4_000_000_000), stop_at: Time(5_000_000_000) };
 
-/// An operation every 100 ms that takes 10 ms, those asked in `lost` unknown.
+/// Builds a record with a 10 ms operation every 100 ms. Operations invoked within `lost` have unknown outcomes.
 fn record(lost: std::ops::Range<u64>, faults: Vec<Injection>) -> Record {
     let mut record = Record { ended: at(6000), faults, ..Record::default() };
     record.clients = vec!["c0".into(), "c1".into()];
@@ -94,7 +94,8 @@ fn availability_is_told_by_the_parts_of_the_run() {
 
 #[test]
 fn what_failed_or_is_unknown_is_missing_in_the_calm_part() {
-    // Ten operations are asked in it: one failed at its first instant, one ended unknown, one outside it failed.
+    // The phase has ten operations: one fails at its very start and one has an unknown outcome. Another fails outside
+    // the phase.
     let mut record = record(4500..4600, Vec::new());
     for from in [4000, 3900] {
         let entry = record.history.entries.iter_mut().find(|entry| entry.invoked == at(from));
@@ -119,7 +120,7 @@ fn what_failed_or_is_unknown_is_missing_in_the_calm_part() {
 fn overlapping_faults_are_one_stretch() {
     let faults = vec![fault(500, Some(1500)), fault(1000, Some(1200)), fault(2000, None)];
     let metrics = compute(&record(1300..1400, faults), &PHASES);
-    // 500–1500 and 2000–3000: twenty operations, of which one was lost.
+    // Faults are active at 500–1500 and 2000–3000 ms. That covers twenty operations, of which one is lost.
     expect(&metrics, &[("availability_during", 0.95), ("availability_before", 1.0), ("faults", 3.0)]);
 }
 
@@ -134,7 +135,8 @@ fn recovery_counts_from_the_injection_and_from_the_heal() {
             ("recover_heal_ms", 410.0),
             // The second window of 250 ms after the heal still has losses.
             ("recover_sustained_ms", 500.0),
-            // From the fault to the first answer after it. The last failure was invoked at 2300 ms.
+            // The outage lasts from the fault to the next successful reply. The last failed operation was invoked at
+            // 2300 ms.
             ("outage_ms_longest", 1410.0),
             ("outage_resolution_ms", 110.0),
         ],
@@ -170,7 +172,7 @@ fn latencies_are_by_kind_and_by_client() {
 #[test]
 fn an_outage_lasts_from_a_request_to_the_next_answer() {
     let mut record = record(0..0, Vec::new());
-    // It is invoked at 1000 ms, and the one before was answered at 910 ms.
+    // This operation is invoked at 1000 ms, and the previous one completed at 910 ms.
     record.history.entries[10].completed = at(1105);
     expect(&compute(&record, &PHASES), &[("outage_ms_longest", 105.0)]);
 }
@@ -204,9 +206,9 @@ fn recovery_is_of_writes_where_nodes_take_over() {
     assert!(compute(&record, &PHASES).get("recovery_time_ms").is_none(), "nobody leads");
     let (role, node) = ("primary".into(), Peer::node(0));
     record.statuses.push(StatusChange { at: at(0), node, role, epoch: 1 });
-    // Writes fail from 1000 ms until one is answered at 1610 ms, and a read succeeds 110 ms after each.
+    // Writes fail from 1000 ms until one succeeds at 1610 ms. Reads keep succeeding in between.
     expect(&compute(&record, &PHASES), &[("recovery_time_ms", 610.0), ("outage_ms_longest", 110.0)]);
-    // Two calls of a service: one that still succeeds does not hide the other's outage.
+    // With two service methods, one that still succeeds does not hide the other's outage.
     for entry in &mut record.history.entries {
         let method = u32::from(!entry.operation.call.is_read_only());
         entry.operation.call = Call::Invoke { method, payload: Value::Nil };
@@ -223,11 +225,11 @@ fn answers_converge_to_the_last_one() {
     for (from, value) in [(200, 2), (300, 1), (400, 1), (500, 2), (600, 1)] {
         record.history.entries.push(reads(value, op(1, from, from + 10)));
     }
-    // Of the reads after 110 ms, the last that saw something else than the last of all began at 500.
+    // Among reads after 110 ms, the last one that differs from the final value began at 500 ms.
     expect(&compute(&record, &PHASES), &[("converged_ms", 390.0)]);
 }
 
-/// A read of what only a compare-and-set brought has no age, one of what was written has.
+/// A read's age is known if the value came from a write, but not if it came from a compare-and-set.
 #[test]
 fn ages_are_of_what_was_written() {
     let of = |call: Call, answer: Value, from: u64| Entry {
@@ -308,10 +310,10 @@ fn leaders_are_counted_and_missed() {
             ("leader_changes", 1.0),
             ("leader_first_ms", 100.0),
             ("leader_first_epoch", 1.0),
-            // The crash at 500 ms is of the leader; the next leads at 600.
+            // The leader crashes at 500 ms, and a new leader is elected at 600 ms.
             ("failover_ms_mean", 100.0),
             ("failover_ms_max", 100.0),
-            // 500–600 and 700–900 of the 900 ms after the start-up.
+            // There is no leader at 500–600 and 700–900 ms: 300 of the 900 ms after startup.
             ("leaderless_ms_longest", 200.0),
             ("leaderless_share", 1.0 / 3.0),
             ("crashes", 1.0),
@@ -344,6 +346,6 @@ fn metrics_of_one_client_are_known_by_name() {
 fn time_in_which_nobody_asks_is_no_outage() {
     let mut record = record(0..0, Vec::new());
     record.history.entries.retain(|entry| !(at(1000)..at(3000)).contains(&entry.invoked));
-    // Each answer takes 10 ms, and none comes from 910 to 3010 ms.
+    // Each operation takes 10 ms, and no reply arrives between 910 and 3010 ms.
     expect(&compute(&record, &PHASES), &[("outage_ms_longest", 10.0), ("outage_resolution_ms", 2090.0)]);
 }

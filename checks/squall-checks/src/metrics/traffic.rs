@@ -1,4 +1,4 @@
-//! What the run cost and what befell it: messages, bytes, faults, and the numbers that nodes kept.
+//! General metrics of a run: messages, bytes, faults, and summaries of the measures that nodes recorded.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::{Life, Record};
@@ -8,7 +8,6 @@ use super::About;
 use crate::metrics::{IDENTITIES, Metrics};
 use crate::statistics::summary::percentile;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::open("mark_<name>", "number of occurrences of a mark, in `compare` and `sweep`"),
     About::less("messages", "messages sent, including requests and replies"),
@@ -31,7 +30,7 @@ pub(super) const METRICS: &[About] = &[
     About::open("measure_<name>_max", "maximum of a value that nodes record"),
 ];
 
-/// `ok` operations ended ok.
+/// Records the metrics. `ok` is the number of successful operations.
 pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
     let net = &record.network;
     let mut put = |name: &str, value: f64| {
@@ -58,7 +57,7 @@ pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
         values.sort_unstable();
         let Some(max) = values.last() else { continue };
         let sum: i128 = values.iter().map(|value| i128::from(*value)).sum();
-        // What nodes keep in nanoseconds is told in milliseconds, as every other duration.
+        // Convert nanoseconds to milliseconds, the unit of all other duration metrics.
         let (name, unit) = match name.strip_suffix("_ns") {
             Some(stem) => (format!("{stem}_ms"), 1e6),
             None => (name.to_string(), 1.0),

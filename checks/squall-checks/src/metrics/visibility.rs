@@ -1,5 +1,5 @@
-//! PBS's t-visibility: how long after a write was acknowledged a read must begin to be sure to see it (Bailis et al.,
-//! VLDB'12, §3.3). The nodes keep the number for each write; this is its distribution.
+//! Metrics for t-visibility in Probabilistically Bounded Staleness (Bailis et al., VLDB'12, §3.3): how long after a
+//! write's acknowledgement a read must start to be sure to see it. Nodes record this delay for each write.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::record::Record;
@@ -8,7 +8,6 @@ use super::About;
 use crate::metrics::Metrics;
 use crate::statistics::summary::percentile;
 
-/// What is measured here.
 pub(super) const METRICS: &[About] = &[
     About::open(
         "consistent_at_once",
@@ -28,7 +27,7 @@ pub(super) const METRICS: &[About] = &[
 pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     let Some(list) = record.measures.get("visibility_ns") else { return };
     let mut late: Vec<i64> = list.iter().map(|measure| measure.value).collect_vec();
-    // A measuring read that was open when the run ended is later than what was left of the run; it counts as its length.
+    // A probe read still open at the end of the run has an unknown delay. Count it as the length of the run.
     let begun = record.marks.get("measuring read").copied().unwrap_or(0) as usize;
     late.resize(late.len().max(begun), record.ended.0 as i64);
     late.sort_unstable();

@@ -1,19 +1,19 @@
-//! The time in which clients waited: a stretch in which nobody asked for anything is no outage.
+//! A deprecated clock that runs only while clients wait for replies, so that idle time does not count as an outage.
 
 use sim_core::history::Entry;
 use sim_core::time::{Span, Time};
 
-/// Stretches up to this long belong to the usual pauses between two operations.
+/// Gaps up to this long count as normal pauses between operations, not as idle time.
 const PAUSE: Span = Span::secs(1);
 
-/// The stretches in which no operation was under way, in order, each with the length of all before it.
+/// The idle intervals of a run in order, each with the total idle time before it.
 #[deprecated = "it skips the idle time between failed operations; use `downtime::Downtime`"]
 #[derive(Clone, Debug, Default)]
 pub struct Waiting(Vec<(Time, Time, u64)>);
 
 #[expect(deprecated, reason = "programs may still use it")]
 impl Waiting {
-    /// For these operations, in the order in which they began.
+    /// Finds the idle intervals between `entries`, which must be in invocation order.
     pub fn of<'e>(entries: impl Iterator<Item = &'e Entry>) -> Waiting {
         let (mut idle, mut length, mut busy_until) = (Vec::new(), 0, None);
         for entry in entries {
@@ -23,14 +23,14 @@ impl Waiting {
                 idle.push((from, entry.invoked, length));
                 length += entry.invoked.since(from).0;
             }
-            // Nobody can tell how long the client waited for one without an end.
+            // An operation that never completed has no known waiting time, so treat it as instantaneous.
             let end = if entry.completed == Time::NEVER { entry.invoked } else { entry.completed };
             busy_until = busy_until.max(Some(end.max(entry.invoked)));
         }
         Waiting(idle)
     }
 
-    /// An instant on a clock that stands still while nobody waits.
+    /// Returns `at` minus all idle time before it.
     #[must_use]
     pub fn clock(&self, at: Time) -> Time {
         let next = self.0.partition_point(|(from, ..)| *from < at);

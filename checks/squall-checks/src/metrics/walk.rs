@@ -1,4 +1,5 @@
-//! What several metrics ask of every operation, found in one walk: a history is larger than the caches.
+//! A single pass over the history that collects data for several metrics. Repeated passes are slow because a history
+//! does not fit in the CPU caches.
 
 use sim_core::history::Outcome;
 use sim_core::record::Record;
@@ -8,34 +9,33 @@ use sim_core::value::Call;
 use crate::in_flight::InFlight;
 use crate::metrics::Phases;
 
-/// What the walk found.
+/// Totals and successful operations from one pass over the history.
 #[derive(Debug)]
 pub(super) struct Walk {
-    /// The operations in flight at the end. `ends` and `calm` leave them out.
+    /// The operations in flight at the end of the run. `ends` and `calm` exclude them.
     pub(super) in_flight: InFlight,
-    /// How many operations ended ok, how many failed, and how many ended unknown.
+    /// Operation counts by outcome: `[ok, failed, unknown]`.
     pub(super) ends: [u64; 3],
-    /// Of those invoked in the calm part, how many ended ok, and how many did not.
+    /// Operations invoked in the quiet period: `[ok, not ok]`.
     pub(super) calm: [u64; 2],
-    /// How often they were sent.
+    /// Total attempts of all operations.
     pub(super) attempts: u64,
-    /// Those that ended ok, in the order of their invocation.
+    /// The successful operations, in invocation order.
     pub(super) done: Vec<Done>,
-    /// The names of their calls.
+    /// The distinct kinds of successful operations, indexed by `Done::kind`.
     pub(super) kinds: Vec<&'static str>,
 }
 
-/// An operation that ended ok.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Done {
     pub(super) invoked: Time,
     pub(super) completed: Time,
-    /// The place of its call's name.
+    /// Index into `Walk::kinds`.
     pub(super) kind: u32,
     pub(super) process: u32,
 }
 
-/// The name of a call's kind. Calls of a service graph are told apart by their number.
+/// Returns the kind of a call, as used in metric names. Calls to a service graph are distinguished by method number.
 fn kind(call: &Call) -> &'static str {
     const INVOKED: [&str; 8] =
         ["invoke0", "invoke1", "invoke2", "invoke3", "invoke4", "invoke5", "invoke6", "invoke7"];

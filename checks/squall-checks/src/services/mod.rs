@@ -1,11 +1,11 @@
-//! What a graph of services did, put together from the figures that its nodes tell window by window: RED of each service
-//! (rate, errors, duration), USE of its workers (utilisation, saturation, errors), the load of each edge, and the path
-//! that decided how long requests took.
+//! Summarizes a run of a service graph from the measures that its nodes record per time window. The summary has RED
+//! (rate, errors, duration) per service, USE (utilisation, saturation, errors) of its workers, the load on each edge,
+//! and the critical path of requests.
 //!
-//! The names of the figures are agreed with whoever tells them: `requests`, `errors`, `turned away`, `latency p50 us`,
-//! `latency p99 us`, `utilisation %`, `queue`; for an edge `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `breaker a→b`, `hosts open a→b`.
-//! Not covered: percentiles over the whole run, which windows' percentiles cannot give; what is shown is the
-//! middle window's and the worst window's. The files are [`tables`].
+//! Models must use these measure names: `requests`, `errors`, `turned away`, `latency p50 us`, `latency p99 us`,
+//! `utilisation %`, `queue`, and for an edge `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `breaker a→b`,
+//! `hosts open a→b`. Per-window percentiles cannot be combined, so the summary has those of the median window and the
+//! worst window. [`tables`] exports the data as CSV.
 
 pub(crate) mod instance;
 pub mod tables;
@@ -20,7 +20,7 @@ use sim_core::time::Time;
 pub use self::instance::service_of;
 use crate::critical;
 
-/// The names of a service's own figures.
+/// Names of the per-service measures.
 pub const OWN: [&str; 8] = [
     "requests",
     "errors",
@@ -31,87 +31,84 @@ pub const OWN: [&str; 8] = [
     "utilisation %",
     "queue",
 ];
-/// What the names of an edge's figures begin with.
+/// Name prefixes of the per-edge measures.
 pub const OF_EDGES: [&str; 6] = ["calls ", "attempts ", "failures ", "lesser ", "breaker ", "hosts open "];
 
-/// One service over the whole run.
+/// Totals of one service over a run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ServiceFigures {
-    /// Its name.
     pub name: String,
-    /// How many instances told figures.
+    /// Number of instances that recorded measures.
     pub instances: usize,
-    /// Requests that it ended.
+    /// Number of requests completed.
     pub requests: i64,
-    /// The same a second of the time in which clients asked, or the service worked off what they had asked; of the run if
-    /// nobody asked.
+    /// Requests per second, over the time in which clients sent requests or the service worked off its queue. Over the
+    /// whole run if there are no client operations.
     pub rate: f64,
-    /// Of them, those that ended badly.
+    /// Number of requests that ended in an error.
     pub errors: i64,
-    /// Requests turned away at the door.
+    /// Number of requests rejected by admission control.
     pub turned_away: i64,
-    /// The median duration in microseconds, in the middle window and in the worst.
+    /// Median latency in microseconds: `(median window, worst window)`.
     pub p50_us: Option<(i64, i64)>,
-    /// The 99th percentile, likewise.
+    /// 99th percentile latency in microseconds: `(median window, worst window)`.
     pub p99_us: Option<(i64, i64)>,
-    /// Utilisation of its workers in percent: the mean over windows, and the greatest.
+    /// Worker utilisation in percent: `(mean, max)` over all windows.
     pub utilisation: Option<(f64, i64)>,
-    /// The longest queue of a window: the mean over windows, and the greatest.
+    /// Peak queue length per window: `(mean, max)` over all windows.
     pub queue: Option<(f64, i64)>,
 }
 
-/// One edge over the whole run.
+/// Totals of one caller-to-callee edge over a run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct EdgeFigures {
-    /// Who calls.
+    /// The calling service.
     pub from: String,
-    /// Whom.
+    /// The called service.
     pub to: String,
-    /// Calls, each of which may be several attempts.
+    /// Number of calls. One call may make several attempts.
     pub calls: i64,
-    /// Attempts.
     pub attempts: i64,
-    /// Calls that failed.
     pub failures: i64,
-    /// Calls that got a lesser answer, from a fallback here or further down.
+    /// Number of calls that got a degraded reply from a fallback, on this edge or downstream.
     pub lesser: i64,
     /// The share of windows that ended with an open breaker; `None` without breakers.
     pub open: Option<f64>,
 }
 
 impl EdgeFigures {
-    /// Attempts a call; 1 if nobody called.
+    /// Returns attempts per call, or 1 if there were no calls.
     #[must_use]
     pub fn amplification(&self) -> f64 {
         if self.calls > 0 { self.attempts as f64 / self.calls as f64 } else { 1.0 }
     }
-    /// The share of calls that failed; 0 if nobody called.
+    /// Returns the share of calls that failed, or 0 if there were no calls.
     #[must_use]
     pub fn failed(&self) -> f64 {
         if self.calls > 0 { self.failures as f64 / self.calls as f64 } else { 0.0 }
     }
 }
 
-/// A graph of services over the whole run.
+/// Totals of a service graph over a run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Figures {
     /// The services in the cluster's order.
     pub services: Vec<ServiceFigures>,
-    /// The edges in the order in which they were first told.
+    /// The edges, in the order in which they first appear in the record.
     pub edges: Vec<EdgeFigures>,
-    /// Which share of all traced time each part of the path takes by itself, the greatest first.
+    /// Each critical-path segment's share of the total traced time (self time only), largest first.
     pub path: Vec<(String, f64)>,
-    /// How many requests left a whole trace.
+    /// Number of requests with a complete trace.
     pub traces: usize,
 }
 
-/// What nodes told under a name.
+/// Returns the values that nodes recorded for the measure `name`.
 #[must_use]
 pub fn told<'a>(record: &'a Record, name: &str) -> &'a [Measure] {
     record.measures.get(name).map_or(&[], Vec::as_slice)
 }
 
-/// The edges by name: `(whole name a→b, a, b)`.
+/// Returns each edge as `("a→b", "a", "b")`.
 pub fn edges(record: &Record) -> impl Iterator<Item = (&str, &str, &str)> {
     record.measures.keys().filter_map(|name| {
         let edge = name.strip_prefix("calls ")?;
@@ -120,7 +117,7 @@ pub fn edges(record: &Record) -> impl Iterator<Item = (&str, &str, &str)> {
     })
 }
 
-/// Puts the figures together; `None` if the run had no graph of services, or its nodes told nothing.
+/// Summarizes a run's service graph. Returns `None` if no node recorded the `requests` measure.
 #[must_use]
 pub fn figures(record: &Record) -> Option<Figures> {
     if !record.measures.contains_key("requests") {
@@ -167,7 +164,7 @@ fn services(record: &Record) -> Vec<ServiceFigures> {
             by_service.entry(service).or_default().entry(name).or_default().push(*measure);
         }
     }
-    // What comes after the last question is the end of what was asked before, not a time at that rate.
+    // Compute rates only up to the last invocation, because the run merely drains after that.
     let asked = record.history.entries.iter().map(|entry| entry.invoked).max();
     let asked = asked.unwrap_or(record.ended).min(record.ended);
     let one = |name: &str| {
@@ -177,7 +174,7 @@ fn services(record: &Record) -> Vec<ServiceFigures> {
         let requests = sum("requests");
         Some(ServiceFigures {
             name: name.to_string(),
-            // Those that an autoscaler never started tell nothing.
+            // Instances that the autoscaler never started record nothing, and are not counted.
             instances: list("requests").iter().map(|own| own.node).collect::<SortedSet<Peer>>().len(),
             requests,
             rate: requests as f64 / asked.max(served_until(list("requests"))).as_secs_f64().max(1e-9),
@@ -192,8 +189,8 @@ fn services(record: &Record) -> Vec<ServiceFigures> {
     names.into_iter().filter_map(one).collect_vec()
 }
 
-/// When the window began in which a service had ended 99% of its requests: those that work off a queue go on long after the
-/// last question.
+/// Returns the start of the window in which a service reached 99% of its completed requests. For a queue consumer, this
+/// can be long after the last client request.
 fn served_until(windows: &[Measure]) -> Time {
     let mut windows: Vec<(Time, i64)> =
         windows.iter().map(|measure| (measure.at, measure.value)).collect_vec();
@@ -230,7 +227,7 @@ pub(crate) mod tests {
 
     use super::{figures, served_until};
 
-    /// Two windows of one user and two instances.
+    /// Builds a record with two windows, one user node and two database instances.
     pub(crate) fn record() -> Record {
         let mut record = Record { ended: Time(2_000_000_000), ..Record::default() };
         for name in ["users0", "db0", "db1"] {

@@ -1,7 +1,6 @@
-//! The figures of a graph of services as CSV files: window by window for services and edges, span by span for traces,
-//! stretch by stretch for the load and for an objective's error budget.
+//! CSV exports for a service graph: services and edges per window, trace spans, and load and error budget over time.
 //!
-//! Times are seconds since the start with nine decimals.
+//! Times are seconds since the start of the run, with nine decimals.
 
 use std::fmt::Write as _;
 
@@ -16,7 +15,7 @@ use super::{OF_EDGES, OWN, edges, service_of, told};
 use crate::bounds::{self, Goal, Stretch};
 use crate::critical;
 
-/// A text as a cell. Spreadsheets take one that begins with certain characters for a formula, so it begins with `'`.
+/// Escapes text as a CSV cell. Prefixes `'` if a spreadsheet would treat the text as a formula.
 #[must_use]
 pub fn cell(text: &str) -> String {
     if text.starts_with(['=', '+', '-', '@', '\t', '\r']) {
@@ -33,7 +32,7 @@ fn node_name(record: &Record, node: Peer) -> String {
     record.nodes.get(node.index()).map_or_else(String::new, |node| cell(&node.name))
 }
 
-/// Rows by (time, node), each with a value or nothing in every column.
+/// Pivots the named measures into rows keyed by (time, node), with one optional value per name.
 fn windows(record: &Record, names: &[String]) -> SortedMap<(Time, usize), Vec<Option<i64>>> {
     let mut rows: SortedMap<(Time, usize), Vec<Option<i64>>> = SortedMap::new();
     for (column, name) in names.iter().enumerate() {
@@ -50,7 +49,7 @@ fn cells(row: &[Option<i64>]) -> String {
     row.iter().map(|value| value.map_or_else(String::new, |value| value.to_string())).collect_vec().join(",")
 }
 
-/// RED and USE of every instance, window by window.
+/// Returns a CSV of the RED and USE metrics of every instance, one row per window.
 #[must_use]
 pub fn services(record: &Record) -> String {
     let mut text =
@@ -65,7 +64,7 @@ pub fn services(record: &Record) -> String {
     text
 }
 
-/// What every edge carried, window by window and caller by caller.
+/// Returns a CSV of the traffic on every edge, one row per window and calling node.
 #[must_use]
 pub fn edge_windows(record: &Record) -> String {
     let mut text =
@@ -80,7 +79,7 @@ pub fn edge_windows(record: &Record) -> String {
     text
 }
 
-/// Every span of every whole trace, and how much of the trace's time it decided by itself.
+/// Returns a CSV of the spans of all complete traces, with each span's self time on the critical path.
 #[must_use]
 pub fn traces(record: &Record) -> String {
     let mut text = "trace,span,parent,node,name,begin_s,end_s,ok,critical_ns\n".to_string();
@@ -104,18 +103,18 @@ pub fn traces(record: &Record) -> String {
     text
 }
 
-/// What was asked and what came of it in one stretch of the run.
+/// Offered load and goodput in one interval of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Load {
-    /// When it begins.
+    /// Start of the interval.
     pub from: Time,
-    /// Operations asked, a second.
+    /// Operations invoked per second.
     pub offered: f64,
-    /// Of them, those that ended ok, whenever that was, a second.
+    /// Operations per second that were invoked in this interval and eventually succeeded.
     pub goodput: f64,
 }
 
-/// Goodput against offered load in a hundred stretches of the time in which clients ask.
+/// Returns offered load and goodput for up to 100 equal intervals, ending at the last invocation.
 #[must_use]
 pub fn loads(record: &Record) -> Vec<Load> {
     let Some(last) = record.history.entries.iter().map(|entry| entry.invoked).max() else {
@@ -135,7 +134,7 @@ pub fn loads(record: &Record) -> Vec<Load> {
     list
 }
 
-/// The same as a file.
+/// Returns the result of `loads` as CSV.
 #[must_use]
 pub fn goodput(record: &Record) -> String {
     let mut text = "from_s,offered_per_s,goodput_per_s\n".to_string();
@@ -145,7 +144,7 @@ pub fn goodput(record: &Record) -> String {
     text
 }
 
-/// An objective's error budget over the run.
+/// Returns a CSV of an objective's burn rate and remaining error budget over time.
 #[must_use]
 pub fn objective(record: &Record, goal: &Goal) -> String {
     let mut text = "from_s,operations,missed,burn_rate,budget_left\n".to_string();

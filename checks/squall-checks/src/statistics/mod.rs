@@ -1,6 +1,6 @@
-//! Statistics over runs: summaries, quantiles, confidence intervals of means and of paired differences.
+//! Statistics over runs: summaries, quantiles, and confidence intervals of means and paired differences.
 //!
-//! Sums go in the order given, so equal inputs give equal bytes.
+//! Sums are computed in input order, so equal inputs give bit-identical results.
 
 pub mod paired;
 pub mod sensitivity;
@@ -22,7 +22,7 @@ pub fn mean_variance(values: &[f64]) -> (f64, f64) {
     (mean, if degrees == 0 { 0.0 } else { squares / degrees as f64 })
 }
 
-/// Half the width of the 95% confidence interval of a mean, by Student's t.
+/// Returns the half-width of the 95% confidence interval of a mean, using Student's t.
 #[must_use]
 pub fn half_width(variance: f64, count: usize) -> f64 {
     if count < 2 {

@@ -1,38 +1,40 @@
-//! Paired comparison: the same worlds under two policies, and what can be said of the difference.
+//! Paired comparison of two candidates that ran with the same seeds.
 //!
-//! The pairs share their random streams, so what both policies suffer alike cancels: the variance of a difference is
-//! Var a + Var b − 2 Cov(a, b) (common random numbers; Law, *Simulation Modeling and Analysis*, 11.2). The interval is
-//! Student's. To be called different, two must pass the sign-flip test too ([`signs`]): it holds its 5% whatever the shape
-//! of the differences. Where one side wins in every world that differs, that test alone decides, and is the exact sign test:
-//! Student's t finds nothing in a mean that a few extreme worlds make uncertain. Several candidates against one baseline are adjusted after Holm (1979).
+//! Paired runs share their random streams, so common noise cancels: the variance of a difference is Var a + Var b − 2
+//! Cov(a, b) (common random numbers; Law, *Simulation Modeling and Analysis*, 11.2).
+//!
+//! The confidence interval uses Student's t. A significant difference must also pass the sign-flip test ([`signs`]),
+//! which keeps its 5% level for any distribution. If one side wins every pair that differs, the exact sign test alone
+//! decides, because a few extreme runs can hide the effect from the t-test. Comparisons of several candidates with one
+//! baseline use Holm's correction (1979).
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};
 
 use super::{half_width, mean_variance, signs, student};
 
-/// What a comparison of two policies on the same worlds says of one metric.
+/// The paired difference in one metric between a candidate and the baseline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Difference {
-    /// How many worlds.
+    /// Number of paired runs.
     pub worlds: u64,
     /// The mean of candidate − baseline.
     pub mean: f64,
-    /// Half the width of its 95% confidence interval.
+    /// Half-width of the 95% confidence interval of the mean.
     pub ci95: f64,
-    /// Half the width that unpaired worlds would have given: what the pairing saved.
+    /// Half-width that the interval would have without pairing, for comparison with `ci95`.
     pub ci95_unpaired: f64,
-    /// In how many worlds the candidate's value was smaller.
+    /// Number of pairs in which the candidate's value was smaller.
     pub smaller: u64,
-    /// In how many it was greater; the rest were equal.
+    /// Number of pairs in which the candidate's value was greater.
     pub greater: u64,
-    /// The two-sided p-value of "no difference": the greater of Student's t and the sign-flip test; the sign test's where one
-    /// side wins in every world that differs.
+    /// Two-sided p-value for "no difference": the larger of the t-test's and the sign-flip test's. If one side wins
+    /// every pair that differs, it is the sign test's.
     pub p_value: f64,
 }
 
 impl Difference {
-    /// Candidate and baseline by world; the shorter list says how many.
+    /// Compares values paired by index. Extra values in the longer slice are ignored.
     #[must_use]
     pub fn of(candidate: &[f64], baseline: &[f64]) -> Difference {
         let pairs = || candidate.iter().zip(baseline);
@@ -52,15 +54,15 @@ impl Difference {
         }
     }
 
-    /// Whether the two are different, at the level of 5%.
+    /// Returns true if the difference is significant at the 5% level.
     #[must_use]
     pub fn is_clear(&self) -> bool {
         self.p_value < LEVEL
     }
 
-    /// The same, judged by the rule that stops by itself: by the first stage's variance, which decided when, or by that of
-    /// all worlds if it is greater. Of skewed differences a first stage with little variance has its mean on the same side,
-    /// and the interval of that variance alone would cover too little.
+    /// Recomputes the interval and p-value for Stein's two-stage stopping rule. Uses the larger of the first stage's
+    /// variance and the overall variance, because the first stage's alone gives too little coverage for skewed
+    /// differences.
     #[must_use]
     pub fn stopped(self, differences: &[f64], first_stage: usize) -> Difference {
         let (stage, worlds) = (&differences[..first_stage.min(differences.len())], differences.len() as u64);
@@ -72,11 +74,11 @@ impl Difference {
     }
 }
 
-/// Below this p-value two policies are called different.
+/// Significance level: two candidates differ if the p-value is below this.
 pub const LEVEL: f64 = 0.05;
 
-/// The greater of a p-value and that of the sign-flip test, where that says anything else. Where all differences have one
-/// sign, no choice of signs gives a greater sum, and that chance is the answer.
+/// Returns the larger of `p_value` and the sign-flip test's p-value, if that test applies. If all nonzero differences
+/// have the same sign, returns the exact sign test's p-value.
 fn both(p_value: f64, differences: &[f64]) -> f64 {
     let (up, down) = signs::count(differences);
     if up.min(down) == 0 && up + down > 0 {
@@ -96,7 +98,7 @@ fn p_value(mean: f64, variance: f64, count: usize) -> f64 {
     2.0 * student::distribution(-t.abs(), (count - 1) as f64)
 }
 
-/// Holm's step-down adjustment: p-values that may be held against the same level as one alone, in the order given.
+/// Applies Holm's step-down correction for multiple comparisons. Returns the adjusted p-values in input order.
 #[must_use]
 pub fn holm(p_values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p_values.len()).collect_vec();
@@ -110,9 +112,9 @@ pub fn holm(p_values: &[f64]) -> Vec<f64> {
     adjusted
 }
 
-/// How many worlds Stein's two-stage procedure (1945) asks for, so that the interval's half-width is at most `target`:
-/// the first stage's variance decides the number, and the final interval is made of that variance alone, so looking
-/// did not spend any of its coverage. At least the first stage's own number.
+/// Returns the number of runs that Stein's two-stage procedure (1945) needs for a half-width of at most `target`, but
+/// no fewer than the first stage had. The first stage's variance determines both this number and the final interval, so
+/// the early look costs no coverage.
 #[must_use]
 pub fn stein_worlds(first_stage: &[f64], target: f64) -> u64 {
     let (_, variance) = mean_variance(first_stage);
@@ -125,7 +127,7 @@ pub fn stein_worlds(first_stage: &[f64], target: f64) -> u64 {
     (needed as u64).max(count as u64)
 }
 
-/// Half the width of Stein's interval over `worlds` worlds in all.
+/// Returns the half-width of Stein's 95% interval for the given total number of runs.
 #[must_use]
 pub fn stein_half_width(first_stage: &[f64], worlds: u64) -> f64 {
     let (_, variance) = mean_variance(first_stage);
@@ -135,8 +137,8 @@ pub fn stein_half_width(first_stage: &[f64], worlds: u64) -> f64 {
     student::quantile(0.975, (first_stage.len() - 1) as f64) * libm::sqrt(variance / worlds as f64)
 }
 
-/// The two-sided p-value of "no difference" that belongs to Stein's interval: below 0.05 exactly where the interval over
-/// `worlds` worlds leaves zero out.
+/// Returns the two-sided p-value that matches Stein's interval: it is below 0.05 exactly when the interval excludes
+/// zero.
 #[must_use]
 pub fn stein_p_value(first_stage: &[f64], mean: f64, worlds: u64) -> f64 {
     let (_, variance) = mean_variance(first_stage);
@@ -176,8 +178,9 @@ mod tests {
         assert!(!Difference::of(&shared, &shared).is_clear());
     }
 
-    /// 1,000 comparisons of skewed values whose true difference is 10: the interval covers it as often as it says,
-    /// with a fixed number of worlds and with the stopping rule; two equal policies are rarely called different.
+    /// Runs 1,000 comparisons of skewed samples whose true difference is 10. The confidence interval must have its
+    /// stated coverage, both with a fixed number of runs and with the stopping rule. Equal policies must rarely be
+    /// reported as different.
     #[test]
     fn intervals_cover_as_often_as_they_say() {
         let mut rng = Rng::from_key(77);
@@ -195,7 +198,7 @@ mod tests {
         }
         assert!((930..=970).contains(&fixed), "{fixed}");
         assert!((930..=970).contains(&stopped), "{stopped}");
-        // 5%, and two standard errors of a count of 1,000.
+        // The limit is 5% of 1,000, plus two standard errors.
         assert!(false_alarms <= 63, "{false_alarms}");
     }
 
@@ -205,7 +208,7 @@ mod tests {
         differences.push(1_000.0);
         let won = Difference::of(&differences, &[0.0; 20]);
         assert!(won.is_clear() && won.mean < won.ci95, "{won:?}");
-        // Against one loss as large as all gains, there is no telling the means apart.
+        // One loss as large as all gains together makes the means indistinguishable.
         differences[19] = -19.0;
         assert!(!Difference::of(&differences, &[0.0; 20]).is_clear());
         assert!(!Difference::of(&[1.0; 5], &[0.0; 5]).is_clear(), "five heads in a row are luck");

@@ -1,9 +1,9 @@
-//! How much an outcome depends on each parameter: standardized regression coefficients, and first-order effects.
+//! Sensitivity analysis of an outcome to its parameters: standardized regression coefficients and first-order effects.
 //!
-//! Both after Saltelli et al., *Global Sensitivity Analysis: The Primer* (2008), 1.2.5 and 1.2.8. The coefficients say
-//! direction and size where the outcome is near linear (their R² says how near); the first-order effect, the share of
-//! the outcome's variance that fixing a parameter would remove on average, needs no line. Not covered:
-//! interactions beyond what the two leave over.
+//! Both follow Saltelli et al., *Global Sensitivity Analysis: The Primer* (2008), 1.2.5 and 1.2.8. The coefficients
+//! give direction and size if the outcome is nearly linear, which R² indicates. The first-order effect is the share of
+//! variance that fixing a parameter would remove on average, and does not assume linearity. Interactions show only as
+//! unexplained variance.
 
 use sim_core::lists::CollectVec as _;
 
@@ -14,12 +14,12 @@ use super::mean_variance;
 pub struct Regression {
     /// A coefficient for each parameter, from about −1 to 1.
     pub coefficients: Vec<f64>,
-    /// The share of the outcome's variance that the line explains.
+    /// The share of the outcome's variance that the linear fit explains.
     pub r_squared: f64,
 }
 
-/// Least squares on standardized columns. `None` if the outcome or a parameter does not vary, if parameters vary only
-/// together, or if there are no more points than parameters.
+/// Fits least squares on standardized columns. Returns `None` if the outcome or a parameter is constant, if parameters
+/// are collinear, or if there are fewer points than parameters plus two.
 #[must_use]
 pub fn regression(parameters: &[Vec<f64>], outcome: &[f64]) -> Option<Regression> {
     let count = outcome.len();
@@ -38,7 +38,7 @@ pub fn regression(parameters: &[Vec<f64>], outcome: &[f64]) -> Option<Regression
     Some(Regression { coefficients, r_squared: explained.clamp(0.0, 1.0) })
 }
 
-/// The values less their mean, over their standard deviation; `None` if they are all equal.
+/// Returns the z-scores of the values, or `None` if they are all equal.
 fn standard(values: &[f64]) -> Option<Vec<f64>> {
     let (mean, variance) = mean_variance(values);
     let size = libm::sqrt(variance);
@@ -46,7 +46,8 @@ fn standard(values: &[f64]) -> Option<Vec<f64>> {
         .then(|| values.iter().map(|value| (value - mean) / size).collect_vec())
 }
 
-/// Gaussian elimination with the greatest pivot; `None` if the matrix has no inverse worth the name.
+/// Solves a linear system by Gaussian elimination with partial pivoting. Returns `None` if the matrix is nearly
+/// singular.
 fn solve(mut matrix: Vec<Vec<f64>>, mut right: Vec<f64>) -> Option<Vec<f64>> {
     let n = right.len();
     for column in 0..n {
@@ -73,10 +74,10 @@ fn solve(mut matrix: Vec<Vec<f64>>, mut right: Vec<f64>) -> Option<Vec<f64>> {
     Some(right)
 }
 
-/// The first-order effect of a parameter whose level at each point is given: the share of the outcome's variance that
-/// lies between the levels' means. In a full grid (`balanced`) that is exact; among points chosen by chance it is corrected
-/// for the share that chance alone would give (Kelley's ε², 1935). 0 if the outcome does not vary, `None` if no level
-/// holds two points.
+/// Returns a parameter's first-order effect: the share of the outcome's variance that lies between the means of its
+/// levels. `levels` is the parameter's level at each point. The result is exact for a full grid (`balanced`), and
+/// bias-corrected for random samples (Kelley's ε², 1935). It is 0 for a constant outcome, and `None` if there are too
+/// few points per level.
 #[must_use]
 pub fn first_order(levels: &[usize], outcome: &[f64], balanced: bool) -> Option<f64> {
     let count = levels.len().min(outcome.len());
@@ -86,7 +87,7 @@ pub fn first_order(levels: &[usize], outcome: &[f64], balanced: bool) -> Option<
         groups[*level].push(*value);
     }
     groups.retain(|group| !group.is_empty());
-    // Of a full grid every level says its own; of points chosen by chance only levels with several, and several levels.
+    // A random sample needs at least two levels, and a level with more than one point. A full grid does not.
     if count < 2 || !balanced && (count <= groups.len() || groups.len() < 2) {
         return None;
     }

@@ -1,21 +1,20 @@
-//! The sign-flip test of paired differences (Fisher 1935, *The Design of Experiments*, 21), its distribution computed
-//! rather than drawn.
+//! The sign-flip permutation test for paired differences (Fisher 1935, *The Design of Experiments*, 21). The null
+//! distribution is computed, not sampled.
 //!
-//! Two policies that are the same can be exchanged in any world, so each difference might as well have had the other
-//! sign. The p-value is the share of all choices of signs whose sum is at least as far from zero as the one seen. So
-//! two equal policies fall below 0.05 in at most 5% of comparisons, whatever the shape of the differences and however
-//! few they are; Student's t promises that for normal ones only.
+//! If two candidates are equivalent, each difference is equally likely to have either sign. The p-value is the share of
+//! sign assignments whose sum is at least as far from zero as the observed sum. The false-positive rate is therefore at
+//! most 5% for any distribution and sample size. Student's t guarantees this only for normal differences.
 
 use sim_core::lists::CollectVec as _;
 
-/// Of more worlds that differ than this, the normal limit has been reached: the test and Student's t give the same.
+/// Maximum number of nonzero differences for this test. Beyond it, the t-test gives the same result.
 pub const WORLDS_MAX: usize = 400;
 
-/// How fine sizes are taken: their mean is this many steps.
+/// Resolution for rounding differences to integers: their mean magnitude becomes this many steps.
 const STEPS_A_WORLD: f64 = 64.0;
 
-/// The two-sided p-value of "the two can be exchanged". Worlds without a difference say nothing. `None` where more than
-/// [`WORLDS_MAX`] differ.
+/// Returns the two-sided p-value of the sign-flip test, ignoring zero differences. Returns `None` if more than
+/// [`WORLDS_MAX`] are nonzero.
 #[must_use]
 pub fn p_value(differences: &[f64]) -> Option<f64> {
     let differ: Vec<f64> = differences.iter().copied().filter(|difference| *difference != 0.0).collect_vec();
@@ -26,20 +25,20 @@ pub fn p_value(differences: &[f64]) -> Option<f64> {
     let steps: Vec<usize> = differ.iter().map(|size| libm::round(size.abs() / unit) as usize).collect_vec();
     let total: usize = steps.iter().sum();
     let up: usize = differ.iter().zip(&steps).filter(|(size, _)| **size > 0.0).map(|(_, steps)| steps).sum();
-    // Both tails are alike, and the sums of the lower one are small.
+    // The distribution is symmetric, so compute the lower tail, which needs the smaller table.
     let tail: f64 = sums(&steps, up.min(total - up)).iter().sum();
     Some((2.0 * tail).min(1.0))
 }
 
-/// How many differences are above zero, and how many below.
+/// Counts the positive and the negative differences.
 #[must_use]
 pub fn count(differences: &[f64]) -> (u64, u64) {
     let of = |sign: fn(f64) -> bool| differences.iter().filter(|own| sign(**own)).count() as u64;
     (of(|own| own > 0.0), of(|own| own < 0.0))
 }
 
-/// The exact sign test (Dixon and Mood 1946): the two-sided chance that a fair coin is at least as one-sided. It asks who wins
-/// more often, by however much.
+/// Returns the two-sided p-value of the exact sign test (Dixon and Mood 1946). It considers only how often each side
+/// wins, not by how much.
 #[must_use]
 pub fn sign_test(up: u64, down: u64) -> f64 {
     let (all, most) = (up + down, up.max(down));
@@ -51,8 +50,8 @@ pub fn sign_test(up: u64, down: u64) -> f64 {
     (2.0 * (most..=all).map(chance).sum::<f64>()).min(1.0)
 }
 
-/// The step in which sizes are counted: the largest that all are multiples of, where there is one (counts have one),
-/// else a small part of their mean.
+/// Returns the step size for rounding differences: their greatest common divisor if that is large enough, as for
+/// counts, and otherwise a small fraction of their mean magnitude.
 fn unit(differ: &[f64]) -> f64 {
     let sizes = || differ.iter().map(|size| size.abs());
     let fine = sizes().sum::<f64>() / (STEPS_A_WORLD * differ.len().max(1) as f64);
@@ -67,7 +66,7 @@ fn unit(differ: &[f64]) -> f64 {
     whole
 }
 
-/// Euclid's greatest common measure; what is not more than `rounding` is none.
+/// Euclid's algorithm for floats. Remainders up to `rounding` count as zero.
 fn common(mut large: f64, mut small: f64, rounding: f64) -> f64 {
     while small > rounding {
         let rest = large % small;
@@ -76,8 +75,8 @@ fn common(mut large: f64, mut small: f64, rounding: f64) -> f64 {
     large
 }
 
-/// The chance of each sum up to `most` of those steps that a fair coin chooses. Two rows, for the compiler then takes several sums
-/// at once.
+/// Returns the probability of each subset sum from 0 to the given limit, where each step is included with probability
+/// ½. Uses two buffers so that the loop vectorizes.
 fn sums(steps: &[usize], most: usize) -> Vec<f64> {
     let (mut chances, mut next) = (vec![0.0; most + 1], vec![0.0; most + 1]);
     chances[0] = 1.0;
@@ -101,7 +100,7 @@ mod tests {
     use super::{WORLDS_MAX, p_value, sign_test};
     use sim_core::random::Rng;
 
-    /// All choices of signs, one after another.
+    /// Computes the exact p-value by enumerating all sign assignments.
     fn twin(differences: &[f64]) -> f64 {
         let sum = |signs: u32| {
             let signed = differences.iter().enumerate();

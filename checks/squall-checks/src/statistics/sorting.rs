@@ -1,14 +1,14 @@
-//! Sorting by a number, digit by digit from the least: for the long lists of every run's metrics, of which comparisons, each a
-//! guess, take several times as long.
+//! An LSD radix sort for the long lists in each run's metrics. Comparison sorts take several times as long on them,
+//! because of branch mispredictions.
 
-/// The bits of a digit.
+/// Bits per radix digit.
 const DIGIT: u32 = 11;
-/// The most digits that are worth it.
+/// Keys that span more digits than this use the standard sort.
 const DIGITS_MAX: u32 = 4;
-/// Below this many the standard library sorts.
+/// Lists shorter than this use the standard sort.
 const FEW: usize = 1000;
 
-/// Sorts by a number; what has the same may change places.
+/// Sorts by a `u64` key. The sort is not stable.
 pub(crate) fn sort_by_number<T: Copy>(list: &mut Vec<T>, number: impl Fn(&T) -> u64) {
     let span = || list.iter().fold((u64::MAX, 0), |(a, b), item| (a.min(number(item)), b.max(number(item))));
     let (least, most) = if list.len() < FEW { (0, u64::MAX) } else { span() };
@@ -38,7 +38,7 @@ mod tests {
     use proptest::prelude::{any, prop_oneof};
 
     proptest::proptest! {
-        /// The twin is the standard library's, which keeps the order of what is equal, as digits do.
+        /// Compares with the standard library's sort, which is stable like the radix sort.
         #[test]
         fn it_does_what_sorting_does(
             first in any::<u64>(),

@@ -1,5 +1,5 @@
-//! Student's t distribution: its distribution function by the incomplete beta function (continued fraction, modified
-//! Lentz method), its quantiles by bisection on that.
+//! Student's t distribution. The CDF uses the incomplete beta function (continued fraction, modified Lentz method), and
+//! quantiles use bisection on the CDF.
 
 /// P(T ≤ t) for `degrees` degrees of freedom (above 0).
 #[must_use]
@@ -8,7 +8,7 @@ pub fn distribution(t: f64, degrees: f64) -> f64 {
     if t > 0.0 { 1.0 - tail } else { tail }
 }
 
-/// The value below which a share `p` (strictly between 0 and 1) of the distribution lies.
+/// Returns the `p`-quantile. `p` must be strictly between 0 and 1.
 #[must_use]
 pub fn quantile(p: f64, degrees: f64) -> f64 {
     if p < 0.5 {
@@ -37,7 +37,7 @@ fn incomplete_beta(x: f64, a: f64, b: f64) -> f64 {
     let log_front =
         libm::lgamma(a + b) - libm::lgamma(a) - libm::lgamma(b) + a * libm::log(x) + b * libm::log(1.0 - x);
     let front = libm::exp(log_front);
-    // The fraction converges fast on one side of the mean; the other side is its mirror image.
+    // The continued fraction converges quickly only below the mean. Above it, use I_x(a, b) = 1 − I_{1−x}(b, a).
     if x < (a + 1.0) / (a + b + 2.0) {
         front * fraction(x, a, b) / a
     } else {

@@ -1,33 +1,27 @@
-//! Summaries of numbers: percentiles, means with confidence intervals, shares with theirs.
+//! Summary statistics: percentiles, and confidence intervals of means and proportions.
 
 use serde::Serialize;
 use sim_core::lists::Order as _;
 
 use super::{half_width, mean_variance};
 
-/// A metric over several runs.
+/// Summary statistics of one metric over several runs.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Summary {
-    /// How many runs have it.
+    /// Number of runs that have the metric.
     pub runs: u64,
-    /// The mean.
     pub mean: f64,
-    /// Half the width of the mean's 95% confidence interval (Student's t); 0 for a single run, of which there is none.
+    /// Half-width of the mean's 95% confidence interval (Student's t). 0 for a single run.
     pub ci95: f64,
-    /// The least.
     pub min: f64,
-    /// The median.
     pub p50: f64,
-    /// The 90th percentile.
     pub p90: f64,
-    /// The 99th percentile.
     pub p99: f64,
-    /// The greatest.
     pub max: f64,
 }
 
 impl Summary {
-    /// Of these values; `None` if there are none.
+    /// Summarizes `values`. Returns `None` if there are none.
     #[must_use]
     pub fn of(mut values: Vec<f64>) -> Option<Summary> {
         values.order_by(f64::total_cmp);
@@ -48,15 +42,15 @@ impl Summary {
     }
 }
 
-/// The value that this share of the sorted values does not exceed (nearest rank); `None` of nothing.
+/// Returns the nearest-rank percentile of `sorted`, for `share` between 0 and 1. Returns `None` for an empty slice.
 #[must_use]
 pub fn percentile<T: Copy>(sorted: &[T], share: f64) -> Option<T> {
-    // Taken back a little, so that 0.99 of 100 is the 99th and not, by rounding, the 100th.
+    // Subtract an epsilon so that rounding error cannot turn 0.99 × 100 into rank 100.
     let rank = libm::ceil(share * sorted.len() as f64 - 1e-9).max(1.0) as usize;
     sorted.get(rank.min(sorted.len()).checked_sub(1)?).copied()
 }
 
-/// Wilson's interval for a share, `hits` of `runs`, at `z` standard errors (1.96 for 95%).
+/// Returns the Wilson score interval for the proportion `hits / runs`, at `z` standard errors (1.96 for 95%).
 #[must_use]
 pub fn wilson(hits: u64, runs: u64, z: f64) -> (f64, f64) {
     if runs == 0 {
@@ -86,7 +80,7 @@ mod tests {
     fn a_summary_of_a_few_values() {
         let summary = Summary::of(vec![4.0, 1.0, 3.0, 2.0]).expect("values");
         assert_eq!((summary.min, summary.p50, summary.max, summary.mean), (1.0, 2.0, 4.0, 2.5));
-        // s = 1.2910, t(3) = 3.1824, over the root of 4.
+        // The half-width is t(3) × s / √4, with s = 1.2910 and t(3) = 3.1824.
         assert!((summary.ci95 - 2.0542).abs() < 0.001, "{}", summary.ci95);
         assert_eq!(Summary::of(Vec::new()), None);
     }

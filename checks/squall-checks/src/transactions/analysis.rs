@@ -1,7 +1,8 @@
-//! From inferred dependencies to an answer: components, the cycles in each, and what all anomalies together rule out.
+//! Turns inferred transaction dependencies into a verdict: finds the strongly connected components, their cycles, and
+//! the consistency models that the anomalies rule out.
 //!
-//! What counts as a violation follows Elle: an anomaly that a model or the caller forbids makes the history invalid;
-//! a history that shows no dependency at all proves nothing, and is unknown.
+//! As in Elle, a history is invalid if it has an anomaly that a model or the caller forbids. A history without any
+//! dependencies proves nothing, so its validity is unknown.
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -15,48 +16,46 @@ use super::{End, Inferred, Log, Options, explain};
 use crate::graph::{Edge, Graph, components, topological};
 use crate::verdict::{Verdict, Witness};
 
-/// Whether the history is what was expected.
+/// Whether a history satisfies the expected consistency models.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Validity {
-    /// Nothing that is forbidden was found.
+    /// No forbidden anomaly was found.
     Valid,
-    /// The history is not one that can tell.
+    /// The history has too little information for a verdict.
     Unknown,
-    /// Something forbidden was found.
+    /// A forbidden anomaly was found.
     Invalid,
 }
 
 /// One kind of anomaly in the history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// Its name.
     pub anomaly: Anomaly,
-    /// How many there are: for cycles, in how many components one was found.
+    /// Number of occurrences. For cycles, the number of components that contain one.
     pub count: usize,
-    /// The first few, the shortest first.
+    /// A few examples, shortest first.
     pub witnesses: Vec<Witness>,
 }
 
-/// What the transactions of a history prove.
+/// The result of checking a transactional history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Analysis {
-    /// Whether the history is as expected.
     pub validity: Validity,
-    /// The same as every checker says it, with the gravest anomaly's witness.
+    /// The result in the form common to all checkers, with the witness of the most severe anomaly.
     pub verdict: Verdict,
-    /// The anomalies that were asked for, by name.
+    /// The anomalies found among those checked for, sorted by name.
     pub findings: Vec<Finding>,
-    /// The weakest models that are ruled out; empty where nothing asked for was found.
+    /// The weakest consistency models that are ruled out. Empty if `findings` is empty.
     pub not: Vec<Model>,
-    /// The stronger ones that are thereby ruled out too.
+    /// The stronger models that are ruled out as a consequence.
     pub also_not: Vec<Model>,
-    /// The strongest models that nothing found rules out.
+    /// The strongest models that are not ruled out.
     pub strongest: Vec<Model>,
 }
 
 impl Analysis {
-    /// An analysis of a history that cannot be judged, with the reason.
+    /// Returns an analysis with an unknown verdict and the given reason.
     pub(super) fn unknown(reason: String) -> Analysis {
         Analysis {
             validity: Validity::Unknown,
@@ -75,7 +74,7 @@ impl Analysis {
     }
 }
 
-/// Finds the cycles and draws the conclusions.
+/// Searches the dependency graph for cycles and builds the analysis.
 pub(super) fn conclude(log: &Log<'_>, inferred: Inferred<'_>, order: Kind, options: &Options) -> Analysis {
     let Inferred { mut edges, depends, hubs, mut findings, priority, explainer } = inferred;
     let data = edges.len();
@@ -87,7 +86,8 @@ pub(super) fn conclude(log: &Log<'_>, inferred: Inferred<'_>, order: Kind, optio
             ..Witness::default()
         });
     }
-    // Most histories hold no cycle, which shows without the graph; hubs may close one that is none.
+    // Fast path: most histories are acyclic, which a topological sort shows without building the graph. A cycle through
+    // auxiliary nodes may still be spurious.
     if topological(nodes, &edges).is_some() {
         return judge(findings, options.prohibited());
     }
@@ -98,7 +98,7 @@ pub(super) fn conclude(log: &Log<'_>, inferred: Inferred<'_>, order: Kind, optio
     judge(findings, options.prohibited())
 }
 
-/// A cycle: its kind, its nodes, and why each comes before the next.
+/// A cycle: its anomaly, its nodes, and the dependency label of each edge.
 type Told = (Anomaly, Vec<u32>, Vec<u8>);
 
 /// The search for cycles in each component.
@@ -128,7 +128,7 @@ impl Search<'_> {
         }
     }
 
-    /// The graph of one component, its nodes numbered by their place in `members`.
+    /// Builds the subgraph of one component. Its nodes are numbered by their index in `members`.
     fn component(&self, members: &[u32], local: &mut [u32]) -> Graph {
         members.iter().enumerate().for_each(|(i, node)| local[*node as usize] = i as u32);
         let mut edges = Vec::new();
@@ -151,8 +151,8 @@ impl Search<'_> {
         Graph::new(members.len(), &edges)
     }
 
-    /// The same cycle, or a shorter one of its kind that leaps over what real time orders anyhow: within a component
-    /// only the reduction of real time is at hand.
+    /// Tries to shorten a cycle with direct real-time edges, keeping its anomaly type. The component's graph has only
+    /// the transitive reduction of the real-time order.
     fn shortened(&self, graph: &Graph, plan: &Plan, members: &[u32], cycle: Told) -> Told {
         let (anomaly, nodes, labels) = cycle;
         if self.order != Kind::Realtime || !(3..1_000).contains(&nodes.len()) {
@@ -200,9 +200,9 @@ impl Search<'_> {
     }
 }
 
-/// What the findings mean for what was expected.
+/// Derives the validity, the verdict and the ruled-out models from the findings.
 fn judge(mut findings: Findings, prohibited: AnomalySet) -> Analysis {
-    // Whoever forbids all cycles of its kind hears of them as Elle tells them.
+    // If G-single-item is prohibited, report fractured reads only under that name, as Elle does.
     if prohibited.contains(anomaly("G-single-item")) {
         findings.kinds.remove(&anomaly("fractured-read"));
     }
@@ -243,7 +243,7 @@ fn judge(mut findings: Findings, prohibited: AnomalySet) -> Analysis {
     Analysis { validity, verdict, findings, not: names(not), also_not, strongest }
 }
 
-/// The witness to show first: of the anomaly that rules out most, the smallest.
+/// Returns the verdict, with the smallest witness of the anomaly that rules out the most models.
 fn verdict_of(findings: &[Finding], validity: Validity, prohibited: AnomalySet) -> Verdict {
     if validity == Validity::Unknown {
         return Verdict::Unknown("no transaction depends on another: the history proves nothing".to_string());

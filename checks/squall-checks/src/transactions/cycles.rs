@@ -1,10 +1,10 @@
-//! Cycles in one strongly connected component: which kinds of Adya's and Elle's are there, with a short one of each,
-//! and which models no cycle-free reading of the component can save.
+//! Classifies the cycles in one strongly connected component by Adya's and Elle's anomaly types. Finds a short example
+//! of each type, and the consistency models that the component rules out.
 //!
-//! Follows Elle's order and its rule that a kind implied by one already found is not looked for again (VLDB'20 §6);
-//! snapshot isolation allows only cycles with two adjacent anti-dependencies (Fekete et al., TODS'05; Cerone &
-//! Gotsman, PODC'16). Every question is answered in time polynomial in the component and with a bound on the work, so
-//! there is no time-out: where the bound is met, that a cycle exists is still known, only not each of its names.
+//! Like Elle, it searches in order of severity and skips types that an earlier finding implies (VLDB'20 §6). Snapshot
+//! isolation allows only cycles with two adjacent anti-dependencies (Fekete et al., TODS'05; Cerone & Gotsman,
+//! PODC'16). Each search takes polynomial time and has a work limit instead of a timeout. At the limit, a cycle is
+//! still reported, but some of its types may be missing.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
@@ -13,20 +13,20 @@ use super::lattice::{Anomaly, AnomalySet, Model, ModelSet, anomaly};
 use super::order::{Kind, PROCESS, REALTIME, RW, WR, WW};
 use crate::graph::{Edge, Graph, Searcher, components, shortest_cycle};
 
-/// What the search says of a component.
+/// A cycle finding in one component.
 #[derive(Debug)]
 pub(crate) enum Cycle {
-    /// A cycle of this kind; the label that explains each edge, the last leading back to the first node.
+    /// A concrete cycle. `labels` has the dependency type of each edge, and the last edge returns to the first node.
     Found { anomaly: Anomaly, nodes: Vec<u32>, labels: Vec<u8> },
-    /// The model of this level forbids all cycles of certain labels, and there is one among these nodes.
+    /// These nodes contain a cycle that the model `LEVELS[level]` forbids.
     Exists { anomaly: Anomaly, level: usize, nodes: Vec<u32> },
 }
 
-/// Edges that one search may look at.
+/// Maximum number of edges that one search may visit.
 const WORK: u64 = 20_000_000;
 
-/// A model, and the part of the graph that must be free of cycles if it holds. With `hops`, an anti-dependency may
-/// be taken after any other edge, but not two in a row.
+/// A consistency model, and the edge labels (`mask`) whose subgraph it requires to be acyclic. With `hops`, cycles may
+/// also use anti-dependencies, but not two in a row.
 struct Level {
     name: &'static str,
     anomaly: &'static str,
@@ -64,18 +64,18 @@ const LEVELS: [Level; 13] = [
     level("strong-serializable", "PL-SS-cycle-exists", WW | WR | RW | REALTIME, false),
 ];
 
-/// The shapes of cycles.
+/// Cycle types, by the dependencies that they contain.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shape {
-    /// Writes after writes only.
+    /// Only write-write dependencies.
     G0,
-    /// Some read of a write, no anti-dependency.
+    /// At least one write-read dependency, and no anti-dependency.
     G1c,
-    /// One anti-dependency.
+    /// Exactly one anti-dependency.
     Single,
-    /// Several, no two adjacent.
+    /// Several anti-dependencies, no two adjacent.
     Nonadjacent,
-    /// Several, two of them adjacent.
+    /// Several anti-dependencies, at least two adjacent.
     Adjacent,
 }
 
@@ -84,17 +84,17 @@ struct Hunt {
     anomaly: Anomaly,
     implied: AnomalySet,
     shape: Shape,
-    /// The order that must take part: 0, `PROCESS` or `REALTIME`.
+    /// The ordering edge that the cycle must include: 0 (none), `PROCESS` or `REALTIME`.
     order: u8,
 }
 
-/// What all components of one history have in common.
+/// Search settings and caches shared by all components of a history.
 pub(crate) struct Plan {
     priority: [u8; 3],
     hunts: Vec<Hunt>,
-    /// For each level the models that its failure rules out.
+    /// For each entry of `LEVELS`, the models that are ruled out if it is violated.
     impossible: Vec<ModelSet>,
-    /// For each outcome of the levels (a bit each) the kinds of cycle that cannot be there.
+    /// Cache from a bitmask of violated levels to the anomalies that cannot be present.
     absent: SortedMap<u16, AnomalySet>,
 }
 
@@ -106,7 +106,7 @@ const SHAPES: [(&str, Shape); 5] = [
     ("G2-item", Shape::Adjacent),
 ];
 
-/// The hunts by gravity, as Elle orders them.
+/// The cycle types to search for, in Elle's order of severity.
 const ORDER: [(&str, Shape, u8); 15] = [
     ("G-single-item", Shape::Single, 0),
     ("G0", Shape::G0, 0),
@@ -146,7 +146,7 @@ impl Plan {
         }
     }
 
-    /// The kinds of cycle that cannot be where these levels failed and no others.
+    /// Returns the anomalies that cannot be present if exactly the levels in the bitmask `failed` are violated.
     fn absent(&mut self, failed: u16) -> AnomalySet {
         let impossible = &self.impossible;
         *self.absent.entry(failed).or_insert_with(|| {
@@ -163,7 +163,7 @@ fn model(name: &str) -> Model {
     Model::parse(name).expect("the levels are models of the lattice")
 }
 
-/// The model that a "cycle exists" anomaly speaks of.
+/// Returns the model that a "cycle exists" anomaly violates.
 pub(crate) fn model_of(anomaly: Anomaly) -> Option<Model> {
     LEVELS.iter().find(|level| level.anomaly == anomaly.name()).map(|level| model(level.name))
 }
@@ -186,7 +186,7 @@ pub(crate) fn search(graph: &Graph, plan: &mut Plan) -> Vec<Cycle> {
     found
 }
 
-/// A transaction that read one write of another, and missed a second one.
+/// Finds a fractured read: a transaction that saw one write of another transaction but missed a second.
 fn fractured(graph: &Graph) -> Option<Cycle> {
     let misses = |edge: &Edge| edge.labels & RW != 0 && graph.labels(edge.to, edge.from) & WR != 0;
     let edge = graph.edges().find(misses)?;
@@ -194,14 +194,14 @@ fn fractured(graph: &Graph) -> Option<Cycle> {
     Some(Cycle::Found { anomaly: anomaly("fractured-read"), nodes, labels })
 }
 
-/// A shorter cycle of the same kind, if this graph of the cycle's own nodes has one.
+/// Searches `graph`, the subgraph on a cycle's nodes, for a shorter cycle with the same anomaly.
 pub(crate) fn shorter(graph: &Graph, plan: &Plan, anomaly: Anomaly) -> Option<(Vec<u32>, Vec<u8>)> {
     let hunt = plan.hunts.iter().find(|hunt| hunt.anomaly == anomaly)?;
     let (found, nodes, labels) = Component::new(graph, plan.priority).hunt(hunt)?;
     (found == anomaly && nodes.len() < graph.nodes()).then_some((nodes, labels))
 }
 
-/// The levels that cannot hold, and a bit for each.
+/// Returns a finding for each violated level, and a bitmask of those levels.
 fn levels(graph: &Graph, plan: &Plan) -> (Vec<Cycle>, u16) {
     let (mut found, mut failed) = (Vec::new(), 0);
     let mut ruled_out = ModelSet::default();
@@ -221,7 +221,7 @@ fn levels(graph: &Graph, plan: &Plan) -> (Vec<Cycle>, u16) {
     (found, failed)
 }
 
-/// A short cycle that shows why a level cannot hold, and the model it speaks of.
+/// Returns a short cycle that violates the level, and the name of the level's model.
 pub(crate) fn example(graph: &Graph, level: usize, nodes: &[u32]) -> (Vec<u32>, &'static str) {
     let Level { name, mask, hops: jumps, .. } = LEVELS[level];
     if !jumps {
@@ -238,7 +238,8 @@ pub(crate) fn example(graph: &Graph, level: usize, nodes: &[u32]) -> (Vec<u32>, 
     (simple_parts(&walk).into_iter().find(allowed).unwrap_or(walk), name)
 }
 
-/// Two nodes for each: even if reached by another edge, odd if by an anti-dependency, after which no second may follow.
+/// Builds a graph whose paths never take two anti-dependencies in a row. Node `n` becomes `2n + 1` when reached by an
+/// anti-dependency, and `2n` otherwise.
 fn hops(graph: &Graph, mask: u8) -> Graph {
     let mut edges = Vec::with_capacity(graph.edge_count() * 2);
     for Edge { from, to, labels } in graph.edges() {
@@ -253,19 +254,19 @@ fn hops(graph: &Graph, mask: u8) -> Graph {
     Graph::new(2 * graph.nodes(), &edges)
 }
 
-/// The one label of several that explains an edge best.
+/// Returns the highest-priority label of an edge that has several.
 fn best(labels: u8, priority: [u8; 3]) -> u8 {
     let data = priority.into_iter().find(|label| labels & label != 0);
     data.unwrap_or(if labels & PROCESS != 0 { PROCESS } else { REALTIME })
 }
 
-/// The explaining labels along a cycle.
+/// Returns the highest-priority label of each edge in a cycle.
 pub(crate) fn labels_of(graph: &Graph, cycle: &[u32], priority: [u8; 3]) -> Vec<u8> {
     let next = cycle.iter().cycle().skip(1);
     cycle.iter().zip(next).map(|(a, b)| best(graph.labels(*a, *b), priority)).collect_vec()
 }
 
-/// What kind of cycle edges with these labels make.
+/// Returns the anomaly of a cycle whose edges have these labels.
 pub(crate) fn classify(labels: &[u8]) -> Anomaly {
     let count = |label: u8| labels.iter().filter(|l| **l == label).count();
     let anti = count(RW);
@@ -290,7 +291,7 @@ pub(crate) fn classify(labels: &[u8]) -> Anomaly {
 
 type Found = (Anomaly, Vec<u32>, Vec<u8>);
 
-/// One component, with all labels and with only the explaining one of each edge.
+/// One component as two graphs: `raw` has all labels, and `told` only the highest-priority label of each edge.
 struct Component<'g> {
     raw: &'g Graph,
     told: Graph,
@@ -317,7 +318,7 @@ impl Component<'_> {
         }
     }
 
-    /// A shortest cycle over edges of `mask` through one that carries `must`.
+    /// Finds a shortest cycle that uses only edges in `mask` and includes an edge labeled `must`.
     fn through(&self, graph: &Graph, mask: u8, must: u8) -> Option<Found> {
         let parts = components(graph, mask);
         if parts.cyclic.is_empty() {
@@ -341,8 +342,8 @@ impl Component<'_> {
         Some((classify(&labels), nodes, labels))
     }
 
-    /// Whether the cycle through an anti-dependency that is met first, from the lowest node on, needs none: then the
-    /// anti-dependency only doubles a stronger edge, and Elle names the component by the graver kind alone.
+    /// Returns true if, in the first cycle found through an anti-dependency, that edge also has a stronger label. Elle
+    /// then reports only the more severe anomaly for the component. The search starts at the lowest node.
     fn first_met_is_graver(&self, mask: u8) -> bool {
         *self.graver.get_or_init(|| self.meet_first(mask))
     }
@@ -365,7 +366,7 @@ impl Component<'_> {
         false
     }
 
-    /// A shortest cycle of the wanted kind made of an anti-dependency and a path of edges of `mask` back to its start.
+    /// Finds a shortest `wanted` cycle that consists of an anti-dependency and a return path over edges in `mask`.
     fn back_to_anti(&self, mask: u8, wanted: Anomaly) -> Option<Found> {
         let parts = components(&self.told, mask | RW);
         let mut searcher = Searcher::new(&self.told);
@@ -384,7 +385,7 @@ impl Component<'_> {
         shortest
     }
 
-    /// The same with several anti-dependencies, none after another.
+    /// Finds a shortest `wanted` cycle with several anti-dependencies, no two adjacent.
     fn nonadjacent(&self, mask: u8, wanted: Anomaly) -> Option<Found> {
         let jumping = hops(&self.told, mask);
         let parts = components(&jumping, u8::MAX);
@@ -424,7 +425,7 @@ impl Component<'_> {
     }
 }
 
-/// The same cycle from its lowest node on.
+/// Rotates a cycle so that it starts at its lowest node.
 fn rotated(mut nodes: Vec<u32>) -> Vec<u32> {
     let lowest = (0..nodes.len()).min_by_key(|i| nodes[*i]).unwrap_or(0);
     nodes.rotate_left(lowest);

@@ -1,5 +1,5 @@
-//! The elements of all lists, numbered: by an array where a list's elements are small numbers given out in order, as
-//! those of generated workloads are, and by a table where they are anything else.
+//! Assigns dense IDs to the elements of all lists. Small sequential integers, as generated workloads use, index into an
+//! array. Other values go through a hash table.
 
 use std::ops::{Index, IndexMut};
 
@@ -9,25 +9,25 @@ use crate::intern::Table;
 
 const NONE: u32 = u32::MAX;
 
-/// What is known of one element of one list.
+/// Write and read information about one element of one list.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Element<'l> {
     pub key: u32,
     pub value: &'l Value,
-    /// Who appended it and may have committed.
+    /// The transaction that appended the element and may have committed, or `NONE`.
     pub writer: u32,
-    /// Who appended it and certainly did not commit.
+    /// The aborted transaction that appended the element, or `NONE`.
     pub aborted: u32,
-    /// The transaction that appended it and then another to the same list.
+    /// The transaction that appended the element and then appended again to the same list, or `NONE`.
     pub intermediate: u32,
-    /// How many times it was appended by transactions that may have committed. If more than once, nobody can tell whose a
-    /// read saw, and it has no writer.
+    /// Number of appends by transactions that may have committed. Above 1, the writer is ambiguous and `writer` is
+    /// `NONE`.
     pub appends: u32,
-    /// Its place in the order of versions; `u32::MAX` if no read that counts saw it.
+    /// Index in the list's version order, or `u32::MAX` if the longest read does not contain the element.
     pub position: u32,
 }
 
-/// All elements by number, and their numbers.
+/// All list elements, indexed by ID and by (key, value).
 #[derive(Debug)]
 pub(super) struct Elements<'l> {
     list: Vec<Element<'l>>,
@@ -52,7 +52,7 @@ impl<'l> Elements<'l> {
         self.list.iter()
     }
 
-    /// The number of an element that is known.
+    /// Returns the ID of an element, if it has one.
     pub fn find(&self, key: u32, value: &Value) -> Option<u32> {
         if let Value::Int(n) = value
             && let Some(number) = usize::try_from(*n).ok().and_then(|n| self.small[key as usize].get(n))
@@ -63,12 +63,11 @@ impl<'l> Elements<'l> {
         self.large.get(&(key, value)).copied()
     }
 
-    /// What is known of an element.
     pub fn get(&self, key: u32, value: &Value) -> Option<&Element<'l>> {
         self.find(key, value).map(|number| &self[number])
     }
 
-    /// The number of an element, new or not.
+    /// Returns the ID of an element, inserting the element if it is new.
     pub fn number(&mut self, key: u32, value: &'l Value) -> u32 {
         if let Some(number) = self.find(key, value) {
             return number;

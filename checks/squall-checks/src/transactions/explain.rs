@@ -1,4 +1,4 @@
-//! Puts a cycle into words: why each transaction must come before the next, and that the last must come before the
+//! Explains a dependency cycle in prose: why each transaction must precede the next, and the last must precede the
 //! first.
 
 use sim_core::lists::CollectVec as _;
@@ -9,13 +9,14 @@ use super::order::{PROCESS, REALTIME, RW, WR, WW};
 use crate::naming::moment;
 use crate::verdict::{Witness, WitnessEdge};
 
-/// Knows why one transaction depends on another.
+/// Explains data dependencies between transactions.
 pub(crate) trait Explain {
-    /// In words, why `to` depends on `from` by this data label. The names are how the text calls the two.
+    /// Returns a clause that says why `to` has the dependency `label` on `from`. `names` are the display names of the
+    /// two transactions.
     fn reason(&self, from: u32, to: u32, label: u8, names: (&str, &str)) -> Option<String>;
 }
 
-/// The field's word for a label.
+/// Returns the standard name of a dependency label.
 pub(crate) fn word(label: u8) -> &'static str {
     match label {
         WW => "ww",
@@ -26,7 +27,7 @@ pub(crate) fn word(label: u8) -> &'static str {
     }
 }
 
-/// Tells a cycle of transactions.
+/// Builds the witness for a cycle of transactions.
 pub(crate) fn cycle(
     log: &Log<'_>,
     explainer: &dyn Explain,

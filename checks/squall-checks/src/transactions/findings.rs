@@ -1,26 +1,26 @@
-//! The anomalies found so far: how many of each, and the first few told in full.
+//! Collects anomalies: a count for each kind, and witnesses for a few occurrences.
 
 use std::collections::BTreeMap;
 
 use super::lattice::{Anomaly, AnomalySet, anomaly};
 use crate::verdict::Witness;
 
-/// How many of a kind are told in full.
+/// Maximum number of witnesses stored per kind of anomaly.
 const TOLD: usize = 4;
 
-/// Anomalies by kind.
+/// The count and witnesses of each kind of anomaly found.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     pub kinds: BTreeMap<Anomaly, (usize, Vec<Witness>)>,
 }
 
 impl Findings {
-    /// Counts one more; tells it if it is among the first, or if it is shorter than those.
+    /// Counts an occurrence of the named anomaly. Builds its witness only while there is room for more.
     pub fn add(&mut self, name: &str, tell: impl FnOnce() -> Witness) {
         self.add_of(anomaly(name), usize::MAX, tell);
     }
 
-    /// The same for an anomaly at hand; of more than are told the ones of least `size` are kept.
+    /// Counts an occurrence whose witness has `size` transactions. Only the smallest witnesses are stored.
     pub fn add_of(&mut self, anomaly: Anomaly, size: usize, tell: impl FnOnce() -> Witness) {
         let (count, told) = self.kinds.entry(anomaly).or_default();
         *count += 1;
@@ -35,7 +35,7 @@ impl Findings {
         told.insert(told.partition_point(shorter), witness);
     }
 
-    /// Which kinds there are.
+    /// Returns the kinds of anomaly found.
     pub fn anomalies(&self) -> AnomalySet {
         self.kinds.keys().copied().collect()
     }

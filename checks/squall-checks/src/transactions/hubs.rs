@@ -1,16 +1,16 @@
-//! Many transactions that each come before many others, as edges into and out of one auxiliary node: linear instead of
-//! quadratic where many read a version and many replaced it in an order that nobody knows.
+//! Auxiliary nodes (hubs) that encode many-to-many dependencies with a linear number of edges. They are needed when
+//! many transactions read a version and many overwrite it in an unknown order.
 //!
-//! A hub adds no circle: whoever it leads back to is one that both read and replaced the version, and that edge from a
-//! transaction to itself is left out when a component is written out.
+//! A hub adds no false cycle. It can only add a self-loop on a transaction that both read and overwrote the version,
+//! and self-loops are dropped when a component is expanded.
 
 use super::order::RW;
 use crate::graph::Edge;
 
-/// So many on either side are still joined one by one.
+/// With at most this many readers or writers, edges are added directly, without a hub.
 const FEW: usize = 16;
 
-/// Gives out auxiliary nodes, numbered after the transactions.
+/// Allocates auxiliary graph nodes, numbered after the transactions.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Hubs {
     txns: u32,
@@ -22,7 +22,7 @@ impl Hubs {
         Hubs { txns: txns as u32, next: txns as u32 }
     }
 
-    /// How many nodes there are with the hubs.
+    /// Returns the total number of nodes: transactions plus hubs.
     pub fn nodes(self) -> usize {
         self.next as usize
     }
@@ -42,7 +42,6 @@ impl Hubs {
         edges.extend(writers.iter().map(|writer| Edge::new(hub, *writer, RW)));
     }
 
-    /// Whether the node is a hub.
     pub fn is_hub(self, node: u32) -> bool {
         (self.txns..self.next).contains(&node)
     }

@@ -1,6 +1,6 @@
-//! What a single transaction shows by itself: a read that contradicts its own earlier steps (Cerone et al.'s INT), a
-//! read of what it writes only later, an earlier version of its own that another one saw; and two transactions that
-//! read one version and both replaced it.
+//! Finds anomalies that need no dependency graph: a read that contradicts its transaction's earlier steps (INT in
+//! Cerone et al.), a read of the transaction's later append, and lost updates (two transactions read the same version
+//! and both overwrite it).
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::{Micro, Value};
@@ -10,14 +10,15 @@ use super::log::{elements, register, shorten};
 use super::{End, Log};
 use crate::verdict::{Witness, WitnessEdge};
 
-/// What a transaction knows of a list: the elements, and whether they are all of it or only its end.
+/// The contents that a transaction expects a list to have. Unless `whole` is set, `elements` is only a suffix.
 struct Known {
     key: u32,
     whole: bool,
     elements: Vec<Value>,
 }
 
-/// A contradiction within a transaction over lists: the step, and what was to be expected there.
+/// Finds a list read that contradicts its transaction's earlier steps. Returns the step and the expected value, as
+/// text.
 fn internal_list(log: &Log<'_>, txn: u32) -> Option<(String, String)> {
     let mut known: Vec<Known> = Vec::new();
     for (key, step) in log.steps(txn) {
@@ -51,7 +52,8 @@ fn internal_list(log: &Log<'_>, txn: u32) -> Option<(String, String)> {
     None
 }
 
-/// The same over registers.
+/// Finds a register read that contradicts its transaction's earlier steps. Returns the step and the expected value, as
+/// text.
 fn internal_register(log: &Log<'_>, txn: u32) -> Option<(String, String)> {
     let mut known: Vec<(u32, &Value)> = Vec::new();
     for (key, step) in log.steps(txn) {
@@ -77,18 +79,18 @@ fn internal_register(log: &Log<'_>, txn: u32) -> Option<(String, String)> {
     None
 }
 
-/// Whether a transaction touches a key twice; only then can it contradict itself.
+/// Returns true if a transaction accesses some key twice, which any internal anomaly requires.
 fn touches_twice(log: &Log<'_>, txn: u32) -> bool {
     let it = &log.txns[txn as usize];
     let keys = &log.step_keys[it.first as usize..it.first as usize + it.steps.len()];
     keys.iter().enumerate().any(|(i, key)| keys[..i].contains(key))
 }
 
-/// Whether others than this transaction appended this element to a list.
+/// A predicate that is true if the element was appended to the key's list more than once.
 type Lists<'a> = &'a dyn Fn(u32, &Value) -> bool;
 
-/// Reports contradictions within transactions, and for lists reads of what is appended later.
-/// Of lists, the caller says which elements were appended by others too.
+/// Reports internal inconsistencies and, for lists, reads of elements that the transaction appends later. `lists` is
+/// `None` for register histories.
 pub(crate) fn internal(log: &Log<'_>, lists: Option<Lists<'_>>, findings: &mut Findings) {
     for (i, txn) in log.numbered() {
         if txn.end != End::Ok || !touches_twice(log, i) {
@@ -98,7 +100,7 @@ pub(crate) fn internal(log: &Log<'_>, lists: Option<Lists<'_>>, findings: &mut F
         if let Some((step, expected)) = wrong {
             findings.add("internal", || Witness {
                 anomaly: "internal".to_string(),
-                headline: "a transaction read something else than its own earlier steps left there"
+                headline: "a transaction's read contradicts its own earlier steps"
                     .to_string(),
                 story: vec![
                     format!("T1 is {}.", log.describe(i)),
@@ -123,7 +125,7 @@ pub(crate) fn internal(log: &Log<'_>, lists: Option<Lists<'_>>, findings: &mut F
     }
 }
 
-/// A read that saw an element which the same transaction appends afterwards.
+/// Finds a read that saw an element that the same transaction appends later.
 fn future_read(log: &Log<'_>, txn: u32, others: &dyn Fn(u32, &Value) -> bool) -> Option<(String, String)> {
     let steps: Vec<(u32, &Micro)> = log.steps(txn).collect_vec();
     for (at, (key, step)) in steps.iter().enumerate() {
@@ -141,18 +143,18 @@ fn future_read(log: &Log<'_>, txn: u32, others: &dyn Fn(u32, &Value) -> bool) ->
     None
 }
 
-/// What a transaction read of a key before it replaced it.
+/// The version of a key that a transaction read before writing the key.
 #[derive(Clone, Copy)]
 struct Update<'l> {
     key: u32,
-    /// Tells most versions apart at once: the length of a list and the hash of its last element, or of a value.
+    /// A cheap hash of `read` (its length and last element) that speeds up comparisons.
     rough: u64,
     read: &'l [Value],
     txn: u32,
 }
 
-/// Reports versions that two or more transactions read and then each replaced (Adya's lost update, by Bailis'
-/// reading: without knowledge of the order of versions).
+/// Reports lost updates: versions that two or more transactions read and then overwrote. This is Bailis's form of
+/// Adya's definition, which needs no version order.
 pub(crate) fn lost_updates(log: &Log<'_>, findings: &mut Findings) {
     let mut updates: Vec<Update<'_>> = Vec::new();
     for (i, txn) in log.numbered() {

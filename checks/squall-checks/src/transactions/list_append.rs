@@ -1,6 +1,6 @@
-//! Dependencies between transactions that append to lists: the longest read of a key gives the order of its versions
-//! (Elle §4.2.2, §5), every other read must be a beginning of it, and whoever appended an element that no read saw
-//! came after all that were seen.
+//! Infers dependencies between list-append transactions. The longest read of a key gives its version order (Elle
+//! §4.2.2, §5), and every other read must be a prefix of it. An append that no read saw comes after all appends that
+//! were seen.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};
@@ -18,32 +18,32 @@ use crate::verdict::{Witness, WitnessEdge};
 
 const NONE: u32 = u32::MAX;
 
-/// What is known of one list.
+/// The version order of one list.
 #[derive(Clone, Debug, Default)]
 struct Versions<'l> {
     /// The longest read.
     longest: &'l [Value],
-    /// Its elements' numbers, repeated ones left out.
+    /// IDs of the elements of `longest`, without duplicates.
     order: Vec<u32>,
-    /// How many of its first elements are all different.
+    /// Length of the longest prefix of `longest` without duplicates.
     distinct: usize,
-    /// How many of its first elements come from transactions that may have committed.
+    /// Length of the prefix of `longest` whose elements all come from transactions that may have committed.
     clean: usize,
-    /// Whether some read was not a beginning of it, and whose.
+    /// The first transaction whose read is not a prefix of `longest`.
     contradicted_by: Option<u32>,
     longest_of: u32,
 }
 
-/// Everything about the lists of a history.
+/// The elements, version orders and readers of all lists in a history.
 struct Lists<'l> {
     log: &'l Log<'l>,
     elements: Elements<'l>,
     versions: Vec<Versions<'l>>,
-    /// Who read up to which element: see [`Lists::readers_of`].
+    /// Reading transactions, indexed by the last element that they saw. See [`Lists::readers_of`].
     readers: Rows,
 }
 
-/// Infers dependencies and finds the anomalies that are no cycles.
+/// Infers dependencies and finds the non-cycle anomalies.
 pub(crate) fn infer<'l>(log: &'l Log<'l>) -> Result<Inferred<'l>, String> {
     let mut findings = Findings::default();
     let mut lists = Lists {
@@ -67,7 +67,7 @@ pub(crate) fn infer<'l>(log: &'l Log<'l>) -> Result<Inferred<'l>, String> {
 }
 
 impl<'l> Lists<'l> {
-    /// Numbers the elements and finds the longest read of every key.
+    /// Assigns IDs to the appended elements and finds the longest read of every key.
     fn collect(&mut self) -> Result<(), String> {
         let mut last: Vec<(u32, u32)> = Vec::new();
         for (i, txn) in self.log.numbered() {
@@ -108,8 +108,8 @@ impl<'l> Lists<'l> {
         Ok(())
     }
 
-    /// Notes who appended an element. One that failed to append it does not count beside one that may have; where several
-    /// may have, nothing is inferred from who it was.
+    /// Records an append and returns the element's ID. An append that may have committed overrides an aborted one. If
+    /// several may have committed, the element has no known writer.
     fn append(&mut self, txn: u32, end: End, key: u32, value: &'l Value) -> u32 {
         let number = self.elements.number(key, value);
         let element = &mut self.elements[number];
@@ -125,7 +125,7 @@ impl<'l> Lists<'l> {
         number
     }
 
-    /// Turns each longest read into an order of numbered elements.
+    /// Derives each list's version order from its longest read.
     fn order_versions(&mut self) {
         for (key, versions) in self.versions.iter_mut().enumerate() {
             let key = key as u32;
@@ -148,7 +148,7 @@ impl<'l> Lists<'l> {
         }
     }
 
-    /// Goes through all reads: what they contradict, whom they depend on, who depends on them.
+    /// Checks every read for anomalies, adds write-read edges, and indexes the readers.
     fn reads(&mut self, edges: &mut Vec<Edge>, findings: &mut Findings) {
         let known = self.elements.len() as u32;
         let mut readers: Vec<(u32, u32)> = Vec::with_capacity(self.log.step_keys.len() / 2);
@@ -189,7 +189,7 @@ impl<'l> Lists<'l> {
         self.readers = Rows::new(self.elements.len() + self.versions.len(), &readers);
     }
 
-    /// Looks closely at a read that repeats elements, contradicts the longest, or saw something aborted or made up.
+    /// Reports duplicate, aborted and never-written elements in a read that failed the fast check.
     fn suspect(&self, txn: u32, key: u32, step: &Micro, saw: &[Value], findings: &mut Findings) {
         let mut seen: Table<&Value, u32> = Table::default();
         let doubled = saw.iter().find(|value| {
@@ -258,11 +258,11 @@ impl<'l> Lists<'l> {
         let step = shorten(&self.log.step(step));
         let story =
             format!("T2's step {step} ends in {value}, after which T1 appended more to the same key.");
-        let headline = "a transaction saw another half done".to_string();
+        let headline = "a transaction saw another's intermediate write".to_string();
         self.pair("G1b", element.intermediate, txn, headline, story)
     }
 
-    /// Write and anti-dependencies between successive versions.
+    /// Adds write-write edges and anti-dependencies between successive versions.
     fn dependencies(&self, edges: &mut Vec<Edge>) -> Hubs {
         let known = self.elements.len() as u32;
         let mut unseen: Vec<(u32, u32)> = Vec::new();
@@ -297,12 +297,13 @@ impl<'l> Lists<'l> {
         hubs
     }
 
-    /// Who read up to the element of this number; for the empty list of a key, the number of elements plus the key.
+    /// Returns the transactions whose read ended at the element with ID `slot`. Reads of an empty list use the slot
+    /// `elements.len() + key`.
     fn readers_of(&self, slot: u32) -> impl Iterator<Item = u32> {
         self.readers.row(slot).iter().copied()
     }
 
-    /// Committed versions made on top of aborted ones.
+    /// Reports dirty updates: committed appends that follow an aborted append in a list.
     fn dirty_updates(&self, findings: &mut Findings) {
         for versions in self.versions.iter().filter(|v| v.clean < v.longest.len()) {
             let mut aborted: Option<u32> = None;
@@ -325,7 +326,7 @@ impl<'l> Lists<'l> {
         }
     }
 
-    /// Keys of which two reads saw different orders.
+    /// Reports keys for which two reads saw incompatible orders.
     fn incompatible_orders(&self, findings: &mut Findings) {
         for (key, versions) in self.versions.iter().enumerate() {
             let Some(other) = versions.contradicted_by else { continue };
@@ -335,12 +336,12 @@ impl<'l> Lists<'l> {
                 Witness {
                     anomaly: "incompatible-order".to_string(),
                     headline: format!(
-                        "two reads saw the elements of key {name} in orders that exclude each other"
+                        "two reads saw the elements of key {name} in incompatible orders"
                     ),
                     story: vec![
                         format!("T1 is {}.", self.log.describe(from)),
                         format!("T2 is {}.", self.log.describe(to)),
-                        format!("What T2 read of key {name} is not a beginning of what T1 read of it,"),
+                        format!("What T2 read of key {name} is not a prefix of what T1 read,"),
                         "so no single order of appends explains both.".to_string(),
                     ],
                     entries: vec![self.log.entry(from), self.log.entry(to)],
@@ -360,7 +361,7 @@ impl<'l> Lists<'l> {
     }
 }
 
-/// Whether two lists are equal; whole numbers, of which most are made, are compared on the spot.
+/// Compares two lists, with a fast path for integers, the most common elements.
 #[inline]
 fn same(a: &[Value], b: &[Value]) -> bool {
     a.len() == b.len()
@@ -409,13 +410,13 @@ impl Explain for Lists<'_> {
 
 #[cfg(test)]
 pub(crate) mod tests_support {
-    //! Small histories for the tests of this folder.
+    //! Test helpers that build small transactional histories.
 
     use sim_core::history::{Answer, Entry, History, Outcome};
     use sim_core::time::Time;
     use sim_core::value::{Call, Operation};
 
-    /// Empty transactions that begin and last as told.
+    /// Builds a history of empty transactions from `(start, duration)` pairs.
     pub(crate) fn history_of_intervals(intervals: &[(u64, u64)]) -> History {
         let mut events: Vec<(u64, usize, usize)> = Vec::new();
         for (i, (begin, length)) in intervals.iter().enumerate() {

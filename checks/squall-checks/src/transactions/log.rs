@@ -1,8 +1,8 @@
-//! A history as transactions see it: those that happened, may have happened and certainly did not, their steps, and
-//! keys as dense numbers.
+//! A view of a history as transactions (committed, unknown or aborted) with their steps, and with keys mapped to dense
+//! IDs.
 //!
-//! A plain read, write or append of one key counts as a transaction of one step, a compare-and-set as one of two. Not covered: calls that are
-//! neither (they are passed over), and any inference.
+//! A single read, write or append counts as a one-step transaction, and a compare-and-set as a two-step transaction.
+//! Other calls are skipped.
 
 use std::borrow::Cow;
 
@@ -13,7 +13,7 @@ use sim_core::value::{Call, Key, Micro, Value};
 use crate::intern::Table;
 use crate::naming::Named;
 
-/// How a transaction ended.
+/// The outcome of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum End {
     Ok,
@@ -21,37 +21,36 @@ pub(crate) enum End {
     Failed,
 }
 
-/// One transaction.
 #[derive(Clone, Debug)]
 pub(crate) struct Txn<'h> {
-    /// Its position in the history.
+    /// Index into the history's entries.
     pub entry: u32,
     pub end: End,
     pub process: u32,
-    /// Whether it is a compare-and-set: a read and a write that happened both or not at all.
+    /// True for a compare-and-set, which is modeled as an atomic read and write.
     pub is_cas: bool,
-    /// Positions of its two events; the second is `u64::MAX` unless it ended ok or failed.
+    /// History positions of the invocation and the completion. `completed` is `u64::MAX` if the outcome is unknown.
     pub invoked: u64,
     pub completed: u64,
     pub steps: Cow<'h, [Micro]>,
-    /// Where its steps' keys begin in [`Log::step_keys`].
+    /// Offset of this transaction's keys in [`Log::step_keys`].
     pub first: u32,
 }
 
-/// All transactions of a history, in its order.
+/// All transactions of a history, in invocation order.
 #[derive(Clone, Debug)]
 pub(crate) struct Log<'h> {
     pub history: &'h History,
-    /// The same with what its keys are called.
+    /// The history with its key names, for messages.
     pub named: Named<'h>,
     pub txns: Vec<Txn<'h>>,
-    /// The dense number of each step's key, one transaction after another.
+    /// The key ID of every step, concatenated over all transactions.
     pub step_keys: Vec<u32>,
-    /// The key of each dense number.
+    /// Maps a key ID to its key.
     pub keys: Vec<Key>,
 }
 
-/// Several numbers for each of many slots, in compressed rows.
+/// A multimap from slots to `u32` items, in compressed sparse row form.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rows {
     starts: Vec<u32>,
@@ -59,7 +58,7 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// Rows of these pairs (slot, item), the items of a slot in the order given.
+    /// Builds the rows from `(slot, item)` pairs, preserving the order of each slot's items.
     pub fn new(slots: usize, pairs: &[(u32, u32)]) -> Rows {
         let mut starts = vec![0u32; slots + 1];
         pairs.iter().for_each(|(slot, _)| starts[*slot as usize + 1] += 1);
@@ -75,13 +74,12 @@ impl Rows {
         Rows { starts, items }
     }
 
-    /// The items of a slot.
     pub fn row(&self, slot: u32) -> &[u32] {
         &self.items[self.starts[slot as usize] as usize..self.starts[slot as usize + 1] as usize]
     }
 }
 
-/// From keys to dense numbers: an array while keys are small, a table where they are not.
+/// Maps keys to dense IDs, using an array for small keys and a hash table for the rest.
 #[derive(Default)]
 struct Keys {
     small: Vec<u32>,
@@ -120,7 +118,7 @@ impl Keyed for Micro {
     }
 }
 
-/// The key of a step, whatever the step is.
+/// Access to the key of any transaction step.
 pub(crate) trait Keyed {
     fn key(&self) -> Key;
 }
@@ -158,47 +156,48 @@ impl<'h> Log<'h> {
         Log { history, named, txns, step_keys, keys: keys.names }
     }
 
-    /// The steps of a transaction, each with the number of its key.
+    /// Returns the steps of a transaction, each with its key ID.
     pub fn steps(&self, txn: u32) -> impl DoubleEndedIterator<Item = (u32, &Micro)> {
         let txn = &self.txns[txn as usize];
         let keys = &self.step_keys[txn.first as usize..txn.first as usize + txn.steps.len()];
         keys.iter().copied().zip(txn.steps.iter())
     }
 
-    /// All transactions with their numbers.
+    /// Iterates over the transactions with their indexes.
     pub fn numbered(&self) -> impl Iterator<Item = (u32, &Txn<'h>)> {
         self.txns.iter().enumerate().map(|(i, txn)| (i as u32, txn))
     }
 
-    /// The position in the history.
+    /// Returns the transaction's index in the history's entries.
     pub fn entry(&self, txn: u32) -> usize {
         self.txns[txn as usize].entry as usize
     }
 
-    /// What the key of this number is called.
+    /// Formats the key with this ID for messages.
     pub fn called(&self, key: u32) -> String {
         self.named.called(self.keys[key as usize])
     }
 
-    /// A step with its key's own name.
+    /// Formats a step for messages, using the key's original name.
     pub fn step(&self, step: &Micro) -> String {
         self.named.step(step)
     }
 
-    /// A transaction in words: who ran it, and its steps, cut where they are long.
+    /// Describes a transaction for messages: its process, outcome and steps, with long steps abbreviated.
     pub fn describe(&self, txn: u32) -> String {
         let it = &self.txns[txn as usize];
         let steps: Vec<String> = it.steps.iter().map(|step| shorten(&self.step(step))).collect_vec();
         let end = match it.end {
             End::Ok => "",
-            End::Unknown => ", its end unknown",
+            End::Unknown => ", outcome unknown",
             End::Failed => ", failed",
         };
         format!("operation {} (process {}{end}): {}", it.entry, it.process, steps.join(" "))
     }
 }
 
-/// At most some eighty characters of a text, the end kept: in a list the last elements matter.
+/// Abbreviates text longer than 80 characters by cutting out the middle. The end stays, because a list's last elements
+/// matter most.
 pub(crate) fn shorten(text: &str) -> String {
     let count = text.chars().count();
     if count <= 80 {
@@ -223,7 +222,8 @@ pub(crate) fn register(read: &Option<Value>) -> &Value {
     read.as_ref().unwrap_or(&Value::Nil)
 }
 
-/// What a transaction did, as far as is known.
+/// Converts a history entry to transaction steps, with read results where known. Returns `None` for entries that are
+/// skipped.
 fn steps(entry: &Entry) -> Option<Cow<'_, [Micro]>> {
     let known = match (&entry.operation.call, &entry.outcome) {
         (Call::Txn(_), Outcome::Ok(Answer::Txn(told))) => return Some(Cow::Borrowed(told)),
@@ -233,7 +233,7 @@ fn steps(entry: &Entry) -> Option<Cow<'_, [Micro]>> {
         (Call::Delete, _) => Micro::Write(entry.operation.key.unwrap_or_default(), Value::Nil),
         (Call::Read, _) => Micro::Read(entry.operation.key.unwrap_or_default(), entry.value().cloned()),
         (Call::Cas { from, to }, _) => {
-            // One that saw another value changed nothing, and what it saw is not told.
+            // A failed compare-and-set changes nothing and does not reveal the value that it saw.
             if matches!(entry.value(), Some(Value::Bool(false))) {
                 return None;
             }

@@ -1,11 +1,10 @@
-//! Isolation of transactions as Elle infers it from what clients saw (Kingsbury & Alvaro, "Elle: Inferring Isolation
-//! Anomalies from Experimental Observations", VLDB'20): the dependencies between transactions, the cycles among them,
-//! the anomalies these are, the consistency models that are thereby ruled out, and the strongest that may still hold.
+//! Checks transaction isolation from client histories, as Elle does (Kingsbury & Alvaro, "Elle: Inferring Isolation
+//! Anomalies from Experimental Observations", VLDB'20). It infers dependencies between transactions, classifies their
+//! cycles as anomalies, and reports which consistency models are ruled out and which may still hold.
 //!
-//! Two kinds of history: lists to which elements are appended ([`Workload::ListAppend`]), where one read tells the
-//! order of all versions before it, and registers that are overwritten ([`Workload::RwRegister`]), where only part of
-//! that order can be inferred. Not covered: predicates, any time-out, and the search for an order of versions
-//! that nothing tells (see [`unordered`]).
+//! With append-only lists ([`Workload::ListAppend`]), one read reveals the order of all earlier versions. With
+//! registers ([`Workload::RwRegister`]), only part of that order can be inferred, and [`unordered`] searches for the
+//! rest. Predicate reads are not supported, and there is no timeout.
 
 mod analysis;
 mod cycles;
@@ -31,7 +30,7 @@ pub use analysis::{Analysis, Finding, Validity};
 pub use lattice::{Anomaly, AnomalySet, Model, ModelSet, UnknownName};
 pub(crate) use log::{End, Log, Rows, register};
 
-/// What the transactions do to the objects.
+/// The data type and operations that the transactions use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Workload {
     /// `[:append k v]` and `[:r k [v…]]`.
@@ -40,27 +39,27 @@ pub enum Workload {
     RwRegister,
 }
 
-/// What is expected of a history, and what may be assumed of it.
+/// The models to check, and the assumptions that the checker may make.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// What the transactions do.
     pub workload: Workload,
     /// The models that are expected to hold.
     pub models: Vec<Model>,
     /// Further anomalies that must be absent.
     pub anomalies: Vec<Anomaly>,
-    /// Registers only: each key by itself is sequentially consistent, so what a process saw gives an order of versions.
+    /// Registers only: assume that each key is sequentially consistent, so each process's order implies a version
+    /// order.
     pub sequential_keys: bool,
-    /// Registers only: each key by itself is linearizable, so real time gives an order of versions.
+    /// Registers only: assume that each key is linearizable, so real time implies a version order.
     pub linearizable_keys: bool,
-    /// Registers only: within a transaction, what is written to a key follows what was read of it.
+    /// Registers only: assume that a transaction's write to a key follows the version that it read.
     pub writes_follow_reads_keys: bool,
-    /// Registers only: the order in which the system says it committed: positions in the history with their ranks.
+    /// Registers only: the commit order that the system reported, as `(history index, rank)` pairs.
     pub transaction_order: Vec<(usize, i64)>,
 }
 
 impl Options {
-    /// Strict serializability expected, nothing assumed: Elle's defaults.
+    /// Returns Elle's defaults: check strict serializability, with no assumptions about keys.
     #[must_use]
     pub fn new(workload: Workload) -> Options {
         let strict = Model::parse("strict-serializable").expect("a model of the lattice");
@@ -75,10 +74,10 @@ impl Options {
         }
     }
 
-    /// The same with these models expected and no others.
+    /// Replaces the expected models with the named ones.
     ///
     /// # Errors
-    /// [`UnknownName`] if one is not in the lattice.
+    /// [`UnknownName`] if a name is unknown.
     pub fn expecting(mut self, models: &[&str]) -> Result<Options, UnknownName> {
         self.models = models.iter().map(|name| Model::parse(name)).collect::<Result<_, _>>()?;
         Ok(self)
@@ -92,7 +91,7 @@ impl Options {
     }
 }
 
-/// Judges the transactions of a history.
+/// Checks the isolation of a history's transactions.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, options: &Options) -> Analysis {
     let log = Log::new(history);
@@ -108,18 +107,18 @@ pub fn check<'h>(history: impl Into<Named<'h>>, options: &Options) -> Analysis {
     }
 }
 
-/// What a workload's inference hands to the search for cycles.
+/// The dependencies and findings that a workload's inference passes to the cycle search.
 pub(crate) struct Inferred<'l> {
-    /// Which transaction depends on which, and how: labels of [`order`].
+    /// Dependencies between transactions, with the labels defined in [`order`].
     pub edges: Vec<crate::graph::Edge>,
-    /// Whether some transaction depends on another of which nobody can tell which it is.
+    /// True if some read depends on a writer that cannot be identified, so the dependency has no edge.
     pub depends: bool,
-    /// Auxiliary nodes of these edges.
+    /// The auxiliary nodes that `edges` uses.
     pub hubs: hubs::Hubs,
-    /// The anomalies that are no cycles.
+    /// The non-cycle anomalies found.
     pub findings: findings::Findings,
-    /// Data labels from the one that explains an edge best to the one that explains it least.
+    /// The data labels in order of preference, for edges that have several.
     pub priority: [u8; 3],
-    /// Puts a dependency into words.
+    /// Explains dependencies in witnesses.
     pub explainer: Box<dyn explain::Explain + 'l>,
 }

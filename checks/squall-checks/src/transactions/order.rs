@@ -1,10 +1,8 @@
-//! The orders that are not in the data: which transaction a process ran before which, and which had ended before
-//! which began; and the labels that all dependencies carry.
+//! Dependency labels, and the process-order and real-time edges between transactions.
 //!
-//! Real time relates almost all pairs, so it is written down in two short forms: for the search for components, as a
-//! chain of auxiliary nodes through which every earlier end reaches every later beginning (linear in the history);
-//! within a component, as the transitive reduction (Elle §6 does the same). Not covered: clocks; only
-//! the positions of events in the history count.
+//! Real time orders almost all pairs, so it has two compact encodings. The component search uses a chain of auxiliary
+//! nodes, linear in the history, through which each completion reaches every later invocation. Within a component, the
+//! transitive reduction is used, as in Elle §6. Only the order of events in the history matters, not timestamps.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 
@@ -12,20 +10,20 @@ use super::lattice::AnomalySet;
 use super::{End, Log, lattice};
 use crate::graph::Edge;
 
-/// One wrote the version after the other's.
+/// Write-write dependency: the target overwrote the source's version.
 pub(crate) const WW: u8 = 1;
-/// One read what the other wrote.
+/// Write-read dependency: the target read the source's write.
 pub(crate) const WR: u8 = 2;
-/// One read the version before the other's.
+/// Read-write anti-dependency: the target overwrote the version that the source read.
 pub(crate) const RW: u8 = 4;
-/// The same process ran one before the other.
+/// Process order: one process ran the source before the target.
 pub(crate) const PROCESS: u8 = 8;
-/// One had ended before the other began.
+/// Real-time order: the source completed before the target was invoked.
 pub(crate) const REALTIME: u8 = 16;
-/// Every label.
+/// Mask of all labels.
 pub(crate) const ANY: u8 = 31;
 
-/// Which order is taken beside the data.
+/// The ordering edges to add to the data dependencies. `Data` adds none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Data,
@@ -34,7 +32,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// The strongest order that one of these anomalies needs.
+    /// Returns the strongest order needed to detect the `wanted` anomalies.
     pub fn needed(wanted: AnomalySet) -> Kind {
         let any = |ending: &str| {
             let cycles =
@@ -53,8 +51,8 @@ impl Kind {
     }
 }
 
-/// Adds the edges of this order over all transactions, auxiliary nodes numbered from `nodes` on; returns how many nodes there are with the auxiliary ones, and
-/// whether any pair is ordered.
+/// Adds the ordering edges of `kind`, numbering auxiliary nodes from `nodes`. Returns the new node count, and whether
+/// any two transactions are ordered.
 pub(crate) fn extend(log: &Log<'_>, kind: Kind, nodes: usize, edges: &mut Vec<Edge>) -> (usize, bool) {
     let before = edges.len();
     match kind {
@@ -67,7 +65,7 @@ pub(crate) fn extend(log: &Log<'_>, kind: Kind, nodes: usize, edges: &mut Vec<Ed
     }
 }
 
-/// The ok transactions in the order of their ends.
+/// Returns `(completion position, index)` of each committed transaction, in completion order.
 fn ends(log: &Log<'_>) -> Vec<(u64, u32)> {
     let ok = log.numbered().filter(|(_, txn)| txn.end == End::Ok);
     let mut ends: Vec<(u64, u32)> = ok.map(|(i, txn)| (txn.completed, i)).collect_vec();
@@ -86,7 +84,8 @@ fn process_edges(log: &Log<'_>, edges: &mut Vec<Edge>) {
     }
 }
 
-/// Ends lead into the chain, the chain leads to later beginnings.
+/// Encodes real-time order as a chain of auxiliary nodes. Completions have edges into the chain, and the chain has
+/// edges to later invocations.
 fn chain(log: &Log<'_>, nodes: usize, edges: &mut Vec<Edge>) -> (usize, bool) {
     let ends = ends(log);
     let mut next_node = nodes as u32;
@@ -111,8 +110,8 @@ fn chain(log: &Log<'_>, nodes: usize, edges: &mut Vec<Edge>) -> (usize, bool) {
     (next_node as usize, current.is_some())
 }
 
-/// The transitive reduction of real time among these transactions (ascending): from `a` to `b` unless an ok one of
-/// them lies wholly between. Nodes of the edges are positions in `members`.
+/// Adds the transitive reduction of real-time order among `members`, which must be ascending. An edge from `a` to `b`
+/// is omitted if a committed member lies entirely between them. Edges use indexes into `members`.
 pub(crate) fn reduced(log: &Log<'_>, members: &[u32], edges: &mut Vec<Edge>) {
     let txn = |local: u32| &log.txns[members[local as usize] as usize];
     let mut ends: Vec<u32> = (0..members.len() as u32).filter(|i| txn(*i).end == End::Ok).collect_vec();

@@ -1,10 +1,9 @@
-//! An order of transactions known so far, as bits: everything that reaches everything. Changes can be taken back, so a search
-//! holds one of them.
+//! The transitive closure of a partial order of transactions, as a bit matrix with an undo log for backtracking.
 
 use crate::graph::Edge;
 
-/// An order known so far. Under snapshot isolation each transaction is two nodes, the odd one reached by an
-/// anti-dependency, after which no second may follow.
+/// A partial order of transactions, with reachability. Under snapshot isolation, each transaction has two nodes:
+/// anti-dependencies enter the odd node and cannot leave it, so no path takes two in a row.
 pub(super) struct Order {
     pub(super) snapshot: bool,
     pub(super) nodes: usize,
@@ -14,11 +13,11 @@ pub(super) struct Order {
     anti: u8,
     words: usize,
     reach: Vec<u64>,
-    /// Words that were changed, and what they were.
+    /// Undo log: the index and previous value of each changed word of `reach`.
     changes: Vec<(u32, u64)>,
 }
 
-/// A moment that an order can return to.
+/// A checkpoint for `Order::undo`.
 #[derive(Clone, Copy)]
 pub(super) struct Mark {
     edges: usize,
@@ -37,7 +36,7 @@ impl Order {
         Mark { edges: self.edges.len(), changes: self.changes.len() }
     }
 
-    /// Takes back what was added since.
+    /// Rolls back to a checkpoint.
     pub(super) fn undo(&mut self, to: Mark) {
         self.edges.truncate(to.edges);
         for (word, was) in self.changes.drain(to.changes..).rev() {
@@ -45,12 +44,12 @@ impl Order {
         }
     }
 
-    /// Makes everything so far final: marks taken before are void.
+    /// Clears the undo log, which invalidates earlier checkpoints.
     pub(super) fn settle(&mut self) {
         self.changes.clear();
     }
 
-    /// The arcs between nodes that a dependency makes.
+    /// Returns the one or two node-level arcs for a dependency, and their count.
     pub(super) fn arcs(&self, edge: Edge) -> ([(u32, u32); 2], usize) {
         let (from, to) = (edge.from, edge.to);
         match (self.snapshot, edge.labels == self.anti) {
@@ -60,17 +59,17 @@ impl Order {
         }
     }
 
-    /// How many words of 64 bits hold who reaches whom.
+    /// Returns the size of the reachability matrix in 64-bit words.
     pub(super) fn words(&self) -> usize {
         self.reach.len()
     }
 
-    /// The place among their bits of whether the one node reaches the other.
+    /// Returns the index of the matrix bit that says whether `from` reaches `to`.
     pub(super) fn place(&self, from: u32, to: u32) -> u32 {
         from * self.words as u32 * 64 + to
     }
 
-    /// The next word that was changed since this moment, with the bits that are new in it; the moment moves on.
+    /// Returns the index and newly set bits of the next word changed since `at`, and advances `at`.
     pub(super) fn next_change(&self, at: &mut Mark) -> Option<(usize, u64)> {
         let (word, was) = *self.changes.get(at.changes)?;
         at.changes += 1;
@@ -81,13 +80,13 @@ impl Order {
         self.reach[from as usize * self.words + to as usize / 64] >> (to % 64) & 1 == 1
     }
 
-    /// Whether the dependency would close a circle.
+    /// Returns true if adding the dependency would create a cycle.
     pub(super) fn refuses(&self, edge: Edge) -> bool {
         let (arcs, count) = self.arcs(edge);
         arcs[..count].iter().any(|(from, to)| from == to || self.reaches(*to, *from))
     }
 
-    /// Adds a dependency; false if it closes a circle.
+    /// Adds a dependency. Returns false, without adding it, if it would create a cycle.
     pub(super) fn add(&mut self, edge: Edge) -> bool {
         if self.refuses(edge) {
             return false;
@@ -108,7 +107,7 @@ impl Order {
         let mut ahead: Vec<u64> = self.reach[begin..begin + self.words].to_vec();
         ahead[to as usize / 64] |= 1 << (to % 64);
         for node in 0..self.nodes as u32 {
-            // Whatever reaches the one already reached the other's before.
+            // Update only nodes that reach `from`. A node that already reaches `to` also reaches its successors.
             if (node != from && !self.reaches(node, from)) || self.reaches(node, to) {
                 continue;
             }

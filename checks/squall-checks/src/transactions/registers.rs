@@ -10,37 +10,37 @@ use crate::intern::Table;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Version {
     pub key: u32,
-    /// The failed transaction that wrote it.
+    /// The aborted transaction that wrote this value, or `NONE`.
     pub aborted: u32,
-    /// The transaction that wrote it and then another.
+    /// The transaction that wrote this value and then overwrote it, or `NONE`.
     pub intermediate: u32,
 }
 
-/// What a transaction that may have happened shows of one key.
+/// The external read and final write of one key by a transaction that may have committed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct External {
     pub txn: u32,
     pub key: u32,
-    /// The version it read from others; only if it ended ok.
+    /// The version read before any write of the key. Set only for committed transactions.
     pub read: Option<u32>,
-    /// The version it left.
+    /// The last version that the transaction wrote.
     pub wrote: Option<u32>,
 }
 
-/// Everything about the registers of a history.
+/// The versions, readers and writers of all registers in a history.
 pub(super) struct Registers<'l> {
     pub log: &'l Log<'l>,
     pub versions: Table<(u32, &'l Value), Version>,
     pub external: Vec<External>,
-    /// The ok transactions that left each version, and that read it.
+    /// For each version, the committed transactions whose final write it is. `readers` lists those that read it.
     pub writers: Rows,
     pub readers: Rows,
-    /// The pairs of versions whose order is known.
+    /// Pairs of versions `(earlier, later)` whose order is known.
     pub pairs: Vec<(u32, u32)>,
 }
 
 impl<'l> Registers<'l> {
-    /// The initial version of the key of a version: the first number of each key.
+    /// Returns the initial version of the same key. Its ID equals the key's ID.
     pub fn initial(&self, version: u32) -> u32 {
         self.versions[version as usize].key
     }

@@ -1,9 +1,8 @@
-//! Dependencies between transactions over registers: who read whose write is known, because every value is written at
-//! most once to a key; who replaced which version only as far as an order of versions can be inferred (see
+//! Infers dependencies between read-write register transactions. Write-read dependencies are exact, because each value
+//! is written at most once per key. The others are known only where a version order can be inferred (see
 //! [`super::versions`]).
 //!
-//! Only what a transaction shows to others counts: the first read of a key that it did not write before, and its last
-//! write (Elle §5; Adya's external reads and final writes).
+//! Only a transaction's external reads (before it writes the key) and final writes count (Elle §5; Adya).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};
@@ -21,7 +20,7 @@ use crate::verdict::{Witness, WitnessEdge};
 
 const NONE: u32 = u32::MAX;
 
-/// Infers dependencies and finds the anomalies that are no cycles.
+/// Infers dependencies and finds the non-cycle anomalies.
 pub(crate) fn infer<'l>(log: &'l Log<'l>, options: &Options) -> Result<Inferred<'l>, String> {
     let mut findings = Findings::default();
     let mut registers = Registers {
@@ -60,7 +59,7 @@ impl<'l> Registers<'l> {
         number
     }
 
-    /// Numbers the versions, and collects what each transaction shows.
+    /// Assigns IDs to versions, and collects each transaction's external reads and final writes.
     fn collect(&mut self) -> Result<(), String> {
         const NIL: &Value = &Value::Nil;
         for key in 0..self.log.keys.len() as u32 {
@@ -120,7 +119,7 @@ impl<'l> Registers<'l> {
         self.readers = Rows::new(self.versions.len(), &read);
     }
 
-    /// Reads of what was aborted, and of what was not the last write.
+    /// Reports aborted reads (G1a) and intermediate reads (G1b).
     fn bad_reads(&self, findings: &mut Findings) {
         for (i, _) in self.log.numbered().filter(|(_, txn)| txn.end == End::Ok) {
             for (key, step) in self.log.steps(i) {
@@ -141,7 +140,7 @@ impl<'l> Registers<'l> {
                             version.intermediate,
                             i,
                             step,
-                            "a transaction saw another half done",
+                            "a transaction saw another's intermediate write",
                             why,
                         )
                     });
@@ -173,7 +172,7 @@ impl<'l> Registers<'l> {
         }
     }
 
-    /// From each writer to those who read its version.
+    /// Adds a write-read edge from each version's writer to its readers.
     fn reads(&self, edges: &mut Vec<Edge>) -> Result<(), String> {
         for version in 0..self.versions.len() as u32 {
             let (writers, readers) = (self.writers.row(version), self.readers.row(version));
@@ -193,7 +192,7 @@ impl<'l> Registers<'l> {
         Ok(())
     }
 
-    /// From the writers and readers of each version to the writers of the ones known to follow it.
+    /// Adds edges from the writers (ww) and readers (rw) of each version to the writers of its known successors.
     fn dependencies(&self, edges: &mut Vec<Edge>) -> Hubs {
         let mut hubs = Hubs::new(self.log.txns.len());
         for group in self.pairs.chunk_by(|a, b| a.0 == b.0) {

@@ -1,12 +1,13 @@
-//! Choices between two orders of writes, taken one after another: what follows from each, and the way back.
+//! Backtracking state for the search for a write order: decides which of two writes came first, propagates the
+//! consequences, and undoes decisions.
 //!
-//! A choice can follow only from pairs of transactions that became ordered since the last one, so only the choices that such a
-//! pair excludes are looked at again. Which choices follow does not depend on the order in which they are found.
+//! Only newly ordered pairs of transactions can force another decision, so propagation revisits only the choices that
+//! watch those pairs. The set of forced choices does not depend on the order of propagation.
 
 use super::reach::{self, Order};
 use crate::graph::Edge;
 
-/// Two writers of a key, and the dependencies that hold if the one or the other came first.
+/// Two writers of a key, and the dependencies implied by each of their two possible orders.
 #[derive(Debug)]
 pub(super) struct Choice {
     pub(super) key: u32,
@@ -14,7 +15,7 @@ pub(super) struct Choice {
     pub(super) then: [Vec<Edge>; 2],
 }
 
-/// The choices under way: the order so far, and which choices are open.
+/// The state of the search: the partial order so far and the undecided choices.
 pub(super) struct Trial<'c> {
     pub(super) order: Order,
     choices: &'c [Choice],
@@ -23,19 +24,19 @@ pub(super) struct Trial<'c> {
     watches: Watches,
 }
 
-/// A moment of a trial that it can return to.
+/// A checkpoint for `Trial::undo`.
 #[derive(Clone, Copy)]
 pub(super) struct Mark {
     order: reach::Mark,
     closed: usize,
 }
 
-/// The ordered pairs of nodes that exclude one way of a choice.
+/// Watch lists: the node pairs whose ordering would rule out one side of a choice.
 #[derive(Default)]
 struct Watches {
-    /// These pairs, as bits in the places that they have in the order.
+    /// Bitmask of the watched pairs, laid out like the order's reachability matrix.
     pairs: Vec<u64>,
-    /// The place of each pair and a choice that it excludes, sorted.
+    /// Sorted `(bit index of a pair, choice that watches it)` entries.
     choices: Vec<(u32, u32)>,
 }
 
@@ -59,18 +60,18 @@ impl Watches {
 }
 
 impl<'c> Trial<'c> {
-    /// All choices are open.
+    /// Creates a search state with all choices undecided.
     pub(super) fn new(order: Order, choices: &'c [Choice]) -> Trial<'c> {
         let open = vec![true; choices.len()];
         Trial { order, choices, open, closed: Vec::new(), watches: Watches::default() }
     }
 
-    /// Prepares [`Trial::take`], once nothing more follows from the order so far.
+    /// Builds the watch lists that [`Trial::take`] needs. Call this after `saturate`.
     pub(super) fn watch(&mut self) {
         self.watches = Watches::new(&self.order, self.choices, &self.open);
     }
 
-    /// The first open choice from this one on.
+    /// Returns the first undecided choice at or after index `from`.
     pub(super) fn first_open(&self, from: usize) -> Option<usize> {
         self.open[from..].iter().position(|open| *open).map(|place| from + place)
     }
@@ -89,7 +90,7 @@ impl<'c> Trial<'c> {
         self.closed.push(choice as u32);
     }
 
-    /// Decides a choice one way, and what follows from it; false if that cannot be.
+    /// Decides a choice and propagates the consequences. Returns false on a conflict.
     pub(super) fn take(&mut self, choice: usize, way: usize) -> bool {
         let before = self.order.mark();
         self.close(choice);
@@ -101,13 +102,13 @@ impl<'c> Trial<'c> {
         choices[choice].then[way].iter().all(|edge| self.order.add(*edge))
     }
 
-    /// Which ways of a choice are excluded.
+    /// Returns, for each side of a choice, whether it would create a cycle.
     fn excluded(&self, choice: usize) -> [bool; 2] {
         let then = &self.choices[choice].then;
         [0, 1].map(|way: usize| then[way].iter().any(|edge| self.order.refuses(*edge)))
     }
 
-    /// Takes the way that is left of a choice, if only one is; false if none is.
+    /// Decides a choice if only one side is still possible. Returns false if neither is.
     fn settle(&mut self, choice: usize) -> bool {
         let way = match self.excluded(choice) {
             [false, false] => return true,
@@ -118,7 +119,7 @@ impl<'c> Trial<'c> {
         self.add(choice, way)
     }
 
-    /// Takes every choice of which one way is excluded by what was added since, until none is left; false if both ways of one are.
+    /// Decides all choices forced by edges added after `since`, until a fixed point. Returns false on a conflict.
     fn follow(&mut self, since: reach::Mark) -> bool {
         let mut at = since;
         while let Some((word, added)) = self.order.next_change(&mut at) {
@@ -141,7 +142,8 @@ impl<'c> Trial<'c> {
         true
     }
 
-    /// Decides every open choice by the order of the history where it can, without looking ahead; false where that leads nowhere.
+    /// Decides each remaining choice in history order where possible, without propagation or backtracking. Returns
+    /// false on a conflict.
     pub(super) fn greedy(&mut self) -> bool {
         for choice in 0..self.choices.len() {
             if !self.open[choice] {
@@ -159,7 +161,7 @@ impl<'c> Trial<'c> {
         true
     }
 
-    /// Takes every choice of which one way is excluded, until none is left; or the choice of which both are.
+    /// Decides all forced choices until a fixed point. On a conflict, returns the choice that has no possible side.
     pub(super) fn saturate(&mut self) -> Result<(), usize> {
         loop {
             let before = self.closed.len();
@@ -198,7 +200,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The twin looks at all open choices again after each step.
+        /// Compares with a naive version that rescans all open choices after each step.
         #[test]
         fn what_follows_is_what_looking_at_all_finds(
             choices in vec(choice(), 1..12),

@@ -1,11 +1,11 @@
-//! Serializability and snapshot isolation of small histories over registers of unique values, where nothing tells the
-//! order of versions: every two writers of a key came in one order or the other, which makes a polygraph
-//! (Papadimitriou, JACM 1979). What follows from the known order is filled in first; what is left is searched.
+//! Checks serializability and snapshot isolation of small register histories with unique values and an unknown version
+//! order. Each pair of writers of a key has two possible orders, which forms a polygraph (Papadimitriou, JACM 1979).
+//! The checker first decides the forced pairs, then searches the rest.
 //!
-//! Snapshot isolation is the absence of circles in which no two anti-dependencies are adjacent (Cerone & Gotsman,
-//! "Analysing Snapshot Isolation", PODC'16); the pruning is that of Huang et al., "Efficient Black-box Checking of
-//! Snapshot Isolation in Databases" (VLDB'23), without their solver. Not covered: long histories; the problem
-//! is NP-complete (Biswas & Enea, OOPSLA'19), and beyond a bound the answer is that it was given up.
+//! Snapshot isolation holds if every cycle has two adjacent anti-dependencies (Cerone & Gotsman, "Analysing Snapshot
+//! Isolation", PODC'16). The pruning follows Huang et al., "Efficient Black-box Checking of Snapshot Isolation in
+//! Databases" (VLDB'23), without their solver. The problem is NP-complete (Biswas & Enea, OOPSLA'19), so the verdict is
+//! unknown beyond fixed size limits.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::value::Value;
@@ -18,31 +18,31 @@ use crate::naming::Named;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 use crate::weak::seen::{INITIAL, Seen};
 
-/// What is asked.
+/// The isolation level to check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Isolation {
-    /// As if one transaction ran after another.
+    /// Transactions appear to run one after another.
     Serializable,
-    /// Each reads a snapshot, and of two that write one key one saw the other.
+    /// Each transaction reads from a snapshot, and concurrent transactions never write the same key.
     Snapshot,
 }
 
-/// Which order must be respected beside what was read.
+/// An additional order that the transactions must respect, besides their data dependencies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Respect {
-    /// None.
+    /// No additional order.
     Nothing,
-    /// Each session's own.
+    /// The order within each session.
     Sessions,
-    /// What had ended comes before what began later.
+    /// Real-time order: a transaction that completed before another began must precede it.
     RealTime,
 }
 
-/// Transactions beyond which it is not tried: the order is held as a matrix of bits.
+/// Maximum number of transactions to check. The reachability matrix needs quadratic space.
 pub const LENGTH_MAX: usize = 2_000;
-/// Pairs of writers of one key beyond which it is not tried.
+/// Maximum number of pairs of writers to the same key that the search orders.
 pub const PAIRS_MAX: usize = 100_000;
-/// Choices after which the search gives up.
+/// Maximum number of decisions before the search gives up.
 const CHOICES: u64 = 200_000;
 
 const SO: u8 = 1;
@@ -50,7 +50,8 @@ const WR: u8 = 2;
 const WW: u8 = 4;
 const RW: u8 = 8;
 
-/// Judges a history; a read of `initial` that nobody wrote saw the initial state.
+/// Checks a history at the given isolation level. A read of `initial` counts as reading the initial state unless some
+/// transaction wrote that value.
 #[must_use]
 pub fn check<'h>(
     history: impl Into<Named<'h>>,
@@ -66,7 +67,7 @@ fn judge(history: Named<'_>, isolation: Isolation, respect: Respect, initial: &V
         Ok(seen) => seen,
         Err(verdict) => return verdict,
     };
-    // The initial state counts as one more.
+    // The initial state counts as an extra transaction.
     if seen.len() > LENGTH_MAX + 1 {
         return Verdict::Unknown(format!(
             "more than {LENGTH_MAX} transactions are not tried without a version order"
@@ -96,8 +97,8 @@ fn judge(history: Named<'_>, isolation: Isolation, respect: Respect, initial: &V
     }
 }
 
-/// Whether the order in which the transactions ended explains what each read. It respects sessions and real time, so it answers every
-/// question at once, and it is that of most systems that keep their promise.
+/// Fast path: returns true if running the transactions in completion order explains every read. That order respects
+/// sessions and real time, so it satisfies every level. Most correct systems pass this test.
 fn is_in_order(seen: &Seen<'_>) -> bool {
     let ended = |txn: u32| seen.log.txns[seen.txns[txn as usize] as usize].completed;
     let mut order: Vec<u32> = (1..seen.len() as u32).collect_vec();
@@ -110,8 +111,8 @@ fn is_in_order(seen: &Seen<'_>) -> bool {
     })
 }
 
-/// Leaves out the keys with the most writers where there are too many pairs of them, and says so. What is impossible in any
-/// order of theirs is impossible; what is possible without them is undecided.
+/// Drops the keys with the most writers until at most `PAIRS_MAX` pairs remain, and returns a message if it dropped
+/// any. A violation found without these keys is still real, but a pass becomes unknown.
 fn leave_out(writers: &mut [Vec<(u32, bool)>], free: bool) -> Option<String> {
     let mut by_pairs: Vec<(usize, usize)> =
         writers.iter().enumerate().map(|(key, own)| (pairs(own, free), key)).collect_vec();
@@ -130,7 +131,8 @@ fn leave_out(writers: &mut [Vec<(u32, bool)>], free: bool) -> Option<String> {
     Some(format!("{all} pairs of writes without a known order; {PAIRS_MAX} are tried"))
 }
 
-/// The known dependencies: the respected order, who read whom, and that the initial state was first.
+/// Returns the dependencies that need no search: the required order, write-read edges, and the edges implied by the
+/// initial state coming first.
 fn known(seen: &Seen<'_>, respect: Respect) -> Vec<Edge> {
     let mut edges: Vec<Edge> = (1..seen.len() as u32).map(|txn| Edge::new(INITIAL, txn, SO)).collect_vec();
     match respect {
@@ -161,7 +163,7 @@ fn known(seen: &Seen<'_>, respect: Respect) -> Vec<Edge> {
     edges
 }
 
-/// Who wrote each key, in the order of the history, and whether somebody read it.
+/// Returns the writers of each key in history order, each flagged if its version was read.
 fn writers(seen: &Seen<'_>) -> Vec<Vec<(u32, bool)>> {
     let mut writers: Vec<Vec<(u32, bool)>> = vec![Vec::new(); seen.log.keys.len()];
     for txn in 1..seen.len() as u32 {
@@ -176,8 +178,8 @@ fn writers(seen: &Seen<'_>) -> Vec<Vec<(u32, bool)>> {
     writers
 }
 
-/// How many pairs of writers of one key have to be ordered. Where `free`, two versions that nobody read come as the order of
-/// their transactions has it.
+/// Returns the number of writer pairs of one key that the search must order. If `free` is set, pairs of unread versions
+/// are skipped, because any order works for them.
 fn pairs(writers: &[(u32, bool)], free: bool) -> usize {
     let pairs = |count: usize| count * count.saturating_sub(1) / 2;
     let unread = if free { writers.iter().filter(|(_, read)| !read).count() } else { 0 };
@@ -207,8 +209,8 @@ fn choices(seen: &Seen<'_>, writers: &[Vec<(u32, bool)>], free: bool) -> Vec<Cho
     choices
 }
 
-/// Fills in what follows, then tries both ways for each choice left. One order is kept and changes are taken back, so memory does
-/// not grow with the depth of the search.
+/// Decides the forced choices, then backtracks over the rest. It mutates a single order with an undo log instead of
+/// copying it at each level.
 fn search(seen: &Seen<'_>, start: Order, choices: &[Choice], name: &str) -> Verdict {
     let mut trial = Trial::new(start, choices);
     if let Err(stuck) = trial.saturate() {
@@ -241,7 +243,7 @@ fn search(seen: &Seen<'_>, start: Order, choices: &[Choice], name: &str) -> Verd
                 return Verdict::Fail(Box::new(exhausted(seen, choices, name)));
             };
             trial.undo(before);
-            // All choices before it were closed when it was taken.
+            // All earlier choices were already decided when this one was made.
             from = choice;
             taken = trial.take(choice, 1);
         }
@@ -249,7 +251,7 @@ fn search(seen: &Seen<'_>, start: Order, choices: &[Choice], name: &str) -> Verd
     Verdict::Pass
 }
 
-/// Why one dependency cannot be: the way back from its end to its start, in words.
+/// Explains why `edge` creates a cycle, by adding the path from its target back to its source to the witness.
 fn way_back(seen: &Seen<'_>, order: &Order, edge: Edge, witness: &mut Witness) {
     let arcs: Vec<Edge> = order
         .edges
@@ -268,7 +270,7 @@ fn way_back(seen: &Seen<'_>, order: &Order, edge: Edge, witness: &mut Witness) {
             let labels = graph.labels(pair[0], pair[1]);
             labels & labels.wrapping_neg()
         };
-        // Steps of a respected order that follow each other are one step.
+        // Merge consecutive session-order or real-time edges into one step.
         let mut steps: Vec<(u32, u32, u8)> = Vec::new();
         for pair in path.windows(2) {
             match steps.last_mut() {
@@ -317,7 +319,7 @@ fn tidy(mut witness: Witness) -> Witness {
     witness
 }
 
-/// Even without a choice there is a circle.
+/// Builds the witness for a cycle among the known dependencies.
 fn circle(seen: &Seen<'_>, order: &Order, edges: &[Edge], name: &str) -> Witness {
     let mut witness = blank(name);
     witness.headline = format!("what was read contradicts {name} whatever the order of versions");
@@ -331,11 +333,11 @@ fn circle(seen: &Seen<'_>, order: &Order, edges: &[Edge], name: &str) -> Witness
     tidy(witness)
 }
 
-/// Both orders of two writes are excluded.
+/// Builds the witness for two writes that create a cycle in either order.
 fn dilemma(seen: &Seen<'_>, order: &Order, choice: &Choice, name: &str) -> Witness {
     let mut witness = blank(name);
     let key = seen.log.called(choice.key);
-    witness.headline = format!("two writes of key {key} can have come in neither order under {name}");
+    witness.headline = format!("two writes of key {key} have no valid order under {name}");
     witness.entries.extend(choice.first.iter().filter_map(|t| seen.entry(*t)));
     for way in 0..2 {
         let (first, second) = (seen.describe(choice.first[way]), seen.describe(choice.first[1 - way]));
@@ -349,7 +351,7 @@ fn dilemma(seen: &Seen<'_>, order: &Order, choice: &Choice, name: &str) -> Witne
     tidy(witness)
 }
 
-/// Every combination was tried.
+/// Builds the witness for a search that tried all write orders without success.
 fn exhausted(seen: &Seen<'_>, choices: &[Choice], name: &str) -> Witness {
     let mut witness = blank(name);
     witness.headline = format!("no order of the writes satisfies {name}");

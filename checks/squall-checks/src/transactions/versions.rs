@@ -1,8 +1,8 @@
-//! What can be known of the order of a register's versions: the initial one comes first; and, as far as the caller
-//! vouches for it, what a transaction wrote follows what it read, later transactions of a process saw later versions,
-//! transactions later in real time did, or the system itself told its order (Elle §5).
+//! Infers the order of a register's versions (Elle §5). The initial version always comes first. The caller can enable
+//! more sources: writes follow reads within a transaction, process order, real-time order, and a commit order that the
+//! system reported.
 //!
-//! A source that contradicts the ones before it is reported as `cyclic-versions` and not used, as in Elle.
+//! As in Elle, a source that contradicts the earlier ones is reported as `cyclic-versions` and ignored.
 
 use sim_core::lists::CollectVec as _;
 
@@ -13,23 +13,23 @@ use super::{End, Options, order};
 use crate::graph::{Edge, Graph, components};
 use crate::verdict::Witness;
 
-/// Where the sum over keys of how long each is in use is more than this, and more than so many times how often keys are
-/// touched, real time is reduced for each key alone, which costs what the touches do.
+/// Real-time order is reduced per key, which is then cheaper, if the keys' total lifetime (in transactions) exceeds
+/// both this value and `SPANS_SHARE` times the number of key accesses.
 const SPANS_MIN: usize = 20_000;
 const SPANS_SHARE: usize = 4;
 
-/// Of how many neighbours the neighbours are looked at.
+/// Maximum number of second-hop successors that `next_of_key_alone` follows past a writer.
 const NEIGHBOURS: usize = 16;
 
 /// A pair of versions of one key, the earlier first.
 type Pair = (u32, u32);
 
-/// The pairs of versions whose order is known.
+/// Returns the pairs of versions whose order follows from the enabled sources.
 pub(super) fn known(registers: &Registers<'_>, options: &Options, findings: &mut Findings) -> Vec<Pair> {
     type Source = (&'static str, bool, fn(&Registers<'_>, &Options) -> Vec<Pair>);
     let sources: [Source; 5] = [
         ("the initial state comes first", true, initial),
-        ("the order the system told", !options.transaction_order.is_empty(), told),
+        ("the system's reported order is correct", !options.transaction_order.is_empty(), told),
         ("writes follow reads within a transaction", options.writes_follow_reads_keys, writes_follow_reads),
         ("each key is sequentially consistent", options.sequential_keys, sequential),
         ("each key is linearizable", options.linearizable_keys, linearizable),
@@ -75,20 +75,20 @@ fn contradiction(registers: &Registers<'_>, versions: &[u32], used: &[&str]) -> 
     story.extend(txns.iter().take(8).map(|txn| format!("Seen in {}.", registers.log.describe(*txn))));
     Witness {
         anomaly: "cyclic-versions".to_string(),
-        headline: format!("the versions of key {key} can be put in no order"),
+        headline: format!("the versions of key {key} have no consistent order"),
         story,
         entries: txns.iter().map(|txn| registers.log.entry(*txn)).collect_vec(),
         edges: Vec::new(),
     }
 }
 
-/// Every version that was written or read follows the initial one.
+/// Orders the initial version before every version that was written or read.
 fn initial(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let seen = registers.external.iter().flat_map(|e| [e.read, e.wrote]).flatten();
     seen.map(|version| (registers.initial(version), version)).collect_vec()
 }
 
-/// What each transaction wrote, by the rank the system gave it; those without a rank first.
+/// Orders each key's versions by the commit ranks that the system reported. Transactions without a rank come first.
 fn told(registers: &Registers<'_>, options: &Options) -> Vec<Pair> {
     let mut ranks = options.transaction_order.clone();
     ranks.sort_unstable();
@@ -108,14 +108,14 @@ fn writes_follow_reads(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     both.filter(|(read, _)| !registers.is_initial(*read)).collect_vec()
 }
 
-/// The last version a transaction left or saw, and the first that another saw or left, if both are known.
+/// Returns the last version that `earlier` wrote or read, and the first that `later` read or wrote, if both exist.
 fn pair(registers: &Registers<'_>, earlier: &External, later: &External) -> Option<Pair> {
     let last = earlier.wrote.or(earlier.read)?;
     let first = later.read.filter(|v| !registers.is_initial(*v)).or(later.wrote).or(later.read)?;
     Some((last, first))
 }
 
-/// Successive ok transactions of a process that touch one key.
+/// Orders the versions accessed by consecutive committed transactions of one process on one key.
 fn sequential(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let txn = |e: &External| &registers.log.txns[e.txn as usize];
     let mut ok: Vec<&External> = registers.external.iter().filter(|e| txn(e).end == End::Ok).collect_vec();
@@ -124,7 +124,7 @@ fn sequential(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     ok.windows(2).filter(|w| same(w[0], w[1])).filter_map(|w| pair(registers, w[0], w[1])).collect_vec()
 }
 
-/// Transactions that follow one another in real time with none between that touches the key.
+/// Orders the versions accessed by transactions that are consecutive in real time among those on the key.
 fn linearizable(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let mut touches: Vec<&External> = registers.external.iter().collect_vec();
     touches.sort_by_key(|e| (e.key, e.txn));
@@ -143,8 +143,9 @@ fn linearizable(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     pairs
 }
 
-/// From each transaction on a key to the next ones on it, as if there were no others; and past those that left another
-/// version than they found, to the next after them: of what was found and what was left nobody says which came first.
+/// Pairs each transaction on a key with its real-time successors on that key, ignoring all other transactions. If a
+/// successor wrote the key, also pairs with the transactions after it, because its read and write are not known to be
+/// ordered.
 fn next_of_key_alone(registers: &Registers<'_>, key: &[&External], pairs: &mut Vec<Pair>) {
     let members: Vec<u32> = key.iter().map(|e| e.txn).collect_vec();
     let mut edges = Vec::new();
@@ -162,8 +163,8 @@ fn next_of_key_alone(registers: &Registers<'_>, key: &[&External], pairs: &mut V
     }
 }
 
-/// From each transaction on a key to the next ones on it, through transactions that do not touch it. Real time leads
-/// only from lower numbers to higher ones.
+/// Pairs each transaction on a key with its next real-time successors on that key, walking the global graph. Real-time
+/// edges always lead to higher transaction indexes.
 fn next_on_key(registers: &Registers<'_>, graph: &Graph, key: &[&External], pairs: &mut Vec<Pair>) {
     let (Some(first), Some(last)) = (key.first(), key.last()) else { return };
     let (low, high) = (first.txn, last.txn);

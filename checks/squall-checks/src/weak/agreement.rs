@@ -1,6 +1,5 @@
-//! Whether all replicas came to be alike, by what was seen of their states from outside: eventual convergence of what is
-//! stored, not of what is read (compare [`super::convergence`], which R + W > N satisfies even where nothing is ever
-//! repaired).
+//! Checks that replicas converge, using the simulator's periodic samples of their state. In contrast,
+//! [`super::convergence`] checks only reads, which agree under R + W > N even if replicas are never repaired.
 
 use sim_core::history::Entry;
 use sim_core::record::{Measure, Record};
@@ -8,25 +7,26 @@ use sim_core::time::{Span, Time};
 
 use crate::verdict::{Verdict, Witness};
 
-/// From when on replicas should come to be alike: the last write's end and the end of the last fault.
+/// Returns the time from which replicas should converge: the end of the last write or the last fault, whichever is
+/// later.
 #[must_use]
 pub fn quiet_from(record: &Record) -> Time {
     let writes = record.history.entries.iter().filter(|entry| !entry.operation.call.is_read_only());
     writes.map(settled).max().unwrap_or(Time::ZERO).max(healed(record))
 }
 
-/// When the last fault ended.
+/// Returns the time at which the last fault ended.
 pub(crate) fn healed(record: &Record) -> Time {
     record.faults.iter().map(|fault| fault.until.unwrap_or(record.ended)).max().unwrap_or(Time::ZERO)
 }
 
-/// When an operation ended, or began if its end is unknown.
+/// Returns an operation's completion time, or its invocation time if it never completed.
 pub(super) fn settled(entry: &Entry) -> Time {
     if entry.completed == Time::NEVER { entry.invoked } else { entry.completed }
 }
 
-/// The first look from which on all replicas were alike; `None` if they were not at the end, held nothing then, or nobody
-/// looked.
+/// Returns the time of the first sample after which all replicas stayed identical. Returns `None` if they differed or
+/// were empty at the end, or were never sampled.
 #[must_use]
 pub fn agreed_from(record: &Record) -> Option<Time> {
     let looks = record.measures.get("replicas_unsettled")?;
@@ -35,12 +35,12 @@ pub fn agreed_from(record: &Record) -> Option<Time> {
     alike.last().map(|look| look.at)
 }
 
-/// Whether any replica held anything when somebody looked last: replicas that are all empty are alike, and prove nothing.
+/// Returns true if any replica had data in the last sample. Empty replicas are trivially identical and prove nothing.
 fn hold_something(record: &Record, last: &Measure) -> bool {
     last.value > 0 || record.agreed.iter().any(|agreed| agreed.until == last.at && !agreed.values.is_empty())
 }
 
-/// Judges a run whose replicas were looked at.
+/// Checks that the replicas became identical at most `within` after the last write and the last fault.
 #[must_use]
 pub fn check(record: &Record, within: Span) -> Verdict {
     let Some(last) = record.measures.get("replicas_unsettled").and_then(|looks| looks.last()) else {
@@ -100,7 +100,8 @@ mod tests {
     use sim_core::time::{Span, Time};
     use sim_core::value::Value;
 
-    /// A fault from 0 to 100 ms, and looks every 100 ms with so many unsettled objects.
+    /// Builds a record with a fault from 0 to 100 ms and a sample every 100 ms. `unsettled` gives the number of
+    /// unconverged objects in each sample.
     fn record(unsettled: &[i64]) -> Record {
         let ms = |n: u64| Time::ZERO + Span::ms(n);
         let looks = unsettled.iter().zip(1..);

@@ -1,8 +1,8 @@
-//! Eventual convergence: once writes have ceased and some time has passed, all reads of a key give one answer (Vogels,
+//! Checks eventual convergence: some time after writes stop, all reads of a key return the same value (Vogels,
 //! "Eventually Consistent", CACM 2009; Terry et al., SOSP'95).
 //!
-//! Not covered: which answer it is, save that a write whose end is unknown may land at any time, so that reads
-//! of its value prove nothing.
+//! It does not check which value that is. A write with an unknown outcome may take effect at any time, so reads of its
+//! value are ignored.
 
 use sim_core::history::Outcome;
 use sim_core::time::{Span, Time};
@@ -13,8 +13,8 @@ use crate::naming::Named;
 use crate::transactions::{End, Log, register};
 use crate::verdict::{Verdict, Witness};
 
-/// Judges a history of registers, lists, maps, counters or sets: reads of a key that began later than `settle` after its last write
-/// ended must agree.
+/// Checks that all reads of a key agree if they begin at least `settle` after its last write ended. Supports registers,
+/// lists, maps, counters and sets.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span) -> Verdict {
     judge(history.into(), settle)
@@ -25,7 +25,7 @@ fn judge(history: Named<'_>, settle: Span) -> Verdict {
     let history = log.history;
     let mut quiet: Vec<Time> = vec![Time::ZERO; log.keys.len()];
     let mut unsure: Table<(u32, &Value), ()> = Table::default();
-    // Replicas agree on a key that nobody writes, whether they can converge or not.
+    // Track which keys were written, because agreement on an unwritten key proves nothing.
     let mut written = vec![false; log.keys.len()];
     for (i, txn) in log.numbered() {
         for (key, step) in log.steps(i) {
@@ -77,14 +77,14 @@ fn judge(history: Named<'_>, settle: Span) -> Verdict {
     }
 }
 
-/// Updates of counters and sets, which are no steps of a register's or list's history.
+/// Per-key data on counter, set and sequence updates, which the transaction `Log` does not include.
 #[derive(Default)]
 struct Updates {
-    /// From when on each key should have settled.
+    /// The time by which each key should have converged.
     quiet: Table<u32, Time>,
     /// Keys with an update that did not fail.
     written: Table<u32, ()>,
-    /// Keys with an update that may land at any time, so that their reads prove nothing.
+    /// Keys with an update of unknown outcome. It may take effect at any time, so reads of these keys are ignored.
     unsure: Table<u32, ()>,
 }
 

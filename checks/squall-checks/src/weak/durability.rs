@@ -1,9 +1,10 @@
-//! Acknowledged writes that vanished, and old ones that came back, in registers of unique values and in sets.
+//! Checks durability: finds acknowledged writes that disappeared and old versions that reappeared. Supports sets (see
+//! `elements.rs`) and registers with unique values.
 //!
-//! Lost: the last write of a key was acknowledged, and yet reads after it had settled see an older version (a lost update)
-//! or none (a lost write), and nobody ever saw it. Resurrected: a version had been seen or acknowledged, and what it
-//! replaced is there again at the end. Sets are judged by element, see `elements.rs`. Not covered: versions overwritten in time, whose loss nobody can tell, and reads that
-//! are merely late (see [`super::staleness`]).
+//! A key's last acknowledged write is lost if no read ever saw it, and reads after the settling time return an older
+//! version (lost update) or none (lost write). An old version is resurrected if it is back at the end after a newer one
+//! was read. A history cannot show the loss of a version that was later overwritten. For reads that are merely late,
+//! see [`super::staleness`].
 
 use sim_core::history::Entry;
 use sim_core::record::Record;
@@ -20,14 +21,14 @@ use crate::verdict::{Verdict, Witness, WitnessEdge};
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Micro;
 
-/// A write of one key.
+/// A transaction and the value that it wrote to, or read from, one key.
 #[derive(Clone, Copy)]
 struct Write<'l> {
     txn: u32,
     value: &'l Value,
 }
 
-/// Judges a run: by its history, and by what the replicas themselves held in the end where somebody looked.
+/// Checks a run's durability using its history and, if available, the final state of its replicas and logs.
 #[must_use]
 pub fn check_run(record: &Record, settle: Span) -> Verdict {
     let names = KeyNames::of_run(record.clients.len());
@@ -46,7 +47,7 @@ pub fn check_run(record: &Record, settle: Span) -> Verdict {
     if seen.is_fail() { seen } else { hidden(record).unwrap_or(seen) }
 }
 
-/// Whether the system is known to hold this acknowledged write, or a newer one, at the end of the run.
+/// Returns true if the system is known to store this acknowledged write, or a newer one, at the end of the run.
 fn is_held(record: &Record, write: usize) -> bool {
     let entry = &record.history.entries[write];
     let Some(writers) =
@@ -60,20 +61,20 @@ fn is_held(record: &Record, write: usize) -> bool {
     }
 }
 
-/// Reads missed a write that is not lost.
+/// Relabels a witness as a "late write": reads missed the write, but a replica still has it.
 fn late_write(witness: Witness, settle: Span) -> Verdict {
     let headline =
         format!("reads still miss an acknowledged write after {settle}, though a replica holds it");
     Verdict::Fail(Box::new(Witness { anomaly: "late write".to_string(), headline, ..witness }))
 }
 
-/// Lost writes that only a log shows, because later writes replaced them.
+/// Reports lost writes that later writes overwrote, so that only the model's log reveals the loss.
 fn hidden(record: &Record) -> Option<Verdict> {
     let lost = kept_by_log(record)?;
     let (asked, at) = lost.last()?;
     let entry = |entry: &Entry| entry.invoked == *asked && entry.completed == *at;
     let headline =
-        format!("acknowledged writes are in no log any more, which no read shows ({} in total)", lost.len());
+        format!("acknowledged writes are missing from every log, although no read shows it ({} in total)", lost.len());
     Some(Verdict::Fail(Box::new(Witness {
         anomaly: "lost write".to_string(),
         headline,
@@ -82,8 +83,8 @@ fn hidden(record: &Record) -> Option<Verdict> {
     })))
 }
 
-/// Judges a history: reads that began later than `settle` after the last write of a key ended show what remained. Unknown
-/// if there are none.
+/// Checks a history's durability using reads that began at least `settle` after their key's last write ended. The
+/// verdict is unknown if there are no such reads.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, initial: &Value) -> Verdict {
     judge(history.into(), settle, initial)
@@ -135,14 +136,14 @@ fn judge(history: Named<'_>, settle: Span, initial: &Value) -> Verdict {
     }
 }
 
-/// Whether anything was acknowledged that this check can look for. It has no eye for additions to counters.
+/// Returns true if some register write or set change succeeded. Counter updates are not supported.
 fn changes(log: &Log<'_>) -> bool {
     let mut acknowledged = log.numbered().filter(|(_, txn)| txn.end == End::Ok);
     acknowledged.any(|(i, _)| log.steps(i).any(|(_, step)| matches!(step, Micro::Write(..))))
         || log.history.entries.iter().any(|entry| entry.is_ok() && elements::changed(entry).is_some())
 }
 
-/// The last read of a key, if it began when all writes had ended and settled.
+/// Returns the last read of a key, if it began at least `settle` after all writes ended.
 fn late<'l>(log: &Log<'_>, writes: &[Write<'l>], reads: &[Write<'l>], settle: Span) -> Option<Write<'l>> {
     let entry = |txn: u32| -> &Entry { &log.history.entries[log.entry(txn)] };
     let ends = writes.iter().map(|w| entry(w.txn).completed).filter(|at| *at != Time::NEVER);
@@ -151,7 +152,7 @@ fn late<'l>(log: &Log<'_>, writes: &[Write<'l>], reads: &[Write<'l>], settle: Sp
     (entry(last.txn).invoked >= quiet).then_some(*last)
 }
 
-/// All that operations wrote, or failed to write, by key.
+/// Returns all (key, value) pairs that operations tried to write, including failed writes.
 fn written<'l>(log: &'l Log<'_>) -> Table<(u32, &'l Value), ()> {
     let mut known: Table<(u32, &Value), ()> = Table::default();
     for (i, _) in log.numbered() {
@@ -164,7 +165,7 @@ fn written<'l>(log: &'l Log<'_>) -> Table<(u32, &'l Value), ()> {
     known
 }
 
-/// What a read showed: a value, or the siblings of a list that nobody wrote as a whole.
+/// Returns the versions that a read saw. A list that was never written as one value is treated as siblings.
 fn shown<'l>(known: &Table<(u32, &Value), ()>, key: u32, value: &'l Value) -> &'l [Value] {
     match value {
         Value::List(siblings) if !siblings.is_empty() && !known.contains_key(&(key, value)) => siblings,
@@ -172,7 +173,7 @@ fn shown<'l>(known: &Table<(u32, &Value), ()>, key: u32, value: &'l Value) -> &'
     }
 }
 
-/// A read of what nobody wrote, if all that happens to registers are writes of whole values.
+/// Reports a read of a value that nobody wrote. Applies only if all updates write whole register values.
 fn thin_air(log: &Log<'_>, known: &Table<(u32, &Value), ()>, initial: &Value) -> Option<Verdict> {
     let plain = |call: &Call| match call {
         Call::Read | Call::Write(_) | Call::Cas { .. } | Call::Delete => true,
@@ -194,7 +195,7 @@ fn thin_air(log: &Log<'_>, known: &Table<(u32, &Value), ()>, initial: &Value) ->
     None
 }
 
-/// The last read of a key sees an older version than one that was seen or acknowledged last.
+/// Returns a witness if the last read of a key saw a version older than an acknowledged write.
 fn vanished(
     log: &Log<'_>,
     key: &str,
@@ -214,9 +215,9 @@ fn vanished(
             _ => return None,
         }
     }
-    // A read of siblings is as new as the newest.
+    // A read that returns siblings counts as its newest sibling.
     let source = sources.into_iter().max_by_key(|w| ended(w));
-    // What was read is certainly older than a write that began after it had ended.
+    // A write is certainly newer if it began after the observed version's write ended.
     let newer = |w: &Write<'_>| source.is_none_or(|s| ended(s) < log.txns[w.txn as usize].invoked);
     let gone = writes
         .iter()
@@ -228,7 +229,7 @@ fn vanished(
             "resurrected write",
             format!("key {key} went back to an older version after a newer one had been read"),
         ),
-        // An older version is in its place, which cannot have known of it.
+        // The key has an older version, whose writer cannot have seen the lost one.
         None if source.is_some() => (
             "lost update",
             format!("an acknowledged write of key {key} was never read: the key holds an older version"),

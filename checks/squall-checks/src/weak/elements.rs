@@ -1,8 +1,9 @@
-//! Elements of sets whose acknowledged insertion was lost, or whose acknowledged removal was undone.
+//! Checks the durability of sets: finds acknowledged insertions that were lost and acknowledged removals that were
+//! undone.
 //!
-//! An element is due if it was inserted and no removal can have come after; it is gone for good if it was removed and no
-//! insertion can have come after. Later reads must agree. Not covered: elements whose last insertion and removal
-//! were concurrent, which may be there or not.
+//! Later reads must contain an element if no removal can have followed its insertion. They must not contain it if no
+//! insertion can have followed its removal. If the last insertion and removal were concurrent, either result is
+//! allowed.
 
 use sim_core::history::{Entry, History};
 use sim_core::time::{Span, Time};
@@ -12,7 +13,7 @@ use crate::intern::Table;
 use crate::naming::{begun_at, ended_at};
 use crate::verdict::{Witness, WitnessEdge};
 
-/// The element that an operation inserts or removes.
+/// Returns the element that an operation inserts or removes.
 pub(super) fn changed(entry: &Entry) -> Option<&Value> {
     match &entry.operation.call {
         Call::Insert(value) | Call::Remove(value) => Some(value),
@@ -20,18 +21,18 @@ pub(super) fn changed(entry: &Entry) -> Option<&Value> {
     }
 }
 
-/// The acknowledged changes of one element, and until when others may have had an effect.
+/// The latest insertion and removal of one set element.
 #[derive(Default)]
 struct Element {
-    /// The last insertion that was acknowledged, and the last removal.
+    /// History indexes of the last acknowledged insertion and removal.
     inserted: Option<usize>,
     removed: Option<usize>,
-    /// The end of the last insertion that did not fail, and of the last removal.
+    /// Latest completion times among the insertions, and the removals, that did not fail.
     may_insert: Option<Time>,
     may_remove: Option<Time>,
 }
 
-/// What the last word on an element was.
+/// The change that determines an element's final state, with its history index.
 #[derive(Clone, Copy)]
 enum Last {
     Inserted(usize),
@@ -51,7 +52,7 @@ impl Element {
         }
     }
 
-    /// The acknowledged change that all changes to the contrary had ended before.
+    /// Returns the acknowledged change that began after all opposite changes had ended, if there is one.
     fn last(&self, history: &History) -> Option<Last> {
         let after = |at: Option<usize>, others: Option<Time>| {
             at.filter(|at| others.is_none_or(|ended| history.entries[*at].invoked > ended))
@@ -61,8 +62,8 @@ impl Element {
     }
 }
 
-/// Judges sets: an error if a read that began later than `settle` after an element's last change contradicts it for good,
-/// `false` if nobody looked.
+/// Checks set elements against reads that began at least `settle` after their last change. Returns a witness for a
+/// violation, or `Ok(false)` if there were no such reads.
 pub(super) fn check(history: &History, settle: Span) -> Result<bool, Box<Witness>> {
     let mut elements: Table<(Option<Key>, &Value), Element> = Table::default();
     for (i, entry) in history.entries.iter().enumerate().filter(|(_, entry)| !entry.is_failed()) {
@@ -83,7 +84,7 @@ pub(super) fn check(history: &History, settle: Span) -> Result<bool, Box<Witness
             looks.of(*key, value).filter(|(i, _)| history.entries[*i].invoked >= settled).peekable();
         judged |= late.peek().is_some();
         let wrong = match last {
-            // One that is late may still come.
+            // Check only the last read, because a delayed insertion may still appear.
             Last::Inserted(_) => {
                 late.max_by_key(|(i, _)| history.entries[*i].invoked).filter(|(_, saw)| !saw)
             }
@@ -96,17 +97,17 @@ pub(super) fn check(history: &History, settle: Span) -> Result<bool, Box<Witness
     Ok(judged)
 }
 
-/// The reads that show whether an element is in its set.
+/// An index of the successful reads that show whether an element is in a set.
 struct Looks<'h> {
-    /// By key, reads of the whole set.
+    /// Reads of the whole set, by key.
     whole: Table<Option<Key>, Vec<Whole<'h>>>,
-    /// By key and element, questions for that element.
+    /// `Contains` queries, by key and element.
     single: Table<(Option<Key>, &'h Value), Vec<Single>>,
 }
 
-/// A read of a whole set: its place, and what it showed.
+/// A read of a whole set: its history index and the elements returned.
 type Whole<'h> = (usize, Table<&'h Value, ()>);
-/// A question for one element: its place, and whether the element was there.
+/// A `Contains` query: its history index and its result.
 type Single = (usize, bool);
 
 impl<'h> Looks<'h> {
@@ -128,7 +129,7 @@ impl<'h> Looks<'h> {
         looks
     }
 
-    /// Each look with whether it saw the element.
+    /// Returns the history index of each read that covers the element, and whether it saw the element.
     fn of<'a>(&'a self, key: Option<Key>, value: &'a Value) -> impl Iterator<Item = (usize, bool)> + 'a {
         let whole = self.whole.get(&key).into_iter().flatten();
         let whole = whole.map(move |(i, items)| (*i, items.contains_key(value)));

@@ -1,10 +1,10 @@
-//! Read committed, read atomic and causal consistency of transactions over registers of unique values, after Møldrup &
-//! Pavlogiannis, "AWDIT: An Optimal Weak Database Isolation Tester" (PLDI'25): from what was seen, the fewest pairs of
-//! transactions whose commit order is thereby forced; the history is consistent if these, the sessions' order and
-//! who-read-whom together hold no circle.
+//! Checks read committed, read atomic and causal consistency of transactions on registers with unique values. It
+//! follows Møldrup & Pavlogiannis, "AWDIT: An Optimal Weak Database Isolation Tester" (PLDI'25): infer a minimal set of
+//! commit-order edges that the reads force, and check that they are acyclic together with the session-order and
+//! write-read edges.
 //!
-//! Cost: O(n^1.5) for the first two, O(n·k) clock steps for causal consistency over k sessions, for n operations.
-//! The axioms are those of Biswas & Enea, "On the Complexity of Checking Transactional Consistency" (OOPSLA'19).
+//! For n operations, the first two levels take O(n^1.5) time. Causal consistency takes O(n·k) for k sessions. The
+//! axioms are from Biswas & Enea, "On the Complexity of Checking Transactional Consistency" (OOPSLA'19).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::Value;
@@ -14,14 +14,14 @@ use crate::graph::{Edge, Graph, components, shortest_cycle, topological};
 use crate::naming::Named;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
-/// How much is promised.
+/// The isolation level to check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Once a transaction has seen another, its later reads are no older than that one.
+    /// Once a transaction has read from a transaction T, its later reads return nothing older than T's writes.
     ReadCommitted,
-    /// A transaction sees of another, or of earlier ones of its session, all or nothing.
+    /// A transaction sees all or none of another's writes, and sees all earlier writes of its session.
     ReadAtomic,
-    /// It sees, besides, all that these had seen, and so on.
+    /// Read atomic, plus transitivity: a transaction also sees everything that its predecessors saw.
     Causal,
 }
 
@@ -29,7 +29,7 @@ const SESSION: u8 = 1;
 const READ: u8 = 2;
 const FORCED: u8 = 4;
 
-/// A pair whose commit order is forced, and by which read of whom.
+/// A commit-order edge `from` → `to`, forced by `reader`'s read of `key`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Forced {
     from: u32,
@@ -38,7 +38,8 @@ struct Forced {
     key: u32,
 }
 
-/// Judges a history. A read of `initial` that nobody wrote saw the initial state.
+/// Checks a history at the given level. A read of `initial` counts as reading the initial state unless some transaction
+/// wrote that value.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, level: Level, initial: &Value) -> Verdict {
     judge(history.into(), level, initial)
@@ -67,7 +68,7 @@ fn judge(history: Named<'_>, level: Level, initial: &Value) -> Verdict {
     tell(&seen, &graph, &cyclic, &forced, level)
 }
 
-/// The sessions' order, and who read whom.
+/// Returns the session-order and write-read edges.
 fn base(seen: &Seen<'_>) -> Vec<Edge> {
     let mut edges = Vec::with_capacity(seen.len() * 4);
     for session in &seen.sessions {
@@ -81,7 +82,7 @@ fn base(seen: &Seen<'_>) -> Vec<Edge> {
     edges
 }
 
-/// Numbers marked since the last clearing, without clearing.
+/// A map from dense indexes to `u32` values that clears in O(1) by advancing a round counter.
 struct Marks {
     round: u32,
     at: Vec<u32>,
@@ -98,7 +99,7 @@ impl Marks {
     fn get(&self, i: u32) -> Option<u32> {
         (self.at[i as usize] == self.round).then(|| self.value[i as usize])
     }
-    /// Sets the mark; says whether it was not there.
+    /// Sets the value at `i`. Returns true if `i` had no value.
     fn set(&mut self, i: u32, value: u32) -> bool {
         let fresh = self.at[i as usize] != self.round;
         (self.at[i as usize], self.value[i as usize]) = (self.round, value);
@@ -106,11 +107,12 @@ impl Marks {
     }
 }
 
-/// For each transaction seen first at some read: it precedes whoever is read next of a key that it wrote.
+/// Returns the edges that read committed forces: once a reader has seen transaction T, T precedes the source of the
+/// reader's next read of any key that T wrote.
 fn read_committed(seen: &Seen<'_>) -> Vec<Forced> {
     let mut forced = Vec::new();
     let keys = seen.log.keys.len();
-    // For each key whom the next read of it saw, and the next read of it that saw somebody else.
+    // Per key, `next` is the source of the next read, and `other` that of the next read with a different source.
     let (mut met, mut next, mut other) = (Marks::new(seen.len()), Marks::new(keys), Marks::new(keys));
     let mut first: Vec<bool> = Vec::new();
     let mut later: Vec<u32> = Vec::new();
@@ -147,7 +149,7 @@ fn read_committed(seen: &Seen<'_>) -> Vec<Forced> {
     forced
 }
 
-/// Calls back with keys that the transaction wrote and that may be among `keys`, from the shorter list.
+/// Visits a superset of the keys that are both written by `txn` and in `keys`, iterating over the shorter list.
 fn shared(seen: &Seen<'_>, txn: u32, keys: &[u32], mut visit: impl FnMut(u32)) {
     if seen.writes(txn).len() <= keys.len() {
         seen.writes(txn).iter().for_each(|key| visit(*key));
@@ -156,7 +158,8 @@ fn shared(seen: &Seen<'_>, txn: u32, keys: &[u32], mut visit: impl FnMut(u32)) {
     }
 }
 
-/// Whoever is seen, or came before in the session, precedes the sources of all reads of keys that it wrote.
+/// Returns the edges that read atomic forces. A transaction that a reader saw, or that came earlier in its session,
+/// precedes the source of each of the reader's reads of a key that it wrote.
 fn read_atomic(seen: &Seen<'_>) -> Vec<Forced> {
     let mut forced = Vec::new();
     let keys = seen.log.keys.len();
@@ -202,11 +205,11 @@ fn read_atomic(seen: &Seen<'_>) -> Vec<Forced> {
     forced
 }
 
-/// How many sessions' clocks are kept at a time.
+/// Number of sessions whose vector-clock entries are computed in one pass.
 const WIDTH: usize = 32;
 
-/// The last writer of a key in each session that happened before a read precedes the source of the read.
-/// `order` is one of what happened before what.
+/// Returns the edges that causal consistency forces: in each session, the last writer of a key that happened before a
+/// read precedes the read's source. `order` is a topological order of happens-before.
 fn causal(seen: &Seen<'_>, order: &[u32]) -> Vec<Forced> {
     let writers = Writers::new(seen);
     let mut forced = Vec::new();
@@ -239,7 +242,7 @@ fn causal(seen: &Seen<'_>, order: &[u32]) -> Vec<Forced> {
     forced
 }
 
-/// Sets the clock of a transaction: of each session, how many of its first members happened before it.
+/// Computes a transaction's vector clock: for each session, the number of its transactions that happened before `txn`.
 fn tick(seen: &Seen<'_>, txn: u32, (low, width): (usize, usize), clocks: &mut [u32]) {
     if txn == INITIAL {
         return;
@@ -259,7 +262,7 @@ fn tick(seen: &Seen<'_>, txn: u32, (low, width): (usize, usize), clocks: &mut [u
     }
 }
 
-/// The writers of every key by session, in the session's order.
+/// The writers of every key, grouped by session and in session order.
 struct Writers {
     starts: Vec<u32>,
     groups: Vec<Group>,
@@ -306,7 +309,7 @@ impl Writers {
         &self.groups[self.starts[key as usize] as usize..self.starts[key as usize + 1] as usize]
     }
 
-    /// The last of the group among the first `count` members of its session.
+    /// Returns the group's last writer among the first `count` transactions of its session.
     fn last(&self, group: &Group, count: u32) -> Option<u32> {
         let places = &self.places[group.begin as usize..group.end as usize];
         let below = places.partition_point(|place| *place < count);
@@ -314,7 +317,7 @@ impl Writers {
     }
 }
 
-/// A shortest circle in words.
+/// Builds a failing verdict that explains a shortest cycle.
 fn tell(seen: &Seen<'_>, graph: &Graph, cyclic: &[Vec<u32>], forced: &[Forced], level: Level) -> Verdict {
     let smallest = cyclic.iter().min_by_key(|members| members.len()).expect("only called with a circle");
     let cycle = shortest_cycle(graph, smallest, u8::MAX, 1 << 22).expect("a component holds a cycle");

@@ -1,9 +1,8 @@
-//! Acknowledged writes that no replica holds any more, in registers of unique values: judged by the replicas themselves,
-//! not by reads, which may be stale.
+//! Finds acknowledged writes that no replica stores any more, in registers with unique values. It uses samples of
+//! replica state instead of reads, which may be stale.
 //!
-//! A write is lost if somebody looked after its end and all replicas of its key held older versions, or none. Had something
-//! newer replaced it, that would be there instead. A version is older than another if its write had ended before the
-//! other's began.
+//! A write is lost if, in a sample taken after it completed, all replicas of its key had older versions or none. A
+//! version is older than another if its write completed before the other's began.
 
 use sim_core::history::Entry;
 use sim_core::lists::CollectVec as _;
@@ -17,13 +16,14 @@ use crate::intern::Table;
 use crate::naming::moment;
 use crate::verdict::{Verdict, Witness};
 
-/// A version of a key: the write's position, or the initial state.
+/// A version of a key: the history index of its write, or `None` for the initial state.
 pub(crate) type Version = Option<usize>;
 
-/// The writes of a history by key and value.
+/// Maps a key and value to the history index of its write.
 pub(crate) type Writers<'h> = Table<(Option<Key>, &'h Value), usize>;
 
-/// The writes of a history; `None` where it is not one of registers of unique values.
+/// Indexes a history's writes. Returns `None` unless the history has only reads and writes, and written values are
+/// unique per key.
 pub(crate) fn writers(entries: &[Entry]) -> Option<Writers<'_>> {
     let mut writers = Table::default();
     for (i, entry) in entries.iter().enumerate() {
@@ -40,7 +40,7 @@ pub(crate) fn writers(entries: &[Entry]) -> Option<Writers<'_>> {
     (!writers.is_empty()).then_some(writers)
 }
 
-/// Whether a version is certainly older than another.
+/// Returns true if `version` is certainly older than `than`.
 pub(crate) fn older(entries: &[Entry], version: Version, than: Version) -> bool {
     match (version, than) {
         (_, None) => false,
@@ -49,7 +49,7 @@ pub(crate) fn older(entries: &[Entry], version: Version, than: Version) -> bool 
     }
 }
 
-/// What a replica holds: one value, or siblings, which nobody wrote as a whole.
+/// Returns the versions in a replica's value. A list that was never written as one value is treated as siblings.
 fn siblings<'v>(writers: &Writers<'_>, key: Option<Key>, value: &'v Value) -> &'v [Value] {
     match value {
         Value::List(all) if !all.is_empty() && !writers.contains_key(&(key, value)) => all,
@@ -57,8 +57,8 @@ fn siblings<'v>(writers: &Writers<'_>, key: Option<Key>, value: &'v Value) -> &'
     }
 }
 
-/// The positions of acknowledged writes after whose end somebody looked, each with whether it is lost. `counts` says which
-/// looks matter.
+/// Returns the history index of each acknowledged write that a later replica sample covers, and whether the write is
+/// lost. `counts` selects the samples to use.
 pub(crate) fn fates(
     record: &Record,
     writers: &Writers<'_>,
@@ -89,8 +89,8 @@ pub(crate) fn fates(
     entries.iter().enumerate().filter_map(fate).collect_vec()
 }
 
-/// Judges a run by what its replicas held in the end, for the keys whose last write, like the last fault, had ended at least
-/// `settle` before. `None` if nobody looked, or the replicas held nothing that can be judged.
+/// Checks the final replica state for lost writes. Considers only keys whose last write, and the last fault, ended at
+/// least `settle` before that sample. Returns `None` if there is nothing to check.
 #[must_use]
 pub fn check(record: &Record, settle: Span) -> Option<Verdict> {
     let writers = writers(&record.history.entries)?;

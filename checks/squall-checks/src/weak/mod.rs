@@ -1,13 +1,15 @@
-//! Weak consistency: what sessions may see of each other's writes when no single order of everything is promised.
+//! Checkers for consistency models weaker than linearizability.
 //!
-//! [`isolation`]: read committed, read atomic, causal consistency of transactions or single operations.
-//! [`sessions`]: the four session guarantees. [`convergence`]: whether all reads end
-//! alike, [`agreement`]: whether the replicas themselves do. [`staleness`]: how old an
-//! answer was, in versions and in time. [`durability`]: acknowledged writes that vanished, and old ones that came back.
-//! [`updates`]: acknowledged writes replaced by ones that did not know of them.
-//! [`sequential`]: one order of all operations that respects every session's own.
+//! - [`isolation`]: read committed, read atomic and causal consistency.
+//! - [`sessions`]: the four session guarantees.
+//! - [`convergence`]: reads eventually agree.
+//! - [`agreement`]: replica states eventually agree.
+//! - [`staleness`]: the age of reads, in versions and in time.
+//! - [`durability`]: acknowledged writes that disappeared, and old versions that reappeared.
+//! - [`updates`]: acknowledged writes overwritten by writers that had not seen them.
+//! - [`sequential`]: a total order of operations that respects each session's order.
 //!
-//! All read registers of unique values: a value says who wrote it.
+//! For registers, written values must be unique, so that a value identifies its writer.
 
 pub mod agreement;
 pub mod convergence;

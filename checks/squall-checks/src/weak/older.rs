@@ -1,18 +1,19 @@
-//! Whether versions can be put in an order in which each is no newer than what it must not be newer than: key by key,
-//! for only versions of one key are ever compared.
+//! Finds a cycle among "version A is no newer than version B" constraints. Each key is checked separately, because only
+//! versions of one key are compared.
 //!
-//! A demand "all of these are no newer than that one" leads through a node of its own, so that many demands on a growing
-//! list cost as much as the list. Keys whose demands agree with the order in which their writes began are let pass at once.
-//! Linear in the demands.
+//! A constraint on a whole list of versions goes through an auxiliary node, so many constraints on a growing list cost
+//! only the length of the list. Keys whose constraints agree with the invocation order of their writes skip the graph
+//! search. The cost is linear in the number of constraints.
 
 use sim_core::lists::CollectVec as _;
 
 use crate::graph::{Edge, Graph, components};
 
-/// None: no version, no transaction.
+/// Sentinel for "no version" or "no transaction".
 pub(super) const NONE: u32 = u32::MAX;
 
-/// A version, or a node between, that is no newer than another, and the transaction by whose doing.
+/// A constraint that node `from` is no newer than node `to`, caused by transaction `because`. A node is a version or an
+/// auxiliary node.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Link {
     pub from: u32,
@@ -20,30 +21,31 @@ pub(super) struct Link {
     pub because: u32,
 }
 
-/// Where demands come from: the same ones whenever they are asked for.
+/// A source of version-order constraints. It must produce the same constraints on every call.
 pub(super) trait Demands {
-    /// How many keys there are.
+    /// Returns the number of keys.
     fn keys(&self) -> usize;
-    /// How many versions and nodes between there are, the versions first.
+    /// Returns the number of nodes. Versions are numbered first, then auxiliary nodes.
     fn nodes(&self) -> usize;
-    /// Whether this is a version, not a node between.
+    /// Returns true for a version, and false for an auxiliary node.
     fn is_version(&self, node: u32) -> bool;
-    /// The initial version of a key.
     fn initial(&self, key: u32) -> u32;
-    /// An order in which most histories' versions are; of a node between the greatest of those that it stands for.
+    /// Returns a node's rank in a guessed version order that fits most histories. An auxiliary node has the highest
+    /// rank of the versions that it represents.
     fn rank(&self, node: u32) -> u32;
-    /// Tells all demands, each with its key.
+    /// Calls `sink` with the key and link of every constraint.
     fn tell(&self, sink: &mut impl FnMut(u32, Link));
 }
 
-/// A circle of different versions of a key, each no newer than the next.
+/// A cycle of distinct versions of one key, each constrained to be no newer than the next.
 pub(super) struct Circle {
     pub key: u32,
-    /// From version to version, and by whose doing; [`NONE`] where the first is the initial one, older than all.
+    /// The links between consecutive versions. `because` is [`NONE`] for a link that only says that the initial version
+    /// comes first.
     pub steps: Vec<Link>,
 }
 
-/// A short circle among the versions of some key, if there is one.
+/// Finds a short cycle among the versions of some key.
 pub(super) fn circle(demands: &impl Demands) -> Option<Circle> {
     let mut suspect = vec![false; demands.keys()];
     demands.tell(&mut |key, link| {
@@ -72,22 +74,22 @@ pub(super) fn circle(demands: &impl Demands) -> Option<Circle> {
     least.map(|(_, key, members)| Circle { key: key.number, steps: key.shortest(&members) })
 }
 
-/// The demands on the versions of one key, as a graph.
+/// The constraint graph of one key.
 #[derive(Clone)]
 struct Key {
     number: u32,
     graph: Graph,
     links: Vec<Link>,
-    /// The nodes of the graph, as they are numbered elsewhere.
+    /// Maps each local graph node to its global node ID.
     nodes: Vec<u32>,
     is_version: Vec<bool>,
 }
 
-/// A place on the way along a circle: a node, and whether another version than the first has been passed.
+/// A search state: a node, and whether the path has passed a version other than the start.
 type Place = (u32, bool);
 
 impl Key {
-    /// `local` is for all nodes `NONE`, before and after.
+    /// Builds the graph of one key. `local` is scratch space, all `NONE` on entry and on return.
     fn new(demands: &impl Demands, number: u32, links: Vec<Link>, local: &mut [u32]) -> Key {
         let mut nodes = vec![demands.initial(number)];
         local[nodes[0] as usize] = 0;
@@ -111,7 +113,7 @@ impl Key {
         Key { number, graph: Graph::new(nodes.len(), &edges), links, nodes, is_version }
     }
 
-    /// A circle through as few versions as can be found without looking at each edge too often.
+    /// Returns the cycle with the fewest versions that the search finds within its work limit.
     fn shortest(&self, members: &[u32]) -> Vec<Link> {
         let mut work = 0;
         let mut best: Option<Vec<u32>> = None;
@@ -139,11 +141,11 @@ impl Key {
         steps
     }
 
-    /// A way from a version over others back to it, through the fewest versions, both ends included.
+    /// Returns a cycle from `start` through the fewest other versions (at least one), with `start` at both ends.
     fn around(&self, start: u32, work: &mut usize) -> Option<Vec<u32>> {
         let index = |(node, moved): Place| 2 * node as usize + usize::from(moved);
         let mut before: Vec<Option<Place>> = vec![None; 2 * self.nodes.len()];
-        // What is entered without passing a version is looked at first.
+        // 0-1 BFS: explore auxiliary nodes (`near`) before further versions (`far`).
         let mut near: Vec<Place> = vec![(start, false)];
         let mut far: Vec<Place> = Vec::new();
         loop {

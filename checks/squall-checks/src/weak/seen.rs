@@ -1,6 +1,7 @@
-//! What sessions saw, in dense numbers: committed transactions, whom each of their reads came from, what each wrote.
+//! The reads-from relation of a history: committed transactions with dense IDs, their sessions, the writer behind each
+//! read, and the keys that each wrote.
 //!
-//! A transaction whose end is unknown counts as committed if somebody read it, else as if it never was.
+//! A transaction with an unknown outcome counts as committed if one of its writes was read. Otherwise it is ignored.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Call, Micro, Value};
@@ -10,42 +11,45 @@ use crate::naming::Named;
 use crate::transactions::{End, Log};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
-/// The transaction that wrote the initial values, before all others.
+/// ID of the virtual transaction that wrote all initial values.
 pub(crate) const INITIAL: u32 = 0;
 const NONE: u32 = u32::MAX;
 
-/// A read that came from another transaction.
+/// A read of `key` that saw the write of another transaction, `from`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Read {
     pub key: u32,
     pub from: u32,
 }
 
-/// Sessions of committed transactions. Number 0 is the initial one, in no session.
+/// The committed transactions of a history, with their sessions, reads and writes. ID 0 is the initial transaction,
+/// which has no session.
 #[derive(Debug)]
 pub(crate) struct Seen<'h> {
     pub log: Log<'h>,
-    /// For each number its transaction in the log; `u32::MAX` for the initial one.
+    /// Maps a transaction ID to its index in `log`. `u32::MAX` for the initial transaction.
     pub txns: Vec<u32>,
-    /// The session of each, and its place there.
+    /// The session of each transaction. `place` is its position in that session.
     pub session: Vec<u32>,
     pub place: Vec<u32>,
-    /// The members of each session in order. One of unknown end whose process went on meanwhile holds up nobody: it is a
-    /// session of its own.
+    /// The transactions of each session, in order. An unknown-outcome transaction whose process continued gets a
+    /// separate session, because it may have committed after its successors.
     pub sessions: Vec<Vec<u32>>,
-    /// Of each such one the member of another session that it follows; `u32::MAX` for all others.
+    /// For an unknown-outcome transaction in a separate session, its predecessor in the original session. Otherwise
+    /// `u32::MAX`.
     pub after: Vec<u32>,
-    /// Where each one's reads begin in `reads`, in the order of its steps, own writes left out.
+    /// Offset of each transaction's reads in `reads`. Reads are in step order and exclude reads of the transaction's
+    /// own writes.
     read_starts: Vec<u32>,
     reads: Vec<Read>,
-    /// Where each one's written keys begin in `writes`, ascending.
+    /// Offset of each transaction's sorted written keys in `writes`.
     write_starts: Vec<u32>,
     writes: Vec<u32>,
 }
 
 impl<'h> Seen<'h> {
-    /// The sessions of a history, or at once a verdict: a read that no order can explain, or a history that cannot be
-    /// judged because a value does not say who wrote it.
+    /// Builds the reads-from relation. Returns an early verdict instead if a read is impossible in any order, or if
+    /// written values are not unique.
     pub fn new(history: impl Into<Named<'h>>, initial: &Value) -> Result<Seen<'h>, Verdict> {
         Self::of(history.into(), initial)
     }
@@ -108,7 +112,8 @@ impl<'h> Seen<'h> {
         Ok(seen)
     }
 
-    /// Takes in one transaction's steps. `own` has for every key the last write that was met, whosever it was.
+    /// Records one transaction's reads and writes. The last argument tracks, per key, the latest write processed from
+    /// any transaction.
     fn steps(
         &mut self,
         log: &Log<'_>,
@@ -159,34 +164,35 @@ impl<'h> Seen<'h> {
         Ok(())
     }
 
-    /// How many there are, the initial one included.
+    /// Returns the number of transactions, including the initial one.
     pub fn len(&self) -> usize {
         self.txns.len()
     }
 
-    /// What it read from others, in the order of its steps.
+    /// Returns a transaction's reads of other transactions' writes, in step order.
     pub fn reads(&self, number: u32) -> &[Read] {
         &self.reads
             [self.read_starts[number as usize] as usize..self.read_starts[number as usize + 1] as usize]
     }
 
-    /// The keys it wrote, ascending.
+    /// Returns the keys that a transaction wrote, in ascending order.
     pub fn writes(&self, number: u32) -> &[u32] {
         &self.writes
             [self.write_starts[number as usize] as usize..self.write_starts[number as usize + 1] as usize]
     }
 
-    /// Whether it wrote the key. The initial transaction wrote every key.
+    /// Returns true if the transaction wrote `key`. The initial transaction wrote every key.
     pub fn wrote(&self, number: u32, key: u32) -> bool {
         number == INITIAL || self.writes(number).binary_search(&key).is_ok()
     }
 
-    /// How many versions there are: of each key the initial one, and one for each key that a transaction wrote.
+    /// Returns the number of versions: one initial version per key, plus one per key that each transaction wrote.
     pub fn versions(&self) -> usize {
         self.writes.len() + self.log.keys.len()
     }
 
-    /// The number of the version of a key that a transaction wrote; of the initial transaction, the initial version.
+    /// Returns the ID of the version of `key` that a transaction wrote. For the initial transaction, this is the
+    /// initial version.
     pub fn version(&self, number: u32, key: u32) -> u32 {
         let begin = self.write_starts[number as usize];
         match self.writes(number).binary_search(&key) {
@@ -195,7 +201,7 @@ impl<'h> Seen<'h> {
         }
     }
 
-    /// The member of its process that came directly before, in its session or another.
+    /// Returns the previous transaction of the same process, which may be in another session.
     pub fn before(&self, number: u32) -> Option<u32> {
         let session = self.sessions.get(self.session[number as usize] as usize)?;
         match self.place[number as usize] {
@@ -204,12 +210,12 @@ impl<'h> Seen<'h> {
         }
     }
 
-    /// Whether this is the number of an initial version.
+    /// Returns true if `version` is the initial version of a key.
     pub fn is_initial(&self, version: u32) -> bool {
         version as usize >= self.writes.len()
     }
 
-    /// The transaction that wrote a version, by its number.
+    /// Returns the ID of the transaction that wrote `version`.
     pub fn writer(&self, version: u32) -> u32 {
         if self.is_initial(version) {
             return INITIAL;
@@ -217,17 +223,17 @@ impl<'h> Seen<'h> {
         self.write_starts.partition_point(|start| *start <= version) as u32 - 1
     }
 
-    /// The position in the history; none for the initial one.
+    /// Returns a transaction's history index, or `None` for the initial transaction.
     pub fn entry(&self, number: u32) -> Option<usize> {
         (number != INITIAL).then(|| self.log.entry(self.txns[number as usize]))
     }
 
-    /// The position of its end among the events of the history; the initial one comes first.
+    /// Returns the history position of a transaction's completion, or 0 for the initial transaction.
     pub fn ended(&self, number: u32) -> u64 {
         if number == INITIAL { 0 } else { self.log.txns[self.txns[number as usize] as usize].completed }
     }
 
-    /// In words.
+    /// Describes a transaction for messages.
     pub fn describe(&self, number: u32) -> String {
         match number {
             INITIAL => "the initial state".to_string(),
@@ -236,20 +242,20 @@ impl<'h> Seen<'h> {
     }
 }
 
-/// The write that is none: of the initial values.
+/// Sentinel write ID for a read of the initial value.
 const BEFORE_ALL: u32 = u32::MAX - 1;
 
-/// Every write, numbered in the order of the steps, and by its key and value.
+/// An index of all writes by key and value. Write IDs follow step order.
 struct Writers<'l> {
-    /// The number of each transaction's first write.
+    /// The ID of each transaction's first write.
     starts: Vec<u32>,
-    /// Of each write its transaction, its value, and whether it is the last of its key there.
+    /// Per write: its transaction, its value, and whether it is that transaction's final write of the key.
     txns: Vec<u32>,
     values: Vec<&'l Value>,
     last: Vec<bool>,
-    /// The writes of whole numbers, open addresses: whoever reads one looks at one place in memory.
+    /// Open-addressing hash table for writes of integers, so that a lookup touches one memory location.
     slots: Vec<Slot>,
-    /// All others.
+    /// Writes of non-integer values.
     others: Table<(u32, &'l Value), u32>,
 }
 
@@ -308,7 +314,7 @@ impl<'l> Writers<'l> {
         Ok(writers)
     }
 
-    /// The slot of a number, or the empty one where it belongs.
+    /// Returns the slot that contains (key, value), or the empty slot where it belongs.
     #[inline]
     fn slot(&self, key: u32, value: i64) -> usize {
         let mask = self.slots.len() - 1;
@@ -324,7 +330,7 @@ impl<'l> Writers<'l> {
         }
     }
 
-    /// Adds a write; answers the one that wrote the same value to the same key before.
+    /// Indexes a write. Returns the earlier write of the same key and value, if any.
     fn insert(&mut self, key: u32, value: &'l Value, write: u32) -> Option<u32> {
         let Value::Int(value) = value else { return self.others.insert((key, value), write) };
         if 2 * self.txns.len() > self.slots.len() {
@@ -355,8 +361,8 @@ impl<'l> Writers<'l> {
         }
     }
 
-    /// The write of a list of siblings that ended last: a read of several is as new as the newest. None if it is no such
-    /// list, or one of them was never written.
+    /// Returns the write that completed last among a list of siblings. Returns `NONE` if `value` is not a list or some
+    /// sibling was never written.
     fn newest_sibling(&self, log: &Log<'_>, key: u32, value: &Value) -> u32 {
         let Value::List(siblings) = value else { return NONE };
         let writes: Vec<u32> = siblings.iter().map(|own| self.get(key, own)).collect_vec();
@@ -367,7 +373,8 @@ impl<'l> Writers<'l> {
         writes.into_iter().max_by_key(ended).unwrap_or(NONE)
     }
 
-    /// For each step that is a read, the write that it saw. Where it is not told what was read, it may be anything.
+    /// Returns, for each read step, the ID of the write that it saw. The entry is meaningless if the read's result is
+    /// unknown.
     fn of_reads(&self, log: &Log<'_>, initial: &Value) -> Result<Vec<u32>, Verdict> {
         let mut found = vec![NONE; log.step_keys.len()];
         let mut unclear = None;
@@ -398,8 +405,7 @@ impl<'l> Writers<'l> {
         }
     }
 
-    /// Refuses a read of what was aborted, of what the writer replaced itself, and of what the reader writes only
-    /// later.
+    /// Fails on an aborted read (G1a), an intermediate read (G1b), or a read of the reader's later write.
     fn check(&self, log: &Log<'_>, reader: u32, step: &Micro, write: u32) -> Result<(), Verdict> {
         let writer = self.txns[write as usize];
         let (anomaly, why) = match log.txns[writer as usize].end {
@@ -424,13 +430,13 @@ impl<'l> Writers<'l> {
     }
 }
 
-/// Which transactions happened: those that say so, and those of unknown end that somebody read.
+/// Returns a flag per transaction: true if it succeeded, or if its outcome is unknown and one of its writes was read.
 fn committed(log: &Log<'_>, writers: &Writers<'_>, found: &[u32]) -> Vec<bool> {
     let mut committed: Vec<bool> = log.txns.iter().map(|txn| txn.end == End::Ok).collect_vec();
     if log.txns.iter().all(|txn| txn.end == End::Ok) {
         return committed;
     }
-    // A compare-and-set that happened saw what it replaced, so what it saw happened too, and so on.
+    // Propagate transitively: a committed compare-and-set read the value that it replaced, so that write committed too.
     let mut left: Vec<u32> = (0..log.txns.len() as u32).filter(|&i| committed[i as usize]).collect_vec();
     while let Some(i) = left.pop() {
         let txn = &log.txns[i as usize];
@@ -457,8 +463,8 @@ fn alone(log: &Log<'_>, txn: u32, anomaly: &str, headline: String, story: String
     }))
 }
 
-/// The verdict on a read of a value that no write of a register wrote. Updates of counters, sets and lists change values too, but
-/// do not name them.
+/// Returns the verdict for a read of a value that no register write produced. It is unknown if the history has counter,
+/// set or list updates, which could have produced the value.
 pub(super) fn thin_air(log: &Log<'_>, txn: u32, step: &Micro) -> Verdict {
     let changes = |call: &Call| {
         let names =
@@ -467,7 +473,7 @@ pub(super) fn thin_air(log: &Log<'_>, txn: u32, step: &Micro) -> Verdict {
     };
     if log.history.entries.iter().any(|entry| changes(&entry.operation.call)) {
         return Verdict::Unknown(
-            "this check judges registers, and there are updates of counters, sets, lists or queues"
+            "this check supports only registers, but the history updates counters, sets, lists or queues"
                 .to_string(),
         );
     }

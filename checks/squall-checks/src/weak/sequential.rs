@@ -1,10 +1,10 @@
-//! Sequential consistency (Lamport, IEEE Trans. Computers 1979): one order of all operations that every session's own
-//! order agrees with, and in which each read sees the last write of its key.
+//! Checks sequential consistency (Lamport, IEEE Trans. Computers 1979): there must be a total order of operations that
+//! respects each session's order, in which each read sees the last write of its key.
 //!
-//! It is serializability of single operations that respects sessions, and decided as that
-//! ([`crate::transactions::unordered`]): what must be is filled in, the rest is searched. Other objects, and values that
-//! repeat, are searched by [`crate::linearizability::sequential`]. Not covered: long histories with many writers
-//! of one key, for which the problem is NP-complete.
+//! For registers with unique values, this is session-respecting serializability of single operations, so
+//! [`crate::transactions::unordered`] decides it. Other objects and repeated values use
+//! [`crate::linearizability::sequential`]. The problem is NP-complete, so long histories with many writers per key may
+//! end as unknown.
 
 use sim_core::history::{Entry, History};
 use sim_core::value::{Call, Micro, Value};
@@ -14,15 +14,15 @@ use crate::naming::Named;
 use crate::transactions::unordered::{self, Isolation, Respect};
 use crate::verdict::Verdict;
 
-/// Judges a history of any model: what is linearizable is sequentially consistent; reads and writes of registers of unique
-/// values are decided as transactions are; all else is searched.
+/// Checks sequential consistency for any model. Tries linearizability first, which implies it, then the checker for
+/// registers with unique values, then a general search.
 #[must_use]
 pub fn check_model(history: &History, model: Model, options: &linearizability::Options) -> Verdict {
     decide_model(history, model, options)
         .unwrap_or_else(|| linearizability::sequential::explain(history, model, options))
 }
 
-/// The same, but `None` for a violation whose witness needs a search of its own.
+/// Like `check_model`, but returns `None` for a violation whose witness needs a separate search.
 pub(crate) fn decide_model(
     history: &History,
     model: Model,
@@ -47,7 +47,8 @@ pub(crate) fn decide_model(
     linearizability::sequential::verdict(history, model, options)
 }
 
-/// Judges reads and writes of registers of unique values; `initial` is what each holds before the first write.
+/// Checks sequential consistency of registers with unique values. `initial` is each register's value before the first
+/// write.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, initial: &Value) -> Verdict {
     match unordered::check(history, Isolation::Serializable, Respect::Sessions, initial) {

@@ -1,10 +1,10 @@
-//! The four session guarantees of Terry et al., "Session Guarantees for Weakly Consistent Replicated Data" (PDIS'94),
-//! as a client can see them in registers of unique values: each forces some version of a key to be older than another,
-//! and is violated if the versions of that key can then be put in no order.
+//! Checks the four session guarantees of Terry et al., "Session Guarantees for Weakly Consistent Replicated Data"
+//! (PDIS'94), on registers with unique values. Each guarantee constrains the order of a key's versions, and is violated
+//! if the constraints form a cycle.
 //!
-//! What a session has read once is taken to be in all states it reads later, which is what lets a client see whether
-//! writes arrived in their order. Cost: linear in reads and writes, with logarithms of how often one key was touched; for the
-//! last two in reads times sessions.
+//! The check assumes that a write that a session has read is part of every state that it reads later. This makes write
+//! order observable to clients. The cost is linear in reads and writes, times the logarithm of the accesses per key.
+//! Monotonic writes and writes-follow-reads cost reads × sessions.
 
 use std::ops::Range;
 
@@ -16,20 +16,19 @@ use super::seen::{INITIAL, Seen};
 use crate::naming::Named;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
-/// What is promised to a session.
+/// A session guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Guarantee {
     /// A read is no older than the session's own earlier writes.
     ReadYourWrites,
     /// A read is no older than what the session read before.
     MonotonicReads,
-    /// Whoever saw a write sees all earlier writes of the session that made it.
+    /// A session that saw a write also sees all earlier writes of the writer's session.
     MonotonicWrites,
-    /// Whoever saw a write sees all that the session that made it had read before.
+    /// A session that saw a write also sees everything that the writer's session had read before.
     WritesFollowReads,
 }
 
-/// All four.
 pub const ALL: [Guarantee; 4] = [
     Guarantee::ReadYourWrites,
     Guarantee::MonotonicReads,
@@ -38,7 +37,7 @@ pub const ALL: [Guarantee; 4] = [
 ];
 
 impl Guarantee {
-    /// Its name in lower case.
+    /// Returns the guarantee's name in lower case.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -49,7 +48,7 @@ impl Guarantee {
         }
     }
 
-    /// What a violation is called.
+    /// Returns the anomaly name for a violation of this guarantee.
     #[must_use]
     pub fn anomaly(self) -> String {
         match self {
@@ -59,7 +58,8 @@ impl Guarantee {
     }
 }
 
-/// Judges one guarantee. A read of `initial` that nobody wrote saw the initial state.
+/// Checks one session guarantee. A read of `initial` counts as reading the initial state unless some transaction wrote
+/// that value.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, guarantee: Guarantee, initial: &Value) -> Verdict {
     let seen = match Seen::new(history, initial) {
@@ -72,7 +72,7 @@ pub fn check<'h>(history: impl Into<Named<'h>>, guarantee: Guarantee, initial: &
     }
 }
 
-/// A version of a key that a session touched: at which of its places.
+/// A session's read or write of a version, with its position in the session.
 #[derive(Clone, Copy, Debug)]
 struct Touch {
     session: u32,
@@ -80,15 +80,15 @@ struct Touch {
     version: u32,
 }
 
-/// The versions that sessions touched, by key, then session, then place.
+/// All relevant accesses, sorted by key, session, and position in the session.
 struct Touches {
     starts: Vec<u32>,
     items: Vec<Touch>,
-    /// The greatest version of each one's session up to it.
+    /// For each access, the highest version ID that its session accessed on this key so far.
     ranks: Vec<u32>,
 }
 
-/// What one guarantee demands of the versions in a history.
+/// The version-order constraints that one guarantee imposes on a history.
 struct Promise<'s, 'h> {
     seen: &'s Seen<'h>,
     guarantee: Guarantee,
@@ -96,7 +96,7 @@ struct Promise<'s, 'h> {
 }
 
 impl Touches {
-    /// Of these, told in the order of sessions and places, each with its key.
+    /// Groups `(key, access)` pairs by key. They must be sorted by session and position.
     fn new(keys: usize, told: &[(u32, Touch)]) -> Touches {
         let mut starts = vec![0u32; keys + 1];
         told.iter().for_each(|(key, _)| starts[*key as usize + 1] += 1);
@@ -120,12 +120,12 @@ impl Touches {
         Touches { starts, items, ranks }
     }
 
-    /// The positions of a key's.
+    /// Returns the range of `items` for `key`.
     fn of(&self, key: u32) -> Range<usize> {
         self.starts[key as usize] as usize..self.starts[key as usize + 1] as usize
     }
 
-    /// The last that a session touched of a key before this place.
+    /// Returns the index of the session's last access to `key` before position `limit`.
     fn last(&self, key: u32, session: u32, limit: u32) -> Option<usize> {
         let range = self.of(key);
         let count = self.items[range.clone()].partition_point(|it| (it.session, it.place) < (session, limit));
@@ -157,8 +157,8 @@ impl<'s, 'h> Promise<'s, 'h> {
         Promise { seen, guarantee, touches: Touches::new(seen.log.keys.len(), &told) }
     }
 
-    /// The node that stands for what a session touched of a key up to here: of writes the last, because under monotonic
-    /// writes each is newer than the one before; else a node between.
+    /// Returns the node that represents a session's accesses to a key up to index `at`. Under monotonic writes this is
+    /// the last written version, which is the newest. Otherwise it is an auxiliary node.
     fn up_to(&self, at: usize) -> u32 {
         match self.guarantee {
             Guarantee::MonotonicWrites => self.touches.items[at].version,
@@ -166,7 +166,7 @@ impl<'s, 'h> Promise<'s, 'h> {
         }
     }
 
-    /// From each touch to the node that stands for it and those before, and from that to the next.
+    /// Emits links from each access to its `up_to` node, and between consecutive `up_to` nodes of a session.
     fn ladders(&self, sink: &mut impl FnMut(u32, Link)) {
         for key in 0..self.seen.log.keys.len() as u32 {
             for at in self.touches.of(key) {
@@ -191,7 +191,7 @@ impl<'s, 'h> Promise<'s, 'h> {
 
     fn monotonic_reads(&self, sink: &mut impl FnMut(u32, Link)) {
         let seen = self.seen;
-        // The session that read each key last, and what it saw.
+        // Per key: the session that read it last, and the writer that it saw.
         let mut last = vec![(NONE, INITIAL); seen.log.keys.len()];
         for (session, members) in (0..).zip(&seen.sessions) {
             for &txn in members {
@@ -221,13 +221,14 @@ impl<'s, 'h> Promise<'s, 'h> {
         }
     }
 
-    /// Once a session saw a write, its reads are no older than what the writer's session had touched up to then. For
-    /// writes that is what came before the seen one; for reads it is what the writing transaction itself read, too.
+    /// Emits the constraints of monotonic writes and writes-follow-reads: after seeing a write, a session's reads are
+    /// no older than the earlier accesses of the writer's session. For writes-follow-reads, these include the writing
+    /// transaction's reads.
     fn after_seen(&self, sink: &mut impl FnMut(u32, Link)) {
         let seen = self.seen;
         let reads = self.guarantee == Guarantee::WritesFollowReads;
         let limit = |txn: u32| seen.place[txn as usize] + u32::from(reads);
-        // How far each session has been seen, and which ones have been at all.
+        // `clock` is how much of each session the reader has seen. `known` lists its nonzero entries.
         let mut clock = vec![0u32; seen.sessions.len()];
         let mut known: Vec<u32> = Vec::new();
         for (session, members) in (0..).zip(&seen.sessions) {
@@ -259,7 +260,7 @@ impl<'s, 'h> Promise<'s, 'h> {
         }
     }
 
-    /// The last touch of a key by each session, as far as it has been seen.
+    /// Calls `found` with each session's last access to `key` within the prefix that `clock` covers.
     fn visit(&self, clock: &[u32], known: &[u32], key: u32, found: &mut impl FnMut(usize)) {
         let range = self.touches.of(key);
         if known.len() * 4 < range.len() {
@@ -303,7 +304,7 @@ impl Demands for Promise<'_, '_> {
             None => node,
             Some(between) => self.touches.ranks[between],
         };
-        // Initial versions have the highest numbers, and are older than all.
+        // Initial versions have the highest IDs but must rank lowest.
         if self.seen.is_initial(version) { 0 } else { version + 1 }
     }
 
@@ -364,13 +365,13 @@ fn tell(seen: &Seen<'_>, circle: &Circle, guarantee: Guarantee) -> Verdict {
         witness
             .story
             .push(format!("By the order in which they ended, {} saw a stale version.", seen.describe(stale)));
-        // The story ends with it.
+        // Move the stale read to the end, where the explanation mentions it.
         witness.entries.order_by_key(|entry| Some(*entry) == seen.entry(stale));
     }
     Verdict::Fail(Box::new(witness))
 }
 
-/// The read that saw the older of two versions, if their writes ended in the order that contradicts it.
+/// Returns the transaction with the stale read, assuming that versions are ordered by the completion of their writes.
 fn stale(seen: &Seen<'_>, circle: &Circle, guarantee: Guarantee) -> Option<u32> {
     if !matches!(guarantee, Guarantee::ReadYourWrites | Guarantee::MonotonicReads) {
         return None;

@@ -1,10 +1,9 @@
-//! How old an answer was: by how many versions (Aiyer et al., "On the Availability of Non-strict Quorum Systems",
-//! DISC'05: k-atomicity) and for how long it had been out of date (Golab, Li & Shah, "Analyzing Consistency Properties
-//! for Fun and Profit", PODC'11: Δ-atomicity), in registers of unique values.
+//! Measures the staleness of reads on registers with unique values, in versions (k-atomicity: Aiyer et al., "On the
+//! Availability of Non-strict Quorum Systems", DISC'05) and in time (Δ-atomicity: Golab, Li & Shah, "Analyzing
+//! Consistency Properties for Fun and Profit", PODC'11).
 //!
-//! Both are what must be so whatever happened between begin and end of each operation: only a write that began after
-//! the one that was read had ended, and itself ended before the read began, makes the read stale. O(n log n).
-//! Not covered: the least k for which an order of all operations exists, which is larger at times.
+//! Both are lower bounds. A write makes a read stale only if it began after the observed write ended, and ended before
+//! the read began. The smallest k for which the whole history is k-atomic can be larger. Takes O(n log n) time.
 
 use serde::Serialize;
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -15,29 +14,29 @@ use super::seen::{INITIAL, Seen};
 use crate::naming::{Named, moment};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
-/// How old one read's answer was.
+/// The staleness of one read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Age {
-    /// The reading operation's position in the history.
+    /// History index of the read.
     pub entry: usize,
-    /// How many versions are certainly newer than the one it saw; 0 if it was fresh.
+    /// Number of versions that are certainly newer than the one read. 0 for a fresh read.
     pub versions: u64,
-    /// How long ago, when the read began, the first of these was complete.
+    /// Time from the completion of the first newer write to the start of the read.
     pub time: Span,
-    /// The position of that first newer write, if there is one.
+    /// History index of the first newer write, if any.
     pub newer: Option<usize>,
 }
 
-/// What is tolerated.
+/// Limits on the staleness of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bound {
-    /// At most so many newer versions.
+    /// Maximum number of newer versions that a read may miss.
     pub versions: Option<u64>,
-    /// Out of date for at most so long.
+    /// Maximum time for which a read's value may have been out of date.
     pub time: Option<Span>,
 }
 
-/// A write of one key: its positions among all events, and times.
+/// A write of one key: the history positions of its invocation and completion, and its completion time.
 #[derive(Clone, Copy)]
 struct Write {
     began: u64,
@@ -46,7 +45,7 @@ struct Write {
     txn: u32,
 }
 
-/// A read of one key: when it began, and after which event a write is certainly newer than what it saw.
+/// A read of one key. Writes that began at position `after` or later are certainly newer than the version read.
 struct Query {
     began: u64,
     at: Time,
@@ -54,10 +53,10 @@ struct Query {
     entry: usize,
 }
 
-/// The age of every read.
+/// Measures the staleness of every read.
 ///
 /// # Errors
-/// A verdict, where a read has no explanation at all or one value was written twice.
+/// Returns a verdict if some read is impossible in any order, or a value was written twice.
 pub fn measure<'h>(history: impl Into<Named<'h>>, initial: &Value) -> Result<Vec<Age>, Verdict> {
     ages(history.into(), initial)
 }
@@ -93,7 +92,8 @@ fn ages(history: Named<'_>, initial: &Value) -> Result<Vec<Age>, Verdict> {
     Ok(ages)
 }
 
-/// The ages of the reads of one key: for each, of the writes that began after a point, how many ended before another.
+/// Measures the reads of one key. For each read, counts the writes that began after the observed write ended and ended
+/// before the read began.
 fn of_key(seen: &Seen<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec<Age> {
     writes.order_by_key(|write| write.began);
     let mut first_ended: Vec<usize> = vec![0; writes.len()];
@@ -104,7 +104,7 @@ fn of_key(seen: &Seen<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec
     let mut by_end: Vec<usize> = (0..writes.len()).collect_vec();
     by_end.order_by_key(|i| writes[*i].ended);
     queries.order_by_key(|query| query.began);
-    // A Fenwick tree over writes by their begin counts those that ended so far.
+    // A Fenwick tree, indexed by invocation order, counts the writes completed so far.
     let mut tree = vec![0u64; writes.len() + 1];
     let (mut done, mut ended) = (0, 0);
     let mut ages = Vec::with_capacity(queries.len());
@@ -134,7 +134,7 @@ fn of_key(seen: &Seen<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec
     ages
 }
 
-/// Judges a history by the oldest answer in it.
+/// Checks that no read exceeds `bound`. The witness is the stalest read.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, bound: Bound, initial: &Value) -> Verdict {
     judge(history.into(), bound, initial)
@@ -183,7 +183,7 @@ fn judge(named: Named<'_>, bound: Bound, initial: &Value) -> Verdict {
     }))
 }
 
-/// A length of time with three digits after those of its greatest unit: `2.109s`.
+/// Rounds a duration to three decimals of its largest unit: `2.109s`.
 fn rounded(time: Span) -> Span {
     let unit = match time.0 {
         n if n >= 1_000_000_000 => 1_000_000,

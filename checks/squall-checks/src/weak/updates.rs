@@ -1,11 +1,13 @@
-//! Lost updates of stores that keep versions apart: an acknowledged write that was replaced by one that did not know of
-//! it, in registers of unique values whose reads may show several siblings.
+//! Finds lost updates in multi-version stores: acknowledged writes overwritten by a write that had not seen them. It
+//! requires registers with unique values, and reads may return siblings.
 //!
-//! A write knows what its session has read and written of the key before, and all that those writes knew (DeCandia et
-//! al., SOSP'07, §4.4; Preguiça et al., "Dotted Version Vectors", 2010). Once a key is quiet, each acknowledged write must
-//! be there, or be known to something that is there. A blind write knows nothing, whatever it comes after: a store of one
-//! version a key loses updates even where it is linearizable, for reads and writes alone cannot exchange. O(n).
-//! Not covered: deletions, which leave no name to be known by, and losses that a later write made up for.
+//! A write's causal context is what its session previously read or wrote on the key, transitively (DeCandia et al.,
+//! SOSP'07, §4.4; Preguiça et al., "Dotted Version Vectors", 2010). Once a key has settled, each acknowledged write
+//! must be present, or in the context of a present version. A blind write has an empty context, so a single-version
+//! store loses updates even if it is linearizable.
+//!
+//! Takes O(n) time. Deletions are not supported, because they have no unique value. A loss that a later write made up
+//! for is not detected.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
@@ -16,7 +18,7 @@ use crate::naming::Named;
 use crate::transactions::{End, Log, register};
 use crate::verdict::{Verdict, Witness};
 
-/// Judges a history: reads that began later than `settle` after the last write of a key ended show what remained.
+/// Checks for lost updates, using reads that began at least `settle` after their key's last write ended.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, initial: &Value) -> Verdict {
     judge(history.into(), settle, initial)
@@ -61,15 +63,15 @@ struct Write {
     key: u32,
 }
 
-/// Every write, and what each knew at first hand.
+/// All writes of a history, each with its direct causal predecessors.
 struct Known<'l> {
     writes: Vec<Write>,
     by_value: Table<(u32, &'l Value), usize>,
-    /// What its session had read or written of the key since its own last write, that one included.
+    /// For each write, the versions of its key that its session accessed since its previous write, inclusive.
     knew: Vec<Vec<usize>>,
 }
 
-/// The late reads of a key: what they saw, and the last of them.
+/// The reads of a key after it settled: the writes that they saw, and the last reading transaction.
 #[derive(Clone, Default)]
 struct Late {
     saw: Vec<usize>,
@@ -123,7 +125,7 @@ impl<'l> Known<'l> {
         Ok(known)
     }
 
-    /// The writes that a read saw: none, one, or several siblings.
+    /// Returns the writes that a read saw: none, one, or several siblings.
     fn sources(
         &self,
         log: &Log<'_>,
@@ -145,7 +147,7 @@ impl<'l> Known<'l> {
         }
     }
 
-    /// Of each key the reads that began when it had been quiet for long enough.
+    /// Collects, for each key, the reads that began at least `settle` after its last write.
     fn late(&self, log: &Log<'_>, settle: Span, initial: &Value) -> Result<Vec<Late>, Verdict> {
         let entry = |txn: u32| &log.history.entries[log.entry(txn)];
         let mut quiet = vec![Time::ZERO; log.keys.len()];
@@ -169,7 +171,7 @@ impl<'l> Known<'l> {
         Ok(late)
     }
 
-    /// These writes and all that they knew, at first hand or through others.
+    /// Flags the given writes and all their transitive causal predecessors.
     fn closure(&self, from: impl Iterator<Item = usize>) -> Vec<bool> {
         let mut there = vec![false; self.writes.len()];
         let mut left: Vec<usize> = from.collect_vec();
@@ -236,7 +238,8 @@ mod tests {
     use sim_core::time::{Span, Time};
     use sim_core::value::{Call, Key, Operation, Value};
 
-    /// Operations one after another: `0 w1` writes, `1 r.` reads nothing, `1 r12` reads siblings; `?` for an unknown end.
+    /// Parses a sequential history: `0 w1` writes, `1 r.` reads nothing, `1 r12` reads siblings. A leading `?` marks an
+    /// unknown outcome.
     fn history(text: &str) -> History {
         let mut history = History::default();
         for (line, at) in text.split('|').map(str::trim).zip((0..).step_by(2)) {
@@ -292,7 +295,7 @@ mod tests {
             ("0 w1|1 r1|2 r1|1 w2|2 w3|3 r23", "pass"),
             ("0 w1|1 r1|2 r1|1 w2|2 w3|3 r23|3 w4|4 r4", "pass"),
             ("0 w1|1 r1|2 r1|1 w2|2 w3|3 r3|3 w4|4 r4", "lost update"),
-            // A session knows its own writes, and knowledge is passed on.
+            // A session has seen its own writes, and this knowledge is transitive.
             ("0 w1|0 w2|1 r2", "pass"),
             ("0 w1|1 r1|1 w2|2 r2|2 w3|3 r3", "pass"),
             ("0 w1|1 r1|?1 w2|2 r2", "pass"),
@@ -308,8 +311,8 @@ mod tests {
     }
 
     proptest! {
-        /// A store of siblings in which a write replaces what its session knew, or all there is; the twin passes whole sets
-        /// of known writes along.
+        /// Simulates a store with siblings, where a write replaces either the versions its session has seen or all
+        /// versions. The reference implementation tracks the full set of writes that each session has seen.
         #[test]
         fn as_the_twin_says(steps in prop::collection::vec((0_u32..3, 0_u8..4), 1..9), blind in 0_u8..2) {
             let mut held: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();

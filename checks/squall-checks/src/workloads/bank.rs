@@ -1,7 +1,7 @@
-//! Money moved between accounts: every read of all of them sums to the same total, under snapshot isolation and
-//! whatever is stronger.
+//! Checks the bank workload, in which clients transfer money between accounts. Under snapshot isolation or stronger,
+//! every read of all accounts must sum to the same total.
 //!
-//! Not covered: whether the transfers themselves were right; only their sum is.
+//! Individual transfers are not checked.
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::lists::{CollectVec as _, Order as _};
@@ -12,20 +12,19 @@ use crate::format::as_written;
 use crate::naming::Named;
 use crate::verdict::{Verdict, Witness};
 
-/// The accounts and what holds of them.
+/// The accounts of a bank workload and their invariants.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bank {
-    /// All accounts.
     pub accounts: Vec<Key>,
-    /// What they hold together.
+    /// The expected sum of all balances.
     pub total: i64,
     /// Whether an account may be overdrawn.
     pub negative_allowed: bool,
 }
 
 impl Bank {
-    /// The bank that a history is of: the accounts are the keys of its transactions, or as many as its first plain read
-    /// lists; `total` where absent is what the first read of all accounts shows. `None` if nothing read all accounts.
+    /// Infers the bank from a history. The accounts are the keys of its transactions, or else the entries of its first
+    /// list read. `total` defaults to the sum of the first full read. Returns `None` if inference fails.
     #[must_use]
     pub fn of(history: &History, total: Option<i64>, negative_allowed: bool) -> Option<Bank> {
         let mut accounts: SortedSet<Key> = SortedSet::new();
@@ -54,12 +53,12 @@ impl Bank {
     }
 }
 
-/// What an operation read of all accounts, if it did: each account's name, and its balance.
+/// Returns each account's name and balance, if the operation read all accounts.
 fn balances<'h>(entry: &'h Entry, bank: &Bank, named: &Named<'_>) -> Option<Vec<(String, &'h Value)>> {
     match (&entry.operation.call, &entry.outcome) {
         (Call::Txn(_), Outcome::Ok(Answer::Txn(steps))) => of_steps(steps, bank, named),
         (Call::Read, Outcome::Ok(Answer::Value(Value::List(items)))) => {
-            // A map from accounts to balances is read as the list of its pairs.
+            // A map from accounts to balances is represented as a list of pairs.
             let balance = |(place, item): (usize, &'h Value)| match item {
                 Value::List(pair) if pair.len() == 2 => (pair[0].to_string(), &pair[1]),
                 item => (place.to_string(), item),
@@ -70,7 +69,7 @@ fn balances<'h>(entry: &'h Entry, bank: &Bank, named: &Named<'_>) -> Option<Vec<
     }
 }
 
-/// The amount that a balance is: a whole number, perhaps saved as text.
+/// Parses a balance as an integer, which may be stored as text.
 fn amount(balance: &Value) -> Option<i64> {
     match balance {
         Value::Int(n) => Some(*n),
@@ -79,15 +78,15 @@ fn amount(balance: &Value) -> Option<i64> {
     }
 }
 
-/// Whether a balance may be an amount that is not understood, such as 10.5 or "10 EUR". Sums of fractions are not exact in most
-/// systems, so that a total that differs proves nothing.
+/// Returns true for a balance that looks like an amount but is not an integer, such as 10.5 or "10 EUR". Fractional
+/// sums are inexact in most systems, so a wrong total would prove nothing.
 fn is_foreign(balance: &Value) -> bool {
     let has_digit = |text: &str| text.contains(|c: char| c.is_ascii_digit());
     matches!(balance, Value::Text(text) if amount(balance).is_none() && has_digit(text))
 }
 
-/// Judges all reads of all accounts: transactions that only read and read each account, or plain reads that answer the
-/// list of all balances, or a map of them.
+/// Checks every read of all accounts: a read-only transaction over each account, or a plain read that returns a list or
+/// map of balances.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, bank: &Bank) -> Verdict {
     judge(history.into(), bank)
@@ -115,8 +114,8 @@ fn judge(named: Named<'_>, bank: &Bank) -> Verdict {
             names.iter().find(|name| !others.contains(name)).filter(|_| names.len() == others.len());
         let twice = names.windows(2).find(|pair| pair[0] == pair[1]);
         let misnamed = match (strange, twice) {
-            (Some(name), _) => Some(format!("account {name} was read, of which earlier reads know nothing")),
-            (None, Some(pair)) => Some(format!("account {} was read twice at once", pair[0])),
+            (Some(name), _) => Some(format!("account {name} was read, but is absent from earlier reads")),
+            (None, Some(pair)) => Some(format!("account {} appears twice in one read", pair[0])),
             (None, None) => None,
         };
         let misnamed = misnamed.map(|headline| ("wrong accounts", headline));
@@ -152,7 +151,7 @@ fn judge(named: Named<'_>, bank: &Bank) -> Verdict {
     }
 }
 
-/// The balances a read-only transaction saw, in the order of the accounts, if it saw all.
+/// Returns the balances that a read-only transaction saw, in account order, if it read every account.
 fn of_steps<'h>(steps: &'h [Micro], bank: &Bank, named: &Named<'_>) -> Option<Vec<(String, &'h Value)>> {
     if steps.iter().any(|step| !matches!(step, Micro::Read(..))) {
         return None;

@@ -18,31 +18,30 @@ use crate::metrics::backlog;
 use crate::verdict::{Verdict, Witness};
 use crate::weak::agreement::healed;
 
-/// What a group promises.
+/// The delivery guarantee of a consumer group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Promise {
-    /// Time after its acknowledgement, and after the last fault, within which a record takes effect.
+    /// Deadline for a record to take effect, counted from its acknowledgement or the end of the last fault, whichever
+    /// is later.
     pub after: Span,
-    /// A record may take effect more than once.
+    /// Allows a record to take effect more than once.
     pub may_repeat: bool,
-    /// A record may take no effect.
+    /// Allows a record to never take effect.
     pub may_lose: bool,
 }
 
-/// What became of a record in a group.
+/// The effects of one record in one consumer group.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fate<'r> {
-    /// The first effect.
     pub(crate) first: &'r Measure,
-    /// The latest one.
     last: &'r Measure,
     pub(crate) times: u64,
 }
 
-/// Effects of a group, by the append of the record, in the order of the first effects.
+/// One group's effects, keyed by the history index of the record's append, in order of first effect.
 pub(crate) type Fates<'r> = Table<usize, Fate<'r>>;
 
-/// The append of each value, as a position in the history.
+/// Maps each appended value to the history index of its append.
 pub(crate) fn appends(history: &History) -> Table<i64, usize> {
     let value = |(place, entry): (usize, &Entry)| match entry.operation.call {
         Call::Append(Value::Int(value)) | Call::Write(Value::Int(value)) => Some((value, place)),
@@ -51,7 +50,7 @@ pub(crate) fn appends(history: &History) -> Table<i64, usize> {
     history.entries.iter().enumerate().filter_map(value).collect()
 }
 
-/// The effects of each group; and those of values that nobody appended.
+/// Returns the effects of each group, and separately the effects of values that nobody appended.
 pub(crate) fn groups<'r>(
     record: &'r Record,
     appends: &Table<i64, usize>,
@@ -66,19 +65,19 @@ pub(crate) fn groups<'r>(
         let fate = fates.entry(*append).or_insert(Fate { first: effect, last: effect, times: 0 });
         (fate.last, fate.times) = (effect, fate.times + 1);
     }
-    // A group that has handled nothing yet is a group too.
+    // Include groups that have a backlog but have not handled anything yet.
     for waiting in backlog::of(record).filter(|_| !groups.is_empty()).unwrap_or_default() {
         groups.entry(record.group_of(waiting.node)).or_default();
     }
     (groups, unknown)
 }
 
-/// The name of the node that had an effect.
+/// Returns the name of the node that recorded `effect`.
 fn name<'r>(record: &'r Record, effect: &Measure) -> &'r str {
     record.nodes.get(effect.node.index()).map_or("", |node| &node.name)
 }
 
-/// Judges a run.
+/// Checks every consumer group of a run against the delivery guarantee.
 #[must_use]
 pub fn check_run(record: &Record, promise: &Promise) -> Verdict {
     let history = &record.history;
@@ -151,7 +150,7 @@ fn fail(anomaly: &str, headline: String, story: Vec<String>, entries: Vec<usize>
     Verdict::Fail(Box::new(Witness { anomaly, headline, story, entries, ..Witness::default() }))
 }
 
-/// Whether a record must have taken effect by the end of the run.
+/// Returns true if a record must have taken effect by the end of the run.
 fn is_due(record: &Record, entry: &Entry, after: Span) -> bool {
     entry.is_ok() && entry.completed.max(healed(record)) + after <= record.ended
 }
@@ -163,12 +162,12 @@ fn value(entry: &Entry) -> String {
     }
 }
 
-/// `n things are …, among them v`, or `v is …`.
+/// Formats a headline: "{value} {one}" for a count of 1, otherwise "{count} {many}, among them {value}".
 fn several(count: u64, one: &str, many: &str, value: &str) -> String {
     if count == 1 { format!("{value} {one}") } else { format!("{count} {many}, among them {value}") }
 }
 
-/// A record whose append failed has taken effect.
+/// Finds a record that took effect although its append failed.
 fn aborted(record: &Record, fates: &Fates<'_>) -> Option<Found> {
     let entries = &record.history.entries;
     let (append, fate) = fates.iter().find(|(append, _)| entries[**append].is_failed())?;
@@ -194,7 +193,8 @@ fn repeated(record: &Record, fates: &Fates<'_>) -> Option<Found> {
     })
 }
 
-/// Records that missed their deadline and still wait in the log, each with its append.
+/// Reports records that missed their deadline but are still in the backlog. `waiting` has `(value, append index)`
+/// pairs.
 fn overdue_backlog(record: &Record, waiting: &[(i64, usize)], after: Span) -> Option<Found> {
     let (value, append) = waiting.first()?;
     let acknowledged = record.history.entries[*append].completed;
@@ -208,7 +208,7 @@ fn overdue_backlog(record: &Record, waiting: &[(i64, usize)], after: Span) -> Op
     })
 }
 
-/// Records that no consumer handled or will handle, each with its append.
+/// Reports records that were never handled and are not in the backlog. `gone` has `(value, append index)` pairs.
 fn lost(record: &Record, gone: &[(i64, usize)]) -> Option<Found> {
     let (count, (value, append)) = (gone.len() as u64, gone.first()?);
     let (entry, value) = (&record.history.entries[*append], value.to_string());
@@ -225,7 +225,8 @@ fn lost(record: &Record, gone: &[(i64, usize)]) -> Option<Found> {
     })
 }
 
-/// A record took effect behind one of the same key that was sent after its acknowledgement.
+/// Finds two records with the same key that took effect out of order: the second to take effect was acknowledged before
+/// the first was sent.
 fn reordered(record: &Record, fates: &Fates<'_>) -> Option<Found> {
     let entries = &record.history.entries;
     let mut newest: Table<Key, usize> = Table::default();
@@ -241,7 +242,7 @@ fn reordered(record: &Record, fates: &Fates<'_>) -> Option<Found> {
             return Some(Found {
                 anomaly: "reordered effects",
                 headline: format!(
-                    "{value} took effect behind {later}, which was sent later with the same key"
+                    "{value} took effect after {later}, which was sent later with the same key"
                 ),
                 story: vec![step(latest, &later), step(append, &value)],
                 entries: vec![*latest, *append],
@@ -254,7 +255,7 @@ fn reordered(record: &Record, fates: &Fates<'_>) -> Option<Found> {
     None
 }
 
-/// The time of the first effect, if there is one.
+/// Returns the time of a record's first effect, if any.
 pub(crate) fn done(fates: &Fates<'_>, append: usize) -> Option<Time> {
     fates.get(&append).map(|fate| fate.first.at)
 }

@@ -1,7 +1,8 @@
-//! A counter that is added to concurrently: a read lies between what must have arrived and what can have.
+//! Checks that each read of a concurrently updated counter lies within the possible bounds.
 //!
-//! At least all increments acknowledged before the read began and all decrements attempted before it ended; at most the
-//! other way round. Linear in the events.
+//! The lower bound counts the increments acknowledged before the read began and the decrements attempted before it
+//! ended. The upper bound counts acknowledged decrements and attempted increments. The check is one pass over the
+//! events.
 
 use sim_core::history::{Entry, History, Outcome};
 use sim_core::lists::CollectVec as _;
@@ -10,7 +11,7 @@ use sim_core::value::{Call, Key, Value};
 use crate::intern::Table;
 use crate::verdict::{Verdict, Witness};
 
-/// Sums over the additions so far.
+/// Running totals of the attempted and the acknowledged increments and decrements.
 #[derive(Clone, Copy, Debug, Default)]
 struct Sums {
     attempted_up: i128,
@@ -19,14 +20,14 @@ struct Sums {
     certain_down: i128,
 }
 
-/// The sums when a read began.
+/// The totals of acknowledged increments and decrements when a read began.
 #[derive(Clone, Copy)]
 struct Began {
     least: i128,
     most: i128,
 }
 
-/// Judges all reads of all counters, which start at `initial`.
+/// Checks all reads of all counters. Each counter starts at `initial`.
 #[must_use]
 pub fn check(history: &History, initial: i64) -> Verdict {
     let mut events: Vec<(u64, bool, usize)> = Vec::with_capacity(history.entries.len() * 2);
@@ -67,7 +68,7 @@ pub fn check(history: &History, initial: i64) -> Verdict {
         }
     }
     match reads {
-        0 => Verdict::Unknown("nothing to judge: no read of a counter ended ok".to_string()),
+        0 => Verdict::Unknown("nothing to check: no read of a counter succeeded".to_string()),
         _ => Verdict::Pass,
     }
 }
@@ -84,7 +85,7 @@ fn outside(i: usize, entry: &Entry, least: i128, most: i128) -> Option<Witness> 
         Value::Int(n) if i128::from(*n) < least => {
             ("lost increment", "less than what had been acknowledged before")
         }
-        Value::Int(_) => ("phantom increment", "more than all that had been asked for"),
+        Value::Int(_) => ("phantom increment", "more than the sum of all attempted increments"),
         _ => ("not a number", "no number"),
     };
     Some(Witness {
@@ -100,11 +101,11 @@ fn outside(i: usize, entry: &Entry, least: i128, most: i128) -> Option<Witness> 
     })
 }
 
-/// How many additions a witness shows.
+/// Maximum number of additions that a witness lists.
 const SHOWN_MAX: usize = 5;
 
-/// Adds to a witness the last additions that speak against its read: those acknowledged before it began, if it read too
-/// little, else those attempted before it ended.
+/// Adds the last relevant increments to a witness: those acknowledged before the read began if it was too low,
+/// otherwise those attempted before it ended.
 fn show_additions(history: &History, read: usize, witness: &mut Witness) {
     let it = &history.entries[read];
     let too_little = witness.anomaly == "lost increment";

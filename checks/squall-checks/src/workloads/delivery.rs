@@ -1,9 +1,9 @@
-//! Records that are appended to logs, and reads of whole logs: what became of each record.
+//! Checks append-only logs for lost, duplicated and reordered records, using reads of the whole log.
 //!
-//! A record is lost if it was acknowledged and the last read of its log lacks it, or if a read has a record that was
-//! sent after the acknowledgement. Beside that, a log must have each record once, in an order that real time agrees
-//! with, and all reads must begin alike. Reads may be stale, as those of consumers are, so this asks less than
-//! linearizability. After Jepsen's checks of Kafka; linear in what was read.
+//! An acknowledged record is lost if the last read lacks it, or if a read lacks it but has a record sent after its
+//! acknowledgement. Each record must appear once, in an order consistent with real time, and all reads must be prefixes
+//! of each other. Reads may be stale, as a consumer's are, so this is weaker than linearizability. It follows Jepsen's
+//! Kafka checks, and takes time linear in the data read.
 
 use sim_core::history::{Entry, History};
 use sim_core::lists::CollectVec as _;
@@ -16,26 +16,26 @@ use crate::naming::{Named, moment};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 use crate::weak::agreement::healed;
 
-/// The operations on one log, by their positions in the history.
+/// The appends and successful reads of one log, as history indexes.
 #[derive(Default)]
 pub(super) struct Log<'h> {
     pub(super) appends: Table<&'h Value, usize>,
     pub(super) reads: Vec<usize>,
 }
 
-/// The logs by their keys.
 pub(super) type Logs<'h> = Table<Option<Key>, Log<'h>>;
 
-/// What is wrong with a log: the anomaly, a headline, and the operations with what they did.
+/// An anomaly in a log: its name, a headline, and the involved operations, each with a phrase for the explanation.
 pub(super) struct Found(pub(super) &'static str, pub(super) String, pub(super) Vec<(usize, &'static str)>);
 
-/// Judges a run. Reads say what remained only after the last fault: what a disk loses after the last read, nobody sees.
+/// Checks a run's logs. A pass requires a read after the last fault, because earlier reads cannot show what that fault
+/// lost.
 #[must_use]
 pub fn check_run(record: &Record, settle: Span, clients: Option<u32>) -> Verdict {
     after_faults(check(&record.history, settle, clients), record, settle)
 }
 
-/// The verdict, if a log was read after the last fault.
+/// Downgrades a pass to unknown unless some log was read at least `settle` after the last fault.
 pub(super) fn after_faults(verdict: Verdict, record: &Record, settle: Span) -> Verdict {
     let healed = healed(record) + settle;
     let is_late =
@@ -46,9 +46,9 @@ pub(super) fn after_faults(verdict: Verdict, record: &Record, settle: Span) -> V
     Verdict::Unknown(format!("nothing to check: no log was read {settle} after the last fault ended"))
 }
 
-/// Judges a history of `Append` and `Read`. Reads that begin `settle` after the last append to a log show what
-/// remained. With a number of clients, process p belongs to client p modulo this number, and records of a client must
-/// be in the order in which it sent them, acknowledged or not.
+/// Checks a history of `Append` and `Read`. Reads that begin at least `settle` after a log's last append count as
+/// final. If `clients` is set, process p belongs to client `p % clients`, and each client's records must appear in send
+/// order, acknowledged or not.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, clients: Option<u32>) -> Verdict {
     judge_named(history.into(), settle, clients)
@@ -77,7 +77,7 @@ fn judge_named(named: Named<'_>, settle: Span, clients: Option<u32>) -> Verdict 
     ))
 }
 
-/// The operations on each log, or why they cannot be judged.
+/// Groups the operations by log. Returns an error if a value was appended twice to one log.
 pub(super) fn logs(history: &History) -> Result<Logs<'_>, String> {
     let mut logs = Logs::default();
     for (i, entry) in history.entries.iter().enumerate() {
@@ -102,8 +102,8 @@ fn items(entry: &Entry) -> &[Value] {
 }
 
 impl<'h> Log<'h> {
-    /// Whether enough was read to tell, if nothing is wrong. `lost` is the number of records that all logs lack in the
-    /// end.
+    /// Checks one log. Returns `Ok(false)` if it found nothing but no read was late enough to show a loss. `lost` is
+    /// the total of lost records over all logs, for the headline.
     fn judge(
         &self,
         history: &'h History,
@@ -127,7 +127,7 @@ impl<'h> Log<'h> {
             {
                 let values = (&items(&entries[*read])[place], &seen[place]);
                 let headline = format!(
-                    "two reads found different records at the same place: {} and {}",
+                    "two reads found different records at the same offset: {} and {}",
                     values.0, values.1
                 );
                 return Err(Found(
@@ -140,7 +140,7 @@ impl<'h> Log<'h> {
         Ok(missing.is_some())
     }
 
-    /// The appends of the records that a read returned.
+    /// Returns the history index of the append of each record in a read. Fails on a phantom or duplicate record.
     pub(super) fn appended(&self, history: &'h History, read: usize) -> Result<Vec<usize>, Found> {
         let mut places: Table<&Value, ()> = Table::default();
         let mut appends = Vec::new();
@@ -160,13 +160,12 @@ impl<'h> Log<'h> {
         Ok(appends)
     }
 
-    /// The last read of the log.
     fn last(&self, history: &'h History) -> Option<usize> {
         self.reads.iter().copied().max_by_key(|read| history.entries[*read].invoked_index)
     }
 
-    /// The acknowledged appends whose records the last read lacks; `None` if it began too early to tell, or nothing was
-    /// acknowledged.
+    /// Returns the acknowledged appends that the last read lacks. Returns `None` if that read began too early or
+    /// nothing was acknowledged.
     fn missing(&self, history: &'h History, settle: Span) -> Option<Vec<(&'h Value, usize)>> {
         let entries = &history.entries;
         let ends =
@@ -181,7 +180,7 @@ impl<'h> Log<'h> {
         (last.invoked >= quiet + settle).then(|| missing.collect_vec())
     }
 
-    /// The log lacks an acknowledged record in the end.
+    /// Builds the anomaly for an acknowledged record that the last read lacks.
     fn lost(&self, history: &'h History, value: &Value, append: usize, count: usize) -> Found {
         let headline = match count {
             1 => format!("the acknowledged record {value} is lost"),
@@ -194,7 +193,7 @@ impl<'h> Log<'h> {
         Found("lost record", headline, story)
     }
 
-    /// An error if a read lacks a record that was acknowledged before one that it has was sent.
+    /// Fails if a read skips a record that was acknowledged before another record in the read was sent.
     fn passed_over(&self, history: &'h History, read: usize, appends: &[usize]) -> Result<(), Found> {
         let entries = &history.entries;
         let Some(newest) = appends.iter().copied().max_by_key(|append| entries[*append].invoked_index) else {
@@ -216,8 +215,7 @@ impl<'h> Log<'h> {
         Err(Found("lost record", format!("the log goes on without the acknowledged record {value}"), story))
     }
 
-    /// An error if a record stands behind one that was sent after its acknowledgement, or after itself by the same
-    /// client.
+    /// Fails if a record appears after one that was sent after its acknowledgement, or that the same client sent later.
     pub(super) fn in_order(
         &self,
         history: &'h History,

@@ -1,9 +1,10 @@
-//! Operations whose effects stand in one or several places: the results of tasks, the databases of services.
+//! Checks that operations take effect exactly once in each of one or more stores, such as task results or the databases
+//! of services.
 //!
-//! Each operation carries a unique value, in any call that takes one. A read under the key of a place returns the list of
-//! the values whose effects stand there. In the end, an acknowledged operation has its effect in every place, once; a
-//! failed one has it nowhere; and one whose outcome is unknown has it everywhere or nowhere. Places are read one after
-//! another, so only their last reads are judged. Linear in what was read.
+//! Each operation carries a unique value. Reading a store's key returns the list of values that took effect there. At
+//! the end, an acknowledged operation must appear once in every store, a failed one in none, and one with an unknown
+//! outcome in all or none. Stores are not read atomically, so only the last read of each counts. Takes time linear in
+//! the data read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,15 +20,15 @@ use crate::naming::{Named, moment};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 use crate::weak::agreement::healed;
 
-/// The last read of a place.
+/// The contents of one store, according to its last read.
 struct Place<'h> {
     key: Option<Key>,
     read: usize,
-    /// How often each value is there.
+    /// Number of occurrences of each value.
     values: Table<&'h Value, u32>,
 }
 
-/// What can be wrong with an operation, the worst first.
+/// The ways in which an operation's effects can be wrong, most severe first.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Anomaly {
     Partial,
@@ -48,7 +49,7 @@ impl Anomaly {
         }
     }
 
-    /// What happened to one operation, and to several.
+    /// Formats the headline for `count` operations with this anomaly.
     fn told(self, count: usize) -> String {
         let (one, several) = match self {
             Anomaly::Partial => ("one operation took effect", "operations took effect"),
@@ -65,7 +66,7 @@ impl Anomaly {
     }
 }
 
-/// The value that a call carries.
+/// Returns the value that a call writes or sends, if any.
 #[must_use]
 pub fn carried(call: &Call) -> Option<&Value> {
     match call {
@@ -79,17 +80,17 @@ pub fn carried(call: &Call) -> Option<&Value> {
     }
 }
 
-/// Judges a run. Reads count once `settle` has passed since the last operation and the last fault.
+/// Checks a run. The last reads must begin at least `settle` after the last operation and the last fault.
 #[must_use]
 pub fn check_run(record: &Record, settle: Span, repeats: bool) -> Verdict {
     judge((&record.history).into(), healed(record), settle, repeats, &Progress::of(record))
 }
 
-/// The work that went on after the last reads, or was still to do at the end of a run.
+/// Data for distinguishing late operations from lost ones: the final backlog and the times of effects.
 #[derive(Default)]
 struct Progress {
     backlog: BTreeSet<i64>,
-    /// The latest change of each operation's effects.
+    /// Time of each operation's latest effect, keyed by its value.
     changed: BTreeMap<i64, Time>,
 }
 
@@ -104,15 +105,16 @@ impl Progress {
         value.as_int().is_some_and(|value| self.backlog.contains(&value))
     }
 
-    /// Whether reads that began at this instant came too early for an operation.
+    /// Returns true if the operation with `value` is still in the backlog, or had an effect at or after the time
+    /// `read`.
     fn is_late(&self, value: &Value, read: Time) -> bool {
         self.waits(value)
             || value.as_int().and_then(|value| self.changed.get(&value)).is_some_and(|at| *at >= read)
     }
 }
 
-/// Judges a history. Reads count once `settle` has passed since the last operation. With `repeats`, an operation may take
-/// effect several times.
+/// Checks a history. The last reads must begin at least `settle` after the last operation. With `repeats`, an operation
+/// may take effect more than once.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>, settle: Span, repeats: bool) -> Verdict {
     judge(history.into(), Time::ZERO, settle, repeats, &Progress::default())
@@ -166,7 +168,7 @@ fn judge(named: Named<'_>, healed: Time, settle: Span, repeats: bool, progress: 
     conclude(&named, fates, &places, progress, settle)
 }
 
-/// The worst anomaly. An operation that was merely late has none, but leaves the verdict open.
+/// Returns the verdict for the most severe anomaly. If operations are merely late, the verdict is unknown.
 fn conclude(
     named: &Named<'_>,
     fates: Vec<(Anomaly, usize)>,
@@ -202,7 +204,7 @@ fn conclude(
     }
 }
 
-/// What is wrong with an operation, if something is.
+/// Returns the anomaly of one operation, if any.
 fn anomaly(entry: &Entry, value: &Value, places: &[Place<'_>], repeats: bool) -> Option<Anomaly> {
     let found = places.iter().filter(|place| place.values.contains_key(value)).count();
     let most = places.iter().filter_map(|place| place.values.get(value)).max().copied().unwrap_or(0);
@@ -231,7 +233,7 @@ fn called(named: &Named<'_>, key: Option<Key>) -> String {
     key.map_or_else(|| "the only place".to_string(), |key| format!("place {}", named.called(key)))
 }
 
-/// An anomaly with its first operation, and the reads that show it.
+/// Builds the witness for an anomaly from its first operation and the reads that show it.
 fn told(named: &Named<'_>, kind: Anomaly, orders: Vec<usize>, places: &[Place<'_>]) -> Witness {
     let first = orders[0];
     let entry = &named.history.entries[first];

@@ -9,14 +9,14 @@ use sim_core::value::{Call, Key, Value};
 
 use crate::verdict::{Verdict, Witness};
 
-/// Most ranges of possible sums. Each addition with an unknown outcome can double their number.
+/// Maximum number of ranges of possible sums to track. Each addition with an unknown outcome can double the number.
 const RANGES_MAX: usize = 1 << 16;
 
 /// Closed ranges in ascending order, with a gap between any two.
 type Ranges = Vec<(i128, i128)>;
 
-/// Checks the reads at the indexes `marked`. Without any, a read is final if it is the last operation of its process and
-/// began after every addition. Jepsen's history.txt has no marks, and this rule finds the same reads in it.
+/// Checks the final reads, whose history indexes are in `marked`. If `marked` is empty, as for Jepsen's history.txt, a
+/// read counts as final if it is its process's last operation and began after every addition.
 pub(crate) fn check(history: &History, marked: &[usize], initial: i64) -> Verdict {
     let mut reads: BTreeMap<Option<Key>, Vec<usize>> = BTreeMap::new();
     for index in if marked.is_empty() { last_reads(history) } else { marked.to_vec() } {

@@ -1,9 +1,9 @@
-//! Keys that are written once, and reads of groups of them: two reads that each saw a write the other did not fork the
-//! history, which snapshot isolation forbids and parallel snapshot isolation allows (Sovran et al., SOSP'11).
+//! Finds long forks: two reads that each saw a write that the other missed. Snapshot isolation forbids this, and
+//! parallel snapshot isolation allows it (Sovran et al., SOSP'11).
 //!
-//! A read that saw one key written and another not puts the one before the other; a fork is two keys put both ways.
-//! Linear in the transactions, quadratic in the keys that one of them reads. Registers, and lists that are appended to
-//! once. Not covered: keys written more often.
+//! Each key, a register or a list, must be written only once. A read that sees x written but not y orders x before y,
+//! and a fork is a pair of keys ordered both ways. The cost is linear in the transactions and quadratic in the keys
+//! that one transaction reads.
 
 use sim_core::value::{Micro, Value};
 
@@ -12,7 +12,7 @@ use crate::naming::Named;
 use crate::transactions::{End, Log};
 use crate::verdict::{Verdict, Witness};
 
-/// Judges all transactions that read two keys or more.
+/// Checks all transactions that read at least two keys for long forks.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>) -> Verdict {
     judge(history.into())
@@ -66,7 +66,7 @@ fn judge(history: Named<'_>) -> Verdict {
     }
 }
 
-/// Whether a read saw the one write of its key; `None` if it saw something else.
+/// Returns whether a read saw the single write of its key, or `None` if it saw a value that was never written.
 fn seen(read: &Value, written: Option<&Value>) -> Option<bool> {
     match (read, written) {
         (Value::Nil, _) => Some(false),

@@ -1,9 +1,8 @@
-//! Checkers for workloads made so that one invariant tells: money that is only moved, sets that only grow, counters
-//! that are only added to, logs of unique records that keep all or some of them, effects in several places, keys written once, pairs of keys guarded
-//! together.
+//! Checkers for special-purpose workloads that each test one invariant: bank transfers, grow-only sets, counters, logs
+//! with or without retention, exactly-once effects, long forks and write skew.
 //!
-//! They find less than the general checkers, need less of a history, and say it in the workload's own words. After
-//! Jepsen's workloads of the same names.
+//! They detect fewer anomalies than the general checkers, but need less information and report in the workload's terms.
+//! They follow Jepsen's workloads of the same names.
 
 pub mod bank;
 pub mod consumed;

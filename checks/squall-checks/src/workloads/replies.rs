@@ -1,6 +1,6 @@
-//! Maelstrom's workloads without state: an echo returns its payload, and generated IDs are unique.
+//! Checks Maelstrom's stateless workloads: an echo returns its payload, and generated IDs are unique.
 //!
-//! Only operations that ended ok count. A timeout is a matter of availability, and no wrong reply.
+//! Only successful operations count. A timeout affects availability but is not a wrong reply.
 
 use sim_core::history::History;
 use sim_core::value::Value;
@@ -15,7 +15,7 @@ pub(crate) fn echo(history: &History) -> Verdict {
         let (Some((_, payload)), Some(reply)) = (Method::of(&entry.operation.call), entry.value()) else {
             continue;
         };
-        // A history holds a map as a list of pairs.
+        // A history represents a map as a list of pairs.
         let field = Value::List(vec![Value::Text("echo".into()), payload.clone()]);
         if reply != payload && !matches!(reply, Value::List(fields) if fields.contains(&field)) {
             return Verdict::Fail(Box::new(Witness {

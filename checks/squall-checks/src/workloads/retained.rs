@@ -1,8 +1,8 @@
-//! Logs that remove old records: those that must still be there, are there.
+//! Checks that logs with a retention policy do not drop records early.
 //!
-//! A record may be gone once its time is over, or once enough records may follow it. Until then it is lost if a read lacks
-//! it that began `settle` after the last append to the log, or that has a record which was sent after its acknowledgement.
-//! Otherwise the rules are those of [`super::delivery`]. The cost is the product of reads and appends of a log.
+//! A record may be removed once it is old enough, or once enough records may follow it. Before that, it is lost if a
+//! read lacks it and either began `settle` after the log's last append or has a record sent after its acknowledgement.
+//! The other rules are those of [`super::delivery`]. The cost per log is reads × appends.
 
 use sim_core::history::History;
 use sim_core::lists::CollectVec as _;
@@ -15,26 +15,25 @@ use crate::intern::Table;
 use crate::naming::Named;
 use crate::verdict::Verdict;
 
-/// Records that a log promises to keep.
+/// A retention policy: the records that a log must retain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Keeps {
-    /// Those up to this age.
+    /// Retain records up to this age.
     For(Span),
-    /// This many of each partition, the newest. The partition of a key is not known here, so a record counts as removable once
-    /// as many follow it in all logs.
+    /// Retain this many of the newest records per partition. The checker does not know a key's partition, so it counts
+    /// later records across all logs.
     Newest(usize),
-    /// The latest one of each key.
+    /// Retain the latest record of each key (compaction).
     Latest,
 }
 
-/// Judges a run.
+/// Checks a run's logs. A pass requires a read at least `settle` after the last fault.
 #[must_use]
 pub fn check_run(record: &Record, settle: Span, clients: Option<u32>, keeps: &[Keeps]) -> Verdict {
     after_faults(check(&record.history, settle, clients, keeps), record, settle)
 }
 
-/// Judges a history of `Append` and `Read`, as [`super::delivery::check`] does for logs that keep everything. A record may be
-/// missing as soon as one of `keeps` allows it.
+/// Like [`super::delivery::check`], but a record may be missing once any policy in `keeps` allows its removal.
 #[must_use]
 pub fn check<'h>(
     history: impl Into<Named<'h>>,
@@ -76,7 +75,8 @@ fn judge_named(named: Named<'_>, settle: Span, clients: Option<u32>, keeps: &[Ke
     ))
 }
 
-/// Whether a read had to return some record, if nothing is wrong. `gone` is the time from which a record may be missing.
+/// Checks one log. Returns `Ok(true)` if some final read was required to contain a record. `gone` gives the time from
+/// which an append's record may be missing.
 fn judge(
     history: &History,
     log: &Log<'_>,
@@ -113,7 +113,7 @@ fn judge(
                     (read, "lacks it, although the log must still have it"),
                 ];
                 let value = carried(&entry.operation.call).cloned().unwrap_or_default();
-                let headline = format!("the acknowledged record {value} is lost before its time");
+                let headline = format!("the acknowledged record {value} was removed before its retention ended");
                 return Err(Found("lost record", headline, story));
             }
         }
@@ -121,11 +121,11 @@ fn judge(
     Ok(has_required)
 }
 
-/// Appends that may have taken effect, to count those that may follow one of them.
+/// An index of the appends that did not fail, for counting those that may follow a given append in the log.
 struct Followers {
-    /// In the order of their invocations, each with its place there.
+    /// `(invocation position, history index)` of each append, sorted.
     invoked: Vec<(u64, usize)>,
-    /// Places of their completions.
+    /// Completion positions of the appends, sorted.
     completed: Vec<u64>,
 }
 
@@ -143,12 +143,12 @@ impl Followers {
         Followers { invoked, completed }
     }
 
-    /// The earliest time at which `count` others may follow an append.
+    /// Returns the earliest time at which `count` other appends may follow `append` in the log.
     fn nth(&self, history: &History, append: usize, count: usize) -> Time {
         let own = &history.entries[append];
         let before = self.invoked.partition_point(|(index, _)| *index < own.invoked_index);
         let done = self.completed.partition_point(|index| *index < own.invoked_index);
-        // Those that were under way at its invocation may follow too.
+        // Appends that were in flight at this append's invocation may also follow it.
         match count.checked_sub(before - done) {
             None | Some(0) => own.invoked,
             Some(more) => self

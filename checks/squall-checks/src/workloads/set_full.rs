@@ -1,7 +1,8 @@
-//! A set that elements are added to, read as a whole: what became of every element that was added.
+//! Checks a grow-only set that clients read as a whole, classifying every added element.
 //!
-//! Known from when its addition was acknowledged or some read saw it; lost if from some read after that on it is never
-//! seen again; stale if it was known, missing in a later read, and seen again. Linear in what was read. Not covered: removal (see [`crate::weak::durability`]).
+//! An element is known once its addition is acknowledged or a read sees it. A known element is lost if it is missing
+//! from some later read and all reads after that. It is stale if it is missing but reappears. Takes time linear in the
+//! data read. For removals, see [`crate::weak::durability`].
 
 use serde::Serialize;
 use sim_core::history::{Entry, History};
@@ -12,41 +13,41 @@ use crate::intern::Table;
 use crate::naming::moment;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
-/// What became of the elements.
+/// Counts of set elements by outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Elements {
-    /// How many additions were attempted.
+    /// Number of elements that clients tried to add.
     pub attempts: usize,
-    /// How many are there in the end.
+    /// Number of elements present at the end.
     pub stable: usize,
-    /// How many were never seen, though none of them is known to have been there.
+    /// Number of elements that no read saw, but that are not provably lost.
     pub never_read: usize,
-    /// How many were known and then missing for good.
+    /// Number of elements that were known to be present and then disappeared permanently.
     pub lost: usize,
-    /// Of the stable ones, how many were missing from a read that began after they were known.
+    /// Number of stable elements that were missing from a read that began after they were known to be present.
     pub stale: usize,
-    /// How many elements some read held more than once.
+    /// Number of elements that some read returned more than once.
     pub duplicated: usize,
-    /// How many elements were read that nobody added.
+    /// Number of elements that were read but never added.
     pub phantom: usize,
 }
 
-/// What is known of one element.
+/// The addition and the observations of one set element.
 #[derive(Clone, Debug, Default)]
 struct Element {
     added_by: Option<usize>,
     add_began: u64,
-    /// When it was certainly there: the position of the event.
+    /// The earliest history position at which the element was certainly present.
     known: Option<u64>,
-    /// The first and the last read that saw it, by rank.
+    /// The first and last read that saw the element, by rank (index among the set's reads).
     seen: Option<(u32, u32)>,
-    /// The last read before `seen`'s last that did not see it.
+    /// Rank of the last read that missed the element before its last sighting.
     missed: Option<u32>,
     duplicated: bool,
 }
 
 impl Element {
-    /// A read of this rank holds it.
+    /// Records that the read with this rank contains the element.
     fn see(&mut self, rank: u32) {
         match &mut self.seen {
             Some((_, last)) if *last == rank => self.duplicated = true,
@@ -64,7 +65,7 @@ impl Element {
     }
 }
 
-/// Judges a history of `Insert` and `Read`; with `linearizable`, stale elements are violations too.
+/// Checks a history of `Insert` and `Read`. With `linearizable`, stale elements are violations too.
 #[must_use]
 pub fn check(history: &History, linearizable: bool) -> (Elements, Verdict) {
     let mut elements: Table<(Option<Key>, &Value), Element> = Table::default();
@@ -113,7 +114,7 @@ fn collect<'h>(
                 let at = entry.completed_index;
                 let mut next = 0;
                 for value in items {
-                    // Reads tend to hold the elements in the order in which they came.
+                    // Fast path: reads usually list elements in insertion order, so try the next table entry first.
                     let element = match elements.get_index_mut(next) {
                         Some(((its, known), element)) if *its == key && *known == value => element,
                         _ => {
@@ -132,7 +133,7 @@ fn collect<'h>(
     }
 }
 
-/// The last read, by rank, that began after the addition did and did not see the element.
+/// Returns the rank of the last read that missed the element, if that read began after the addition began.
 fn last_absent(history: &History, element: &Element, reads: &[usize]) -> Option<u32> {
     let last = (reads.len() as u32).checked_sub(1)?;
     let absent = match element.seen {
@@ -142,7 +143,8 @@ fn last_absent(history: &History, element: &Element, reads: &[usize]) -> Option<
     (history.entries[reads[absent as usize]].invoked_index >= element.add_began).then_some(absent)
 }
 
-/// Counts one element; how grave its fate is (0 fine, 1 stale, 2 and more wrong), and told if it is.
+/// Classifies one element and updates `totals`. Returns its severity (0 fine, 1 stale, 2 or more a violation), with a
+/// witness if nonzero.
 fn judge(
     history: &History,
     value: &Value,

@@ -1,9 +1,8 @@
-//! Two transactions that each read what the other replaced and wrote different keys: harmless one after another, and a
-//! broken invariant together (Berenson et al., "A Critique of ANSI SQL Isolation Levels", SIGMOD'95, A5B).
+//! Finds write skew: two transactions that write different keys, where each read the version that the other overwrote
+//! (Berenson et al., "A Critique of ANSI SQL Isolation Levels", SIGMOD'95, A5B).
 //!
-//! That a write replaced a version is known where its transaction had read that version, and of the initial version of
-//! every write. Registers of unique values, and lists. Not covered: longer circles of anti-dependencies (see
-//! [`crate::transactions`]).
+//! A write is known to overwrite the initial version and any version that its transaction read. Supports lists, and
+//! registers with unique values. For longer anti-dependency cycles, see [`crate::transactions`].
 
 use sim_core::lists::CollectVec as _;
 use sim_core::value::{Micro, Value};
@@ -13,7 +12,7 @@ use crate::naming::Named;
 use crate::transactions::{End, Log};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
-/// What a transaction read before it wrote it, and what it wrote.
+/// A transaction's external reads (those before it wrote the key) and written keys.
 #[derive(Default)]
 struct External<'l> {
     reads: Vec<(u32, &'l Value)>,
@@ -21,13 +20,13 @@ struct External<'l> {
 }
 
 impl External<'_> {
-    /// Whether it replaced this version of this key.
+    /// Returns true if the transaction is known to have overwritten this (key, value) version.
     fn replaced(&self, version: (u32, &Value)) -> bool {
         self.writes.contains(&version.0) && (is_initial(version.1) || self.reads.contains(&version))
     }
 }
 
-/// Judges all transactions.
+/// Checks all committed transactions for write skew.
 #[must_use]
 pub fn check<'h>(history: impl Into<Named<'h>>) -> Verdict {
     judge(history.into())
@@ -60,19 +59,19 @@ fn judge(history: Named<'_>) -> Verdict {
             }
         }
     }
-    // Only who reads one key and writes another can be one half of a skew.
+    // Write skew requires a transaction that reads one key and writes another.
     let decides = |its: &External<'_>| {
         !its.writes.is_empty() && its.reads.iter().any(|(key, _)| !its.writes.contains(key))
     };
     match all.iter().any(decides) {
         true => Verdict::Pass,
         false => {
-            Verdict::Unknown("nothing to judge: no transaction read one key and wrote another".to_string())
+            Verdict::Unknown("nothing to check: no transaction read one key and wrote another".to_string())
         }
     }
 }
 
-/// Whether nothing had been written when this was read.
+/// Returns true if a read of `value` saw the key's initial state.
 fn is_initial(value: &Value) -> bool {
     match value {
         Value::Nil => true,

@@ -1,5 +1,5 @@
-//! The table of checkers: for each name that `squall check --model` takes, the slow twin that it is tried against, and a
-//! system broken for it, which it must catch, while it lets the sound one pass.
+//! A table with a row for each checker that `squall check --model` accepts. Each row names the checker's reference test
+//! and a test system. The checker must pass the correct version of the system and fail the broken one.
 
 mod objects;
 mod stores;
@@ -11,10 +11,10 @@ use checks::format::{Foreign, Format, KeyNames};
 use sim_core::history::History;
 use sim_core::time::Span;
 
-/// A system, sound or broken, with a seed.
+/// A history generator. Its arguments are whether the system is broken, and a seed.
 type System = fn(bool, u64) -> History;
 
-/// Names of checkers, the test with their twin and its file, and what is wrong with the broken system.
+/// Checker names, their reference test and its file, a description of the bug, and the history generator.
 type Row = (&'static [&'static str], (&'static str, &'static str), &'static str, System);
 
 const BRUTE: &str = "src/linearizability/tests/brute.rs";
@@ -143,7 +143,7 @@ const TABLE: &[Row] = &[
     ),
 ];
 
-/// The answer to the question by this name.
+/// Runs the checker called `name` and returns its verdict.
 fn asked(name: &str, history: History) -> &'static str {
     let bounds = match name {
         "staleness" | "k-staleness" => Bounds { versions: Some(0), ..Bounds::default() },

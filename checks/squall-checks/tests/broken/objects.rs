@@ -1,10 +1,10 @@
-//! Objects in one place, used by four clients at once: sound, or broken in one way each.
+//! Unreplicated test objects used by four concurrent clients. Each has a correct and a broken version.
 
 use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Operation, Value};
 
-/// Small, fixed random numbers (splitmix64).
+/// A small deterministic random number generator (SplitMix64).
 pub(super) struct Draws(pub(super) u64);
 
 impl Draws {
@@ -17,14 +17,14 @@ impl Draws {
     }
 }
 
-/// What a client does next: nothing yet, an operation that has not reached the object, one that has.
+/// A client's state: idle, waiting for its operation to take effect, or waiting for the reply.
 enum Client {
     Idle,
     Asked(usize),
     Done(usize, Answer),
 }
 
-/// An operation that began here and has not ended.
+/// Builds an operation that is invoked at `at` and has not completed.
 pub(super) fn begun(process: u32, at: u64, call: Call) -> Entry {
     Entry {
         process,
@@ -39,8 +39,8 @@ pub(super) fn begun(process: u32, at: u64, call: Call) -> Entry {
     }
 }
 
-/// Four clients that each ask, are served at some moment, and are answered later. `ask` gives the next operation of a
-/// client, `serve` applies it.
+/// Generates a history of four concurrent clients. `ask` picks a client's next operation, and `serve` applies it at a
+/// random point before the reply.
 pub(super) fn run(
     seed: u64,
     events: u64,
@@ -80,7 +80,7 @@ pub(super) fn run(
     }
 }
 
-/// An operation on the only object.
+/// Builds an operation without a key.
 fn only(call: Call) -> Operation {
     Operation { key: None, call }
 }
@@ -89,7 +89,7 @@ fn told(value: Value) -> Answer {
     Answer::Value(value)
 }
 
-/// Reads and writes of a register; the broken one answers some reads from before the last two writes.
+/// Generates a register history. The broken register sometimes returns the value from two writes ago.
 pub(super) fn register(broken: bool, seed: u64) -> History {
     let mut fresh = 0;
     let mut values = vec![Value::Nil];
@@ -112,7 +112,7 @@ pub(super) fn register(broken: bool, seed: u64) -> History {
     })
 }
 
-/// A map of texts that grow; the broken one drops some of what is appended.
+/// Generates a history of appends to a map of strings. The broken map drops some appends.
 pub(super) fn texts(broken: bool, seed: u64) -> History {
     let mut fresh = 0;
     let mut held: [Value; 2] = Default::default();
@@ -139,7 +139,7 @@ pub(super) fn texts(broken: bool, seed: u64) -> History {
     })
 }
 
-/// A set of six elements; in the broken one some removals do nothing.
+/// Generates a history of a six-element set. The broken set ignores some removals.
 pub(super) fn set(broken: bool, seed: u64) -> History {
     let mut held: Vec<Value> = Vec::new();
     let ask = |draws: &mut Draws, _| {
@@ -165,13 +165,14 @@ pub(super) fn set(broken: bool, seed: u64) -> History {
     })
 }
 
-/// What gives out what was put in, in an order; `pick` says which of what is held is next, of a broken one now and then.
+/// Generates a history of a queue, stack or priority queue. `pick` chooses the element to remove; its flag marks the
+/// occasional call that a broken container gets wrong.
 fn container(seed: u64, calls: (fn(Value) -> Call, Call), pick: impl Fn(&[i64], bool) -> usize) -> History {
     let mut fresh = 0;
     let mut held: Vec<i64> = Vec::new();
     let ask = |draws: &mut Draws, _| {
         fresh += 1;
-        // Scattered, so that the least is not the oldest.
+        // Scatter the values so that the smallest is not the oldest.
         only(if draws.below(2) == 0 { calls.1.clone() } else { (calls.0)(Value::Int(fresh * 37 % 1009)) })
     };
     run(seed, 300, ask, |draws, _, operation| match &operation.call {
@@ -203,7 +204,7 @@ pub(super) fn priority_queue(broken: bool, seed: u64) -> History {
     container(seed, (Call::Enqueue, Call::Dequeue), pick)
 }
 
-/// A counter; in the broken one an increment may begin from what another has replaced since.
+/// Generates a counter history. The broken counter sometimes adds to a stale value.
 pub(super) fn counter(broken: bool, seed: u64) -> History {
     let (mut held, mut before) = (0, 0);
     let ask = |draws: &mut Draws, _| only(if draws.below(3) == 0 { Call::Read } else { Call::Add(1) });
@@ -217,8 +218,8 @@ pub(super) fn counter(broken: bool, seed: u64) -> History {
     })
 }
 
-/// A lock that each client takes and gives back; the broken one gives it out again when a lease is over. Who finds it
-/// taken has asked in vain.
+/// Generates a lock history. The broken lock is sometimes granted while still held, as if a lease had expired. Acquires
+/// that find the lock taken are left out.
 pub(super) fn mutex(broken: bool, seed: u64) -> History {
     let mut draws = Draws(seed);
     let mut history = History::default();
@@ -239,7 +240,7 @@ pub(super) fn mutex(broken: bool, seed: u64) -> History {
     history
 }
 
-/// Elements at the end, and reads of all, the last one after everything else; the broken one loses elements once.
+/// Generates a history of additions and full reads, ending with a read. The broken version loses elements once.
 fn growing(broken: bool, seed: u64, add: fn(Value) -> Call, gone: fn(&mut Vec<Value>)) -> History {
     let (mut fresh, mut served) = (0, 0);
     let mut held: Vec<Value> = Vec::new();

@@ -1,4 +1,5 @@
-//! Stores of several keys: sound, or of replicas of which any answers, snapshots that look for no conflict, reads of halves.
+//! Multi-key test stores, each with a correct and a broken version. The bugs include stale replicas, missing conflict
+//! checks and fractured reads.
 
 use sim_core::history::{Answer, Entry, History, Outcome};
 use sim_core::time::Time;
@@ -6,7 +7,7 @@ use sim_core::value::{Call, Key, Micro, Operation, Value};
 
 use super::objects::{Draws, begun};
 
-/// An operation that lasted an instant.
+/// Builds a successful operation that completes right after its invocation.
 fn at_once(process: u64, at: u64, call: Call, answer: Answer) -> Entry {
     Entry {
         completed: Time(2 * at + 1),
@@ -20,11 +21,10 @@ fn transaction(process: u64, at: u64, steps: Vec<Micro>) -> Entry {
     at_once(process, at, Call::Txn(steps.clone()), Answer::Txn(steps))
 }
 
-/// Replicas of some keys. What is written at one reaches each other by itself, after others or before; the sound store
-/// has only one.
+/// Replicas that propagate writes asynchronously and in any order. The correct store has only one replica.
 struct Replicas {
     held: Vec<Vec<Value>>,
-    /// Under way: to which replica, which key, and what.
+    /// Writes in flight: destination replica, key and value.
     underway: Vec<(usize, usize, Value)>,
 }
 
@@ -34,7 +34,7 @@ impl Replicas {
         Replicas { held: vec![vec![first.clone(); keys]; count], underway: Vec::new() }
     }
 
-    /// The replica that answers next.
+    /// Picks a random replica to serve the next request.
     fn any(&self, draws: &mut Draws) -> usize {
         draws.below(self.held.len() as u64) as usize
     }
@@ -45,7 +45,7 @@ impl Replicas {
         self.held[replica][key] = value;
     }
 
-    /// Some of what is under way arrives.
+    /// Delivers random in-flight writes until at most six remain.
     fn deliver(&mut self, draws: &mut Draws) {
         while self.underway.len() > 6 {
             let at = draws.below(self.underway.len() as u64) as usize;
@@ -55,7 +55,7 @@ impl Replicas {
     }
 }
 
-/// Transactions of up to three steps by three sessions; values are unique.
+/// Generates transactions of up to three steps from three sessions, with unique values.
 fn transactions(broken: bool, seed: u64, count: u64, keys: u64) -> History {
     let mut draws = Draws(seed);
     let mut replicas = Replicas::new(broken, keys as usize, &Value::Nil);
@@ -82,17 +82,17 @@ fn transactions(broken: bool, seed: u64, count: u64, keys: u64) -> History {
     History { entries: (0..count).map(one).collect() }
 }
 
-/// Registers of which any replica answers any step.
+/// Generates register transactions in which a random replica serves each step.
 pub(super) fn registers(broken: bool, seed: u64) -> History {
     transactions(broken, seed, 100, 3)
 }
 
-/// As many as can be searched quickly.
+/// Like `registers`, but short enough for a quick exhaustive search.
 pub(super) fn few_registers(broken: bool, seed: u64) -> History {
     transactions(broken, seed, 40, 3)
 }
 
-/// Lists that are appended to and read.
+/// Generates list-append transactions.
 pub(super) fn lists(broken: bool, seed: u64) -> History {
     let mut draws = Draws(seed);
     let mut replicas = Replicas::new(broken, 3, &Value::List(Vec::new()));
@@ -111,8 +111,8 @@ pub(super) fn lists(broken: bool, seed: u64) -> History {
     History { entries: (0..100).map(one).collect() }
 }
 
-/// Two transactions at a time, each of which reads two keys and writes one of them. In the broken store both read before
-/// either writes.
+/// Generates pairs of transactions that each read two keys and write one. In the broken store both read before either
+/// writes (write skew).
 pub(super) fn skewed(broken: bool, seed: u64) -> History {
     let mut draws = Draws(seed);
     let mut held: [Value; 4] = Default::default();
@@ -135,7 +135,7 @@ pub(super) fn skewed(broken: bool, seed: u64) -> History {
     history
 }
 
-/// Transfers, and reads of all accounts, of which the broken bank shows some from before the last transfer.
+/// Generates transfers and reads of all accounts. The broken bank returns some balances from before the last transfer.
 pub(super) fn bank(broken: bool, seed: u64) -> History {
     let mut draws = Draws(seed);
     let (mut now, mut before) = ([100i64; 4], [100i64; 4]);
@@ -160,7 +160,8 @@ pub(super) fn bank(broken: bool, seed: u64) -> History {
     History { entries: (0..100).map(one).collect() }
 }
 
-/// Pairs of keys written once, and reads of both. Each replica of the broken store hears of them in its own order.
+/// Generates writes to pairs of keys and reads of both. Replicas of the broken store see the writes in different orders
+/// (long fork).
 pub(super) fn forks(broken: bool, seed: u64) -> History {
     let mut draws = Draws(seed);
     let mut history = History::default();
@@ -185,7 +186,7 @@ pub(super) fn forks(broken: bool, seed: u64) -> History {
     history
 }
 
-/// Writes of one key after another, then reads of all by everyone.
+/// Generates 40 sequential writes followed by reads of all keys. `held` gives the result of each read.
 fn written_then_read(seed: u64, mut held: impl FnMut(&mut Draws, u64, u64, i64) -> i64) -> History {
     let mut draws = Draws(seed);
     let mut history = History::default();
@@ -206,11 +207,11 @@ fn written_then_read(seed: u64, mut held: impl FnMut(&mut Draws, u64, u64, i64) 
         entry.operation = Operation { key: Some(Key(key)), ..entry.operation };
         history.entries.push(entry);
     }
-    // What was written before the last write of each key is known from the history itself.
+    // Callers can derive each key's previous value from the history.
     history
 }
 
-/// In the broken store what one replica holds of a key stays behind for good.
+/// Generates a history in which one replica of the broken store stays stale forever.
 pub(super) fn diverging(broken: bool, seed: u64) -> History {
     let behind = older(seed);
     written_then_read(
@@ -221,13 +222,13 @@ pub(super) fn diverging(broken: bool, seed: u64) -> History {
     )
 }
 
-/// The broken store holds of each key what was there before the last write.
+/// Generates a history in which the broken store loses the last write to each key.
 pub(super) fn rolled_back(broken: bool, seed: u64) -> History {
     let behind = older(seed);
     written_then_read(seed, move |_, _, key, last| if broken { behind[key as usize] } else { last })
 }
 
-/// Of each key the value before the last: 0 where there was none.
+/// Returns the second-to-last value written to each key, or 0 if there is none.
 fn older(seed: u64) -> [i64; 4] {
     let history = written_then_read(seed, |_, _, _, last| last);
     let mut values = [[0i64; 2]; 4];
@@ -240,8 +241,8 @@ fn older(seed: u64) -> [i64; 4] {
     values.map(|[before, _]| before)
 }
 
-/// Two sessions read a key, then both write it. The sound store has the second look again first; the broken one takes its
-/// write as it is, which replaces what it did not know of.
+/// Generates rounds in which two sessions read a key and then both write it. In the correct store the second session
+/// rereads first. In the broken store it overwrites a value it has not seen.
 pub(super) fn unknowing(broken: bool, seed: u64) -> History {
     let (mut draws, mut held, mut entries) = (Draws(seed), [0_i64; 4], Vec::new());
     let mut tell = |process: u64, key: u64, call: Call, seen: i64| {
@@ -267,7 +268,8 @@ pub(super) fn unknowing(broken: bool, seed: u64) -> History {
     History { entries }
 }
 
-/// Orders that three services each write down. The broken one is not told of an order in eight. In the end, each is read.
+/// Generates orders that three services each record, then reads each service. In the broken version, one service misses
+/// one order in eight.
 pub(super) fn services(broken: bool, seed: u64) -> History {
     const ORDERS: u64 = 30;
     let mut draws = Draws(seed);

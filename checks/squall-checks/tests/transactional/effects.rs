@@ -1,4 +1,5 @@
-//! Effects in several places: histories written by hand, and random ones against the definition tried on every pair.
+//! Tests of the check that an operation takes effect in every store: hand-written histories, and random ones compared
+//! with the definition.
 
 use super::support::{Draws, entry};
 use checks::verdict::Verdict;
@@ -11,7 +12,7 @@ fn ints(digits: &str) -> Value {
     Value::List(digits.chars().map(|digit| Value::Int(i64::from(digit as u8 - b'0'))).collect())
 }
 
-/// `+1` is an acknowledged operation, `?1` one with an unknown outcome, `!1` a failed one, `a=12` a read of place a.
+/// Parses a history: `+1` is acknowledged, `?1` has an unknown outcome, `!1` fails, and `a=12` reads store a.
 fn history(text: &str) -> History {
     let one = |(at, word): (u64, &str)| {
         let (head, rest) = word.split_at(1);
@@ -39,7 +40,7 @@ fn effects_are_everywhere_once_or_nowhere() {
         ("+1 +2 a=12 b=21", None),
         ("+1 ?2 !3 a=1 b=1", None),
         ("+1 ?2 a=12 b=12", None),
-        // Only the last read of a place counts.
+        // Only the last read of each store counts.
         ("a= b=11 +1 a=1 b=1", None),
         ("+1 +2 a=12 b=1", Some("partial effect")),
         ("+1 ?2 a=12 b=1", Some("partial effect")),
@@ -58,7 +59,7 @@ fn effects_are_everywhere_once_or_nowhere() {
     assert_eq!(effects::check(&history("+1 a=1"), Span(100), false).word(), "unknown");
 }
 
-/// Operations on two places that now and then miss one, or reach it twice.
+/// Generates operations on two stores. Some miss a store or are applied to it twice.
 fn random(seed: u64) -> History {
     let (mut draws, mut places) = (Draws(seed), [Vec::new(), Vec::new()]);
     let count = 3 + draws.below(4);

@@ -1,7 +1,7 @@
-//! Every row of the table of Elle's answers, answered the same: validity, anomalies, models ruled out.
+//! Compares Squall with a table of Elle's results: validity, anomalies and models ruled out.
 //!
-//! Reads the corpora beside the project and says so where they are absent. Where Elle ran out of time, its list of
-//! anomalies depends on the machine it ran on; there only validity and the models ruled out are compared.
+//! Reads the external corpora, and prints a message if they are missing. Where Elle timed out, its anomaly list depends
+//! on the machine, so only validity and the models ruled out are compared.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ fn corpora() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora")
 }
 
-/// The words of a set, list or map in EDN, without their colons and brackets.
+/// Splits an EDN set, list or map into words, without colons or brackets.
 fn words(cell: &str) -> Vec<&str> {
     let apart = |c: char| c.is_whitespace() || "#{}()[],".contains(c);
     cell.split(apart)

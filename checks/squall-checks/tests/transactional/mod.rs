@@ -1,4 +1,5 @@
-//! Transactions, weak consistency and workloads: Elle's table, histories written by hand, slow twins, broken stores.
+//! Tests of the transaction, weak consistency and workload checkers: Elle's results, hand-written histories, slow
+//! reference implementations and broken stores.
 
 mod effects;
 mod elle_corpora;

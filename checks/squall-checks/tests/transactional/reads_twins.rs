@@ -1,5 +1,5 @@
-//! What single reads of lists and registers show, without any cycle: read from the definitions, pair by pair, and
-//! compared with what the checkers name, on random small histories in which reads see anything.
+//! Tests of anomalies that reads of lists and registers reveal without a dependency cycle. On small random histories
+//! with arbitrary reads, the checkers must report the same anomalies as the definitions.
 
 use super::support::transaction;
 use checks::transactions::{Options, Validity, Workload, check};
@@ -7,8 +7,8 @@ use proptest::prelude::{ProptestConfig, Strategy, prop, proptest};
 use sim_core::history::{Answer, History, Outcome, Reason};
 use sim_core::value::{Call, Key, Micro, Value};
 
-/// For each transaction whether it failed, and its steps: whether it appends, its key, and in what order and how much of
-/// the four elements it sees.
+/// Per transaction: whether it failed, and its steps. Per step: whether it appends, its key, and the elements that a
+/// read returns.
 type Plan = Vec<(bool, Vec<(bool, u64, Vec<i64>)>)>;
 
 fn plans() -> impl Strategy<Value = Plan> {
@@ -18,7 +18,7 @@ fn plans() -> impl Strategy<Value = Plan> {
     prop::collection::vec((failed, prop::collection::vec(step, 1..4)), 2..5)
 }
 
-/// The transactions one after another; the n-th append to a key adds n, a read shows what it is told to.
+/// Builds a sequential list-append history. The nth append to a key adds n, and reads return what the plan specifies.
 fn lists(plan: &Plan) -> History {
     let mut count = [0i64; 2];
     let mut entries = Vec::new();
@@ -49,7 +49,8 @@ fn lists(plan: &Plan) -> History {
     History { entries }
 }
 
-/// The same with registers: the n-th write of a key writes n, a read sees the first of what it is told to, or nothing.
+/// Like `lists`, but for registers. The nth write to a key writes n, and a read returns its first planned element or
+/// nil.
 fn registers(plan: &Plan) -> History {
     let mut history = lists(plan);
     let step = |step: &mut Micro| {
@@ -72,7 +73,7 @@ fn registers(plan: &Plan) -> History {
     history
 }
 
-/// Who wrote this to a register, and whether it was committed.
+/// Returns the transaction that wrote `value` to `key`, and whether it committed.
 fn writer(history: &History, key: Key, value: &Value) -> Option<(usize, bool)> {
     (0..history.entries.len()).find_map(|txn| {
         let (steps, committed) = steps(history, txn);
@@ -80,7 +81,7 @@ fn writer(history: &History, key: Key, value: &Value) -> Option<(usize, bool)> {
     })
 }
 
-/// The steps of a transaction, and whether it was committed.
+/// Returns a transaction's steps and whether it committed.
 fn steps(history: &History, txn: usize) -> (&[Micro], bool) {
     let entry = &history.entries[txn];
     match (&entry.outcome, &entry.operation.call) {
@@ -90,7 +91,7 @@ fn steps(history: &History, txn: usize) -> (&[Micro], bool) {
     }
 }
 
-/// All that committed transactions read: who, of which key, what.
+/// Returns every read of a committed transaction as (transaction, key, elements).
 fn reads(history: &History) -> Vec<(usize, Key, &[Value])> {
     let mut all = Vec::new();
     for txn in 0..history.entries.len() {
@@ -103,7 +104,8 @@ fn reads(history: &History) -> Vec<(usize, Key, &[Value])> {
     all
 }
 
-/// Who appended this, whether it was committed, and whether it appended to the key again after.
+/// Returns the transaction that appended `value`, whether it committed, and whether it appended to `key` again
+/// afterwards.
 fn appender(history: &History, key: Key, value: &Value) -> Option<(usize, bool, bool)> {
     (0..history.entries.len()).find_map(|txn| {
         let (steps, committed) = steps(history, txn);
@@ -162,7 +164,7 @@ proptest! {
             let pairs = || all.iter().zip(writers.iter().flatten());
             let aborted = pairs().any(|((.., own), (_, committed))| !committed && !own);
             assert!(!aborted || analysis.anomaly_names().contains(&"G1a"), "{told}");
-            // One runs after another, so who reads what is written later closes a circle.
+            // Transactions run sequentially, so reading a later write creates a cycle.
             let early = pairs().any(|((reader, ..), (writer, committed))| *committed && writer > reader);
             assert!(!early || analysis.validity == Validity::Invalid, "{told}");
         }

@@ -1,5 +1,5 @@
-//! The session guarantees against every order of the versions of each key, staleness against counting, and hand-written
-//! histories for these, for convergence and for durability.
+//! Tests session guarantees against brute force over version orders, and staleness against direct counting. Also has
+//! hand-written histories for these checks, convergence and durability.
 
 use checks::verdict::Verdict;
 use checks::weak::convergence;
@@ -12,7 +12,7 @@ use sim_core::value::{Call, Key, Operation, Value};
 
 use super::support::{Draws, entry, script};
 
-/// Single reads and writes by three sessions over two keys; a read sees any value of its key, or none.
+/// Generates single reads and writes by three sessions on two keys. A read returns any value of its key, or nil.
 fn random(draws: &mut Draws) -> History {
     let count = 3 + draws.below(6);
     let shapes: Vec<(u32, bool, u64)> =
@@ -40,7 +40,7 @@ fn random(draws: &mut Draws) -> History {
 
 type Touch = (u64, Option<i64>, bool);
 
-/// What an operation touched: its key, the value, whether it wrote it. `None` is the initial value.
+/// Returns an operation's key, its value and whether it is a write. `None` is the initial value.
 fn touched(entry: &Entry) -> Touch {
     let key = entry.operation.key.expect("every operation has a key").0;
     match (&entry.operation.call, entry.value()) {
@@ -50,7 +50,7 @@ fn touched(entry: &Entry) -> Touch {
     }
 }
 
-/// All orders of these values.
+/// Returns all permutations of `values`.
 fn orders(values: &[i64]) -> Vec<Vec<i64>> {
     values.iter().fold(vec![Vec::new()], |all, value| {
         let spread = |order: Vec<i64>| {
@@ -64,12 +64,12 @@ fn orders(values: &[i64]) -> Vec<Vec<i64>> {
     })
 }
 
-/// Whether each key's versions can be put in an order that satisfies the guarantee as its definition says it.
+/// Returns whether each key has a version order that satisfies the definition of `guarantee`.
 fn by_hand(history: &History, guarantee: Guarantee) -> bool {
     let ops: Vec<(u32, Touch)> = history.entries.iter().map(|e| (e.process, touched(e))).collect();
     let wrote =
         |value: i64| ops.iter().position(|(_, t)| t.2 && t.1 == Some(value)).expect("somebody wrote it");
-    // Pairs (key, older, newer) that the guarantee asks for.
+    // Orderings (key, older, newer) that the guarantee requires.
     let mut asked: Vec<(u64, Option<i64>, Option<i64>)> = Vec::new();
     for (j, (process, (key, value, writes))) in ops.iter().enumerate() {
         let before = |i: usize, p: u32| (0..i).filter(move |k| ops_process(history, *k) == p);

@@ -1,10 +1,10 @@
-//! Builders of histories for the tests of transactions and of weak consistency.
+//! History builders for the transaction and weak consistency tests.
 
 use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Time;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
-/// Small, fixed random numbers (splitmix64).
+/// A small deterministic random number generator (SplitMix64).
 pub struct Draws(pub u64);
 
 impl Draws {
@@ -17,7 +17,7 @@ impl Draws {
     }
 }
 
-/// An operation from `begin` to `end`, events at these positions.
+/// Builds an operation. `begin` and `end` are both its times and its event indexes.
 pub fn entry(process: u32, begin: u64, end: u64, operation: Operation, outcome: Outcome) -> Entry {
     let known = !matches!(outcome, Outcome::Unknown(_));
     Entry {
@@ -33,15 +33,16 @@ pub fn entry(process: u32, begin: u64, end: u64, operation: Operation, outcome: 
     }
 }
 
-/// A transaction with its answer.
+/// Builds a committed transaction.
 pub fn transaction(process: u32, begin: u64, end: u64, steps: Vec<Micro>) -> Entry {
     let operation = Operation { key: None, call: Call::Txn(steps.clone()) };
     entry(process, begin, end, operation, Outcome::Ok(Answer::Txn(steps)))
 }
 
-/// Transactions one after another from text, one a line: the process, then steps such as `ax1` (append 1 to x), `wx1`,
-/// `rx12` (read the list 1 2), `rx.` (read nothing); with registers a read has one digit. A line that begins with `!`
-/// failed, with `?` its end is unknown. Lines may begin with `@3-8` to give the positions of their events.
+/// Parses sequential transactions, one per line: a process, then steps. Steps are `ax1` (append 1 to x), `wx1` (write),
+/// `rx12` (read the list 1 2) and `rx.` (read nothing). A register read has one digit.
+///
+/// A leading `!` marks a failure and `?` an unknown outcome. A leading `@3-8` sets the event indexes.
 pub fn script(text: &str) -> History {
     let mut history = History::default();
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());

@@ -1,5 +1,5 @@
-//! Small histories of transactions written by hand, each with what must be said of it; and stores broken on purpose,
-//! each of which must be caught.
+//! Hand-written transaction histories with their expected anomalies, and deliberately broken stores that the checker
+//! must catch.
 
 use super::support::{Draws, script, transaction};
 use checks::transactions::{Analysis, Options, Validity, Workload, check};
@@ -198,13 +198,13 @@ fn what_cannot_be_judged_is_unknown_with_a_reason() {
     }
 }
 
-/// A way to be wrong.
+/// The bug to inject into the test store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Broken {
     Nothing,
-    /// Reads come from a snapshot taken at the beginning, and nobody checks for conflicts.
+    /// Reads use a snapshot from the start of the transaction, and conflicts are not checked.
     NoConflicts,
-    /// The same, and only conflicts of two writes of a key are refused: snapshot isolation.
+    /// Snapshot isolation: reads use a snapshot, and only write-write conflicts abort.
     SnapshotOnly,
     /// Now and then a read misses the last append.
     StaleReads,
@@ -212,7 +212,7 @@ enum Broken {
     KeepsAborted,
 }
 
-/// Random transactions over lists by a store of five clients, broken in one way.
+/// Generates random list-append transactions by five clients on a store with the given bug.
 fn broken_store(broken: Broken, seed: u64) -> History {
     let mut draws = Draws(seed);
     let mut state: Vec<Vec<Value>> = vec![Vec::new(); 3];

@@ -1,5 +1,5 @@
-//! Transactions over lists and registers against slow and plain twins on small random histories: all cycles listed one
-//! by one, and all orders of commits tried.
+//! Compares the transaction checkers with brute force on small random list and register histories. The references
+//! enumerate all cycles and all commit orders.
 
 use super::support::transaction;
 use checks::transactions::unordered::{self, Isolation, Respect};
@@ -9,8 +9,8 @@ use proptest::prelude::{ProptestConfig, Strategy, prop, proptest};
 use sim_core::history::{Answer, History, Outcome};
 use sim_core::value::{Key, Micro, Value};
 
-/// For each transaction its process, its begin and length, and its steps: whether it appends, its key, and how much of
-/// what is there it misses when it reads.
+/// Per transaction: process, start, duration and steps. Per step: whether it appends, its key, and how many existing
+/// elements a read misses.
 type Plan = Vec<(u32, u64, u64, Vec<(bool, u64, u64)>)>;
 
 fn plans() -> impl Strategy<Value = Plan> {
@@ -18,7 +18,7 @@ fn plans() -> impl Strategy<Value = Plan> {
     prop::collection::vec((0u32..2, 0u64..8, 1u64..5, prop::collection::vec(step, 1..4)), 2..6)
 }
 
-/// Runs the plan one after another, reads missing what they are told to miss, then gives every transaction its interval.
+/// Executes the plan sequentially, with stale reads as planned, and then assigns each transaction its time interval.
 fn history(plan: &Plan, lists: bool) -> History {
     let mut state: [Vec<Value>; 2] = Default::default();
     let mut events: Vec<(u64, bool, usize)> = Vec::new();
@@ -65,7 +65,7 @@ fn steps(history: &History, txn: usize) -> &[Micro] {
     }
 }
 
-/// All labels between two transactions, found by looking at every pair of steps.
+/// Returns the dependency kinds from transaction `a` to `b`, by comparing every pair of steps.
 fn labels(history: &History, a: usize, b: usize) -> Vec<&'static str> {
     let mut labels = Vec::new();
     let list = |read: &Option<Value>| match read {
@@ -112,7 +112,7 @@ fn labels(history: &History, a: usize, b: usize) -> Vec<&'static str> {
     labels
 }
 
-/// The kinds of all simple cycles, by every choice of one label for each edge.
+/// Returns the anomalies of all simple cycles, trying every dependency kind on each edge.
 fn all_cycles(history: &History) -> AnomalySet {
     let n = history.entries.len();
     let edge: Vec<Vec<Vec<&str>>> = (0..n)

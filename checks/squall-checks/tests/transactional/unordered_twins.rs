@@ -1,4 +1,5 @@
-//! Serializability, snapshot isolation and sequential consistency without an order of versions, against all orders.
+//! Compares the serializability, snapshot isolation and sequential consistency checks with brute force, on histories
+//! without a known version order.
 
 use super::support::{Draws, script, transaction};
 use checks::transactions::unordered::{Isolation, LENGTH_MAX, Respect, check};
@@ -57,7 +58,7 @@ fn steps(history: &History, txn: usize) -> &[Micro] {
     }
 }
 
-/// Whether a transaction's steps fit a state; the state afterwards.
+/// Applies `steps` to `state` and returns the new state, or `None` if a read does not match.
 fn run(steps: &[Micro], state: &[Value; 2]) -> Option<[Value; 2]> {
     let mut state = state.clone();
     for step in steps {
@@ -104,7 +105,7 @@ fn by_hand(history: &History, isolation: Isolation, respect: Respect) -> bool {
     })
 }
 
-/// Whether the transactions can have committed in this order.
+/// Returns whether `order` is a valid commit order.
 fn fits(history: &History, order: &[usize], isolation: Isolation, respect: Respect) -> bool {
     // The state after each number of commits.
     let mut states: Vec<[Value; 2]> = vec![[Value::Nil, Value::Nil]];
@@ -172,7 +173,7 @@ fn sequential_consistency_is_some_interleaving() {
     assert!((100..900).contains(&held), "{held}");
 }
 
-/// Each writes one of 40 keys and reads three others as they are then, while its neighbours do so too.
+/// Generates `count` overlapping transactions. Each writes one of 40 keys and reads the current values of three others.
 fn long(count: usize) -> History {
     let mut now = vec![Value::Nil; 40];
     let mut history = History::default();
@@ -198,7 +199,7 @@ fn as_many_transactions_as_the_limit_says_are_judged() {
     }
 }
 
-/// Histories, and whether they are serializable and under snapshot isolation, sessions respected.
+/// Histories, and whether each satisfies serializability and snapshot isolation with session order.
 const TABLE: &[(&str, &str, bool, bool)] = &[
     ("one after another", "0 wx1\n1 rx1 wx2\n2 rx2", true, true),
     ("write skew", "0 rx. wy1\n1 ry. wx1", false, true),

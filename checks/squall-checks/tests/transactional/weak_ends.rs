@@ -1,5 +1,5 @@
-//! Weak consistency where transactions fail, end unknown, or are compare-and-sets: against the twin that tries every
-//! choice of those that may have happened; and values that do not say who wrote them.
+//! Tests of weak consistency with failed transactions, unknown outcomes, compare-and-sets and non-unique values. The
+//! reference tries every subset of the transactions that may have committed.
 
 use checks::foreign::{Question, Words};
 use checks::format::{ReadOptions, read_bytes};
@@ -12,7 +12,7 @@ use sim_core::value::{Call, Key, Micro, Operation, Value};
 
 use super::weak_twins::{LEVELS, by_hand, history, plans};
 
-/// The same with some ends failed (0) and some unknown (1, 2).
+/// Copies `history` with changed outcomes: an `ends` entry of 0 means failed, and 1 or 2 means unknown.
 fn with_ends(history: &History, ends: &[u8]) -> History {
     let mut changed = history.clone();
     for (entry, end) in changed.entries.iter_mut().zip(ends) {
@@ -35,8 +35,8 @@ fn with_ends(history: &History, ends: &[u8]) -> History {
     changed
 }
 
-/// Whether the level holds for some choice of the transactions of unknown end. Of one that happened only the writes are
-/// known.
+/// Returns whether `level` is satisfied if some subset of the transactions with unknown outcomes committed. Only their
+/// writes are known.
 fn holds(history: &History, level: Level) -> bool {
     let unknown: Vec<usize> = (0..history.entries.len())
         .filter(|&at| matches!(history.entries[at].outcome, Outcome::Unknown(_)))
@@ -74,7 +74,7 @@ proptest! {
     }
 }
 
-/// One operation on the only register, done at once.
+/// Builds a sequential operation on a single register.
 fn single(at: u64, process: u32, call: Call, answer: Option<Value>) -> Entry {
     Entry {
         process,
@@ -99,7 +99,7 @@ fn a_compare_and_set_reads_and_writes() {
     let rows: [(&[Entry], &str); 4] = [
         (&[single(2, 1, Call::Read, read(2))], "pass"),
         (&[single(2, 1, Call::Read, read(2)), single(3, 1, Call::Read, read(1))], "fail"),
-        // One of unknown end that was seen happened, and so did what it replaced.
+        // If the result of an unknown compare-and-set is read, it took effect, and so did the write it replaced.
         (
             &[
                 single(2, 1, cas(2, 3), None),
@@ -116,7 +116,7 @@ fn a_compare_and_set_reads_and_writes() {
     }
 }
 
-/// The verdict of the command line's question on a file of Jepsen's.
+/// Checks a Jepsen EDN history as `squall check` would. Returns the verdict, or the error for invalid options.
 fn asked(model: &str, consistency: &str, initial: Option<Value>, edn: &str) -> String {
     let consistency: Vec<String> =
         consistency.split(',').filter(|c| !c.is_empty()).map(str::to_owned).collect();
@@ -134,7 +134,7 @@ fn what_does_not_say_who_wrote_it_is_not_judged() {
     let event =
         |kind: &str, f: &str, value: &str| format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}\n");
     let both = |f: &str, value: &str| event("invoke", f, value) + &event("ok", f, value);
-    // A write of what was there at first, and a read of it: whose it was cannot be told.
+    // The initial value is also written, so the source of the read is ambiguous.
     let again = both("read", "0") + &both("write", "1") + &both("write", "0");
     assert_eq!(asked("register", "causal", None, &again), "unknown");
     assert_eq!(
@@ -142,17 +142,17 @@ fn what_does_not_say_who_wrote_it_is_not_judged() {
         "fail",
         "read before it was written"
     );
-    // Appends, and what is no register at all.
+    // Appends, and operations that registers do not support.
     assert_eq!(asked("key-value", "causal", None, &both("append", "1")), "unknown");
     assert_eq!(asked("key-value", "causal", None, &both("enqueue", "1")), "unknown");
-    assert!(asked("queue", "causal", None, &both("enqueue", "1")).contains("can be asked of registers"));
+    assert!(asked("queue", "causal", None, &both("enqueue", "1")).contains("applies only to registers"));
     assert!(
-        asked("queue", "", Some(Value::Int(1)), &both("enqueue", "1")).contains("cannot hold 1 at first")
+        asked("queue", "", Some(Value::Int(1)), &both("enqueue", "1")).contains("cannot have the initial value 1")
     );
     assert_eq!(asked("queue", "", Some(Value::List(vec![Value::Int(4)])), &both("dequeue", "4")), "pass");
-    // A consistency by itself is one of registers.
+    // A consistency level given as the model implies registers.
     assert_eq!(asked("causal", "", None, &both("read", "0")), "pass");
-    // A transaction that found nothing found the initial state.
+    // A transactional read of nil observed the initial state.
     let txn = both("txn", "[[:r 1 nil] [:w 1 5]]") + &both("txn", "[[:r 1 5]]");
     assert_eq!(asked("causal", "", None, &txn), "pass");
     assert_eq!(asked("multi-register", "", None, &txn), "pass");

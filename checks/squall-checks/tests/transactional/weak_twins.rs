@@ -1,4 +1,5 @@
-//! Read committed, read atomic and causal consistency against their axioms tried on every order of commits.
+//! Compares the read committed, read atomic and causal consistency checks with their axioms, evaluated on every commit
+//! order.
 
 use super::support::{Draws, script, transaction};
 use checks::verdict::Verdict;
@@ -7,7 +8,7 @@ use proptest::prelude::{ProptestConfig, Strategy, any, prop, proptest};
 use sim_core::history::{Answer, History, Outcome};
 use sim_core::value::{Key, Micro, Value};
 
-/// A step before values are known: whether it writes, its key, and which write of the key it reads.
+/// Per transaction: its process and steps. Per step: whether it writes, its key, and which write of that key it reads.
 pub(super) type Plan = Vec<(u32, Vec<(bool, u64, usize)>)>;
 
 pub(super) fn plans() -> impl Strategy<Value = Plan> {
@@ -15,7 +16,7 @@ pub(super) fn plans() -> impl Strategy<Value = Plan> {
     prop::collection::vec((0u32..3, prop::collection::vec(step, 1..4)), 1..6)
 }
 
-/// Values are unique; a read after an own write mostly sees it.
+/// Builds a history with unique values. A read after a write in the same transaction usually sees that write.
 pub(super) fn history(plan: &Plan) -> History {
     let mut written: [Vec<i64>; 2] = Default::default();
     let mut fresh = 0;
@@ -56,8 +57,8 @@ fn steps(history: &History, txn: usize) -> &[Micro] {
 
 type Sources = Vec<(Key, Option<usize>)>;
 
-/// For each transaction, for each of its reads of others, the key and the writer (`None`: the initial state); nothing
-/// if some read can have no explanation at all.
+/// Returns the key and writer of each transaction's external reads. A writer of `None` is the initial state. The whole
+/// result is `None` if a read cannot be explained.
 fn sources(history: &History) -> Option<Vec<Sources>> {
     let mut all = Vec::new();
     for reader in 0..history.entries.len() {
@@ -92,7 +93,7 @@ fn sources(history: &History) -> Option<Vec<Sources>> {
     Some(all)
 }
 
-/// Whether some order of commits satisfies the level's axiom.
+/// Returns whether some commit order satisfies the axiom of `level`.
 pub(super) fn by_hand(history: &History, level: Level) -> bool {
     let Some(sources) = sources(history) else { return false };
     let n = history.entries.len();
@@ -100,7 +101,7 @@ pub(super) fn by_hand(history: &History, level: Level) -> bool {
         |t: usize, key: Key| steps(history, t).iter().any(|s| matches!(s, Micro::Write(k, _) if *k == key));
     let mut base = vec![vec![false; n]; n];
     for a in 0..n {
-        // One whose end was never known holds up nobody.
+        // A transaction that never completed does not precede its session's later transactions.
         let over = history.entries[a].completed_index != u64::MAX;
         for (b, related) in base[a].iter_mut().enumerate().skip(a + 1) {
             *related |= over && history.entries[a].process == history.entries[b].process;
@@ -115,7 +116,7 @@ pub(super) fn by_hand(history: &History, level: Level) -> bool {
             }
         }
     }
-    // Who must come before whom: pairs (t2, t1); `None` as t1 is the initial state, before which nobody may come.
+    // Pairs (t2, t1) where t2 must commit before t1. A t1 of `None` is the initial state, which nothing may precede.
     let mut forced: Vec<(usize, Option<usize>)> = Vec::new();
     for t3 in 0..n {
         for (at, (key, t1)) in sources[t3].iter().enumerate() {
@@ -138,7 +139,7 @@ pub(super) fn by_hand(history: &History, level: Level) -> bool {
     })
 }
 
-/// All orders of `n` things, as ranks.
+/// Returns all permutations of `n` items, each as a list of ranks.
 fn permutations(n: usize) -> Vec<Vec<usize>> {
     let mut all = vec![Vec::new()];
     for next in 0..n {

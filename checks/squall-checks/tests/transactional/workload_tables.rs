@@ -1,4 +1,5 @@
-//! Workloads with one invariant: histories that keep it and histories that do not, twins, and stores broken on purpose.
+//! Tests of the single-invariant workload checkers: valid and invalid histories, reference implementations and
+//! deliberately broken stores.
 
 use checks::verdict::Verdict;
 use checks::workloads::bank::{self, Bank};
@@ -21,7 +22,7 @@ fn anomaly(verdict: &Verdict) -> Option<&str> {
     }
 }
 
-/// Transfers and reads by a bank whose reads are whole or not.
+/// Generates bank transfers and reads. Reads are atomic only if `whole` is true.
 fn money(whole: bool, seed: u64) -> History {
     let mut draws = Draws(seed);
     let mut balances = [10i64; 4];
@@ -66,7 +67,8 @@ fn money_is_neither_made_nor_lost() {
     assert_eq!(bank::check(&History::default(), &bank).word(), "unknown");
 }
 
-/// Additions and reads with random intervals; reads answer the exact count at some moment within, or off by some.
+/// Generates additions and reads with random intervals. Each read returns the count at some point in its interval, plus
+/// `off`.
 fn additions(draws: &mut Draws, off: i64) -> History {
     let mut history = History::default();
     let mut events: Vec<(u64, bool, usize)> = Vec::new();
@@ -81,7 +83,7 @@ fn additions(draws: &mut Draws, off: i64) -> History {
     let at = |i: usize, end: bool| {
         events.iter().position(|e| (e.1, e.2) == (end, i)).expect("both are there") as u64
     };
-    // Each takes effect at a moment of its interval.
+    // Each operation takes effect at a random point in its interval.
     let mut moments: Vec<(u64, usize)> =
         (0..count).map(|i| (at(i, false) + draws.below(at(i, true) - at(i, false)), i)).collect();
     moments.sort_unstable();
@@ -133,7 +135,7 @@ fn a_counter_lies_within_its_bounds() {
     assert_eq!(anomaly(&reads(16)), Some("phantom increment"));
 }
 
-/// Insertions and reads one after another from text: `+3` inserts, `?3` inserts with unknown end, `=12` reads.
+/// Parses a sequential set history: `+3` inserts, `?3` inserts with an unknown outcome, `=12` reads.
 fn set(text: &str) -> History {
     let value = |c: char| Value::Int(c as i64 - '0' as i64);
     let entries = text.split(' ').enumerate().map(|(i, word)| {
@@ -172,8 +174,8 @@ fn elements_of_a_set_are_accounted_for() {
     assert_eq!(set_full::check(&set("+1"), true).1.word(), "unknown");
 }
 
-/// Operations one after another: `+1` appends and is acknowledged, `?1` ends unknown, `!1` fails, `=12` reads. `~12` appends
-/// both before either is acknowledged, by one client.
+/// Parses a sequential log history: `+1` is an acknowledged append, `?1` has an unknown outcome, `!1` fails, `=12`
+/// reads. `~12` is two concurrent appends by one client.
 fn log(text: &str) -> History {
     let mut history = History::default();
     for (word, at) in text.split(' ').zip((0..).step_by(10)) {
@@ -216,7 +218,7 @@ fn records_of_a_log_are_accounted_for() {
     ] {
         assert_eq!(anomaly(&delivery::check(&log(text), Span::ZERO, Some(3))), found, "{text}");
     }
-    // Whoever sends two records at once may find them in any order, unless the order of sending is asked for.
+    // Concurrent appends may appear in any order, unless the check requires send order.
     assert_eq!(delivery::check(&log("~12 =21"), Span::ZERO, None), Verdict::Pass);
     assert_eq!(delivery::check(&log("+1 =1"), Span(100), None).word(), "unknown");
     assert_eq!(delivery::check(&log("+1 +1 =1"), Span::ZERO, None).word(), "unknown");
@@ -235,7 +237,7 @@ fn a_log_may_lack_only_what_it_may_remove() {
         ("+1 +2 +3 =32", latest, Some("reordered records")),
         ("+1 +2 +3 =33", latest, Some("duplicated record")),
         ("+1 +2 !3 =3", latest, Some("phantom record")),
-        // Either of the two may be the latest, and the one that did not take effect may be neither.
+        // Either concurrent append may be the latest. An append with an unknown outcome may be the latest too.
         ("~12 =1", latest, None),
         ("+1 ?2 =2", latest, None),
         ("+1 +2 +3 =23", newest, None),

@@ -1,5 +1,5 @@
-//! Bank, set-full, delivery, counter bounds, long fork, write skew, convergence and durability on random small histories, against their definitions tried
-//! on every pair.
+//! Compares the bank, set-full, delivery, counter, long fork, write skew, convergence and durability checkers with
+//! their definitions on small random histories.
 
 use super::support::{Draws, entry, transaction};
 use checks::verdict::Verdict;
@@ -10,7 +10,8 @@ use sim_core::history::{Answer, Entry, History, Outcome, Reason};
 use sim_core::time::Span;
 use sim_core::value::{Call, Key, Micro, Operation, Value};
 
-/// How often each answer came, and that each did come often enough to mean anything.
+/// Counts of each verdict. On drop, asserts that both passes and failures were common enough for the test to be
+/// meaningful.
 #[derive(Default)]
 struct Tally([usize; 3]);
 
@@ -35,7 +36,7 @@ fn steps(entry: &Entry) -> &[Micro] {
     }
 }
 
-/// What a transaction read of a key, if it did.
+/// Returns the value that a transaction read for `key`, if any.
 fn read(entry: &Entry, key: u64) -> Option<&Value> {
     steps(entry).iter().find_map(|step| match step {
         Micro::Read(k, Some(value)) if k.0 == key => Some(value),
@@ -105,7 +106,7 @@ fn long_forks_are_found_as_by_every_pair_of_reads() {
             let mut seen: Vec<Micro> = Vec::new();
             let newest = draws.below(4);
             for key in group {
-                // Mostly what was written in the order of the keys; now and then something else.
+                // Reads usually see the writes in key order, but are occasionally random.
                 let there = if draws.below(6) == 0 { draws.below(2) == 0 } else { *key < newest };
                 seen.push(Micro::Read(Key(*key), Some(if there { Value::Int(1) } else { Value::Nil })));
             }
@@ -154,7 +155,7 @@ fn write_skews_are_found_as_by_every_pair_of_transactions() {
             history.entries.push(transaction(at as u32, 2 * at, 2 * at + 1, made));
         }
         let all = &history.entries;
-        // The second replaced what the first had read and left alone.
+        // True if `b` overwrote a value that `a` read but did not write.
         let passed_by = |a: &Entry, b: &Entry, key: u64| {
             let same = read(a, key) == read(b, key) || read(a, key) == Some(&Value::Nil);
             read(a, key).is_some() && same && wrote(b, key) && !wrote(a, key)
@@ -167,7 +168,7 @@ fn write_skews_are_found_as_by_every_pair_of_transactions() {
     }
 }
 
-/// Reads and writes of one register by a store whose reads are at times behind.
+/// Generates a register history with occasional stale reads.
 fn register(draws: &mut Draws) -> History {
     let mut history = History::default();
     let mut values = vec![Value::Nil];
@@ -201,7 +202,7 @@ fn writes(history: &History) -> impl Iterator<Item = (&Entry, &Value)> {
     })
 }
 
-/// The reads that began so long after all writes whose end is known had ended.
+/// Returns the reads that began at least `settle` after the last write with a known outcome completed.
 fn late(history: &History, settle: Span, failed_too: bool) -> Vec<&Entry> {
     let calm = |read: &Entry| {
         let known = writes(history).filter(|(write, _)| write.is_ok() || failed_too && write.is_failed());
@@ -225,7 +226,7 @@ fn convergence_is_agreement_of_every_pair_of_late_reads() {
         let expected = match reads.len() < 2 {
             true => "unknown",
             false if pairs(reads.len()).any(|(a, b)| reads[a] != reads[b]) => "fail",
-            // Nobody wrote, so there was nothing to converge.
+            // No write took effect, so there is nothing to check.
             false if writes(&history).all(|(write, _)| write.is_failed()) => "unknown",
             false => "pass",
         };
@@ -260,7 +261,7 @@ fn a_write_is_gone_if_the_last_read_saw_what_was_certainly_before_it() {
     }
 }
 
-/// Operations of a random history in the order of their beginnings: a call and its answer, with an end of each kind.
+/// Generates a history in invocation order with random outcomes. `one` supplies each call and its result.
 fn random(draws: &mut Draws, mut one: impl FnMut(&mut Draws, u64) -> (Call, Value)) -> History {
     let count = 4 + draws.below(6);
     let entries = (0..count).map(|at| {
@@ -345,7 +346,7 @@ fn elements_fare_as_every_read_tells() {
     }
 }
 
-/// A log that at times loses a record, has it twice or too early, or shows less than it has.
+/// Generates the history of a log that sometimes loses, duplicates or reorders records, or returns a truncated read.
 fn log(seed: u64) -> History {
     let mut held: Vec<Value> = Vec::new();
     random(&mut Draws(seed), |draws, at| {
@@ -441,7 +442,7 @@ fn counts_lie_between_what_must_and_what_can_have_arrived() {
                 let added = |entry: &Entry| if let Call::Add(n) = entry.operation.call { n } else { 0 };
                 history.entries.iter().filter(counts).map(added).sum()
             };
-            // At least what certainly went up and all that may have gone down; at most the other way round.
+            // The lower bound counts definite increments and possible decrements. The upper bound does the reverse.
             (sum(true)..=sum(false)).contains(&value)
         };
         let holds = history.entries.iter().all(|entry| match entry.value() {

@@ -1,6 +1,6 @@
-//! Settings of Plumtree in scenario files: the tree (partial views, pruning, repair, optimisation) and the broadcasts.
+//! Scenario settings of Plumtree: the tree (partial views, pruning, repair, optimisation) and the broadcasts.
 //!
-//! Other models that spread updates along a tree use the same [`Tree`] in their own settings.
+//! Other models that spread updates over a tree embed the same [`Tree`] in their settings.
 
 use std::sync::Arc;
 
@@ -12,21 +12,22 @@ use sim_core::units::Bytes;
 use super::node::Shared;
 use crate::detector::Detector;
 
-/// Broadcasts along a tree that gossip repairs.
+/// Plumtree: broadcast over a spanning tree that gossip repairs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Plumtree {
-    /// Broadcast tree.
+    /// Settings of the broadcast tree.
     pub tree: Tree,
-    /// Number of nodes that broadcast, the first by index.
+    /// Number of nodes that broadcast, counted from node 0.
     pub origins: u32,
     /// Interval between the broadcasts of a node.
     #[serde(alias = "interval")]
     #[describe(prefer_alias)]
     pub every: Span,
-    /// Time of the first broadcasts.
+    /// Time at which broadcasts start. Each node's first broadcast happens at a random time within one interval after
+    /// it.
     pub from: Span,
-    /// Start of the broadcasts. Each node's first comes at a random instant of the first interval.
+    /// Time after which nodes stop broadcasting. Default: never.
     #[serde(default)]
     pub until: Option<Span>,
     /// Size of a payload, at most 1 GiB.
@@ -34,7 +35,7 @@ pub struct Plumtree {
 }
 
 impl Plumtree {
-    /// A tree without broadcasts of its own.
+    /// Returns settings that maintain `tree` but originate no broadcasts.
     fn silent(tree: Tree) -> Plumtree {
         Plumtree { tree, origins: 0, every: Span::secs(1), from: Span::ZERO, until: None, payload: Bytes(0) }
     }
@@ -43,7 +44,7 @@ impl Plumtree {
         self.until.is_none_or(|until| at <= Time::ZERO + until)
     }
 
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |path: &str, why: &str| Err((path.to_string(), why.to_string()));
         if nodes < 2 {
@@ -54,7 +55,7 @@ impl Plumtree {
             return fail("every", "more than 0");
         }
         if self.origins > nodes {
-            return fail("origins", "at most as many as there are nodes");
+            return fail("origins", "must not exceed the number of nodes");
         }
         if self.until.is_some_and(|until| until < self.from) {
             return fail("until", "not before `from`");
@@ -76,8 +77,8 @@ pub struct Tree {
     pub passive: u32,
     /// Length of a new node's random walk (active random walk length, ARWL).
     pub walk_active: u8,
-    /// Steps left at which the walk adds the new node to a passive view (passive random walk length, PRWL). At most
-    /// `walk_active`.
+    /// Remaining walk length at which a node adds the new node to its passive view (passive random walk length, PRWL).
+    /// At most `walk_active`.
     pub walk_passive: u8,
     /// Interval between shuffles of the passive views.
     #[serde(alias = "shuffle_interval")]
@@ -87,7 +88,7 @@ pub struct Tree {
     #[serde(alias = "shuffle_size")]
     #[describe(prefer_alias)]
     pub shuffled: (u32, u32),
-    /// Time between the joins of two nodes, in the order of their indexes.
+    /// Delay between the joins of consecutive nodes, which join in index order.
     pub join_gap: Span,
     /// Interval between keep-alives to neighbours.
     pub keepalive: Span,
@@ -97,15 +98,15 @@ pub struct Tree {
     #[serde(alias = "graft_timeout")]
     #[describe(prefer_alias)]
     pub missing: Span,
-    /// Time to wait for a fetched payload before a node asks the next announcer.
+    /// Time to wait for a requested payload before a node tries the next announcer.
     #[serde(alias = "graft_retry_timeout")]
     #[describe(prefer_alias)]
     pub refetch: Span,
     /// Whether the tree is pruned. Without pruning, payloads flood the active views. Default: true.
     #[serde(default = "yes")]
     pub prune: bool,
-    /// Minimum number of hops that an announced route must save to replace the link by which the payload came (§3.8).
-    /// Default: none, so links stay.
+    /// Minimum number of hops that an announced route must save to replace the current tree link (§3.8). Default: none,
+    /// so links are never replaced.
     #[serde(default)]
     pub threshold: Option<u16>,
 }
@@ -115,16 +116,16 @@ fn yes() -> bool {
 }
 
 impl Tree {
-    /// Settings that the nodes of another model share to spread updates along this tree.
+    /// Returns the Plumtree node configuration for another model that spreads its updates over this tree.
     #[must_use]
     pub fn shared(&self) -> Arc<Shared> {
         Arc::new(Shared { settings: Plumtree::silent(*self) })
     }
 
-    /// Checks the settings.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub fn check(&self) -> Result<(), (String, String)> {
         let fail = |path: &str, why: &str| Err((path.to_string(), why.to_string()));
         if self.active == 0 {

@@ -1,28 +1,28 @@
-//! What nodes of the tree say, how large it is, and their timers.
+//! Messages and timers of Plumtree and HyParView.
 
 use std::hash::{Hash, Hasher};
 
-/// What a node is reminded of.
+/// Timers of a Plumtree node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// To join.
+    /// Time to join the overlay.
     Join,
-    /// To say that it is here, and look who is not.
+    /// Time to send keep-alives and drop suspected neighbours.
     Keepalive,
-    /// To mix passive views.
+    /// Time to shuffle passive views with a peer.
     Shuffle,
-    /// To broadcast.
+    /// Time to originate the next broadcast.
     Broadcast,
-    /// An announced payload has not come.
+    /// The announced payload with this ID has not arrived in time.
     Missing(u64),
 }
 
-/// How far an announced payload would have come, where nodes tell.
+/// The hop count in an announcement. `None` unless tree optimisation is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hops(pub Option<u16>);
 
 impl Hash for Hops {
-    /// What is not told adds nothing to a run's fingerprint.
+    /// Hashes nothing for `None`, so an absent hop count does not affect the run's fingerprint.
     fn hash<H: Hasher>(&self, state: &mut H) {
         if let Some(hops) = self.0 {
             hops.hash(state);
@@ -30,41 +30,42 @@ impl Hash for Hops {
     }
 }
 
-/// What nodes say.
+/// Messages of Plumtree and HyParView.
 #[derive(Clone, Debug, Hash)]
 pub enum Message {
-    /// I am new; to a contact.
+    /// A new node asks a contact node to add it to the overlay.
     Join,
-    /// Somebody is new, and so many steps of its walk are left. The last number tells it from its copies.
+    /// One step of a new node's random walk: (new node, remaining steps, message ID for detecting duplicates).
     ForwardJoin(u32, u8, u64),
-    /// Be my neighbour; if `true`, you must, for I have no other.
+    /// Asks the receiver to become a neighbour. `true` means high priority: the receiver must accept.
     Neighbor(bool),
-    /// I am your neighbour from now on.
+    /// Confirms that the sender has added the receiver as a neighbour.
     Accept,
-    /// I have neighbours enough.
+    /// Rejects a `Neighbor` request because the sender's active view is full.
     Refuse,
-    /// I am your neighbour no longer.
+    /// Notifies the receiver that it is not in the sender's active view any more.
     Disconnect,
-    /// Peers for your passive view, from the first; so many steps are left. The last number tells it from its copies.
+    /// One step of a shuffle's random walk: (origin, peers for the passive view, remaining steps, message ID for
+    /// detecting duplicates).
     Shuffle(u32, Vec<u32>, u8, u64),
-    /// Peers in return.
+    /// Reply to `Shuffle`: a sample of the sender's passive view.
     ShuffleReply(Vec<u32>),
-    /// I am here, for the so-manieth time.
+    /// A heartbeat with its sequence number.
     Keepalive(u64),
-    /// A payload: its name, the hops it made, its size.
+    /// A broadcast payload: (ID, hops travelled, size in bytes).
     Payload(u64, u16, u32),
-    /// I have this payload, and this many hops it would have made through me.
+    /// Announces a payload by ID, with the hop count that it would have via the sender.
     IHave(u64, Hops),
-    /// Send me this payload, and all others from now on.
+    /// Requests this payload, and makes the link eager so that future payloads follow.
     Graft(u64),
-    /// Send me announcements from now on, I have payloads from others.
+    /// Makes the link lazy: the receiver should send announcements instead of payloads.
     Prune,
-    /// Send me payloads from now on; I have this one.
+    /// Makes the link eager without requesting a payload.
     Link,
 }
 
 impl Message {
-    /// The size on the wire.
+    /// Returns the message's size on the wire, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u32 {
         match self {
@@ -74,7 +75,7 @@ impl Message {
         }
     }
 
-    /// The name of the kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {

@@ -1,12 +1,14 @@
 //! Plumtree over HyParView: broadcast along a tree that gossip repairs (Leitão, Pereira & Rodrigues, SRDS'07 and
 //! DSN'07).
 //!
-//! [`views`] keeps whom a node knows (HyParView's active and passive view), [`node`] the tree: payloads go to eager
-//! neighbours, announcements to lazy ones, and a missing payload is fetched from whoever announced it, which grafts
-//! that link into the tree; a link is exchanged for one that is shorter by a threshold (§3.8), where [`Tree::threshold`]
-//! says so. The engine has no connections that break, so neighbours send keep-alives, which a [`crate::detector`] judges.
-//! [`config`] is what a file says. Other models spread their news along a [`Tree`] through a [`port`], as [`crate::crdt`]
-//! does. Not modelled: announcements that are held back to be sent together.
+//! [`views`] contains HyParView's active and passive views, and [`node`] the tree. Payloads go to eager neighbours and
+//! announcements to lazy ones. A node fetches a missing payload from a neighbour that announced it, which grafts that
+//! link into the tree. If [`Tree::threshold`] is set, a node switches to a link that saves at least that many hops
+//! (§3.8).
+//!
+//! The engine does not simulate broken connections, so neighbours send keep-alives to a [`crate::detector`]. [`config`]
+//! contains the settings. Other models, such as [`crate::crdt`], broadcast over a [`Tree`] by implementing [`port`].
+//! Not modelled: batching of announcements.
 
 pub mod config;
 pub mod message;

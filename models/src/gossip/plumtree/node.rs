@@ -1,4 +1,4 @@
-//! A node of the broadcast tree, and the upkeep of its views.
+//! A Plumtree node: broadcast, tree repair, and maintenance of the HyParView views.
 
 use std::sync::Arc;
 
@@ -16,30 +16,30 @@ use crate::gossip::plumtree::port::Port;
 use crate::gossip::plumtree::views::Views;
 use crate::life::{Heard, first_number};
 
-/// What the nodes of a run share.
+/// Boot configuration shared by all nodes.
 #[derive(Debug)]
 pub struct Shared {
     pub(super) settings: Plumtree,
 }
 
-/// A node.
+/// One member of the broadcast tree.
 #[derive(Debug)]
 pub struct PlumtreeNode {
     pub(super) shared: Arc<Shared>,
     views: Views,
-    /// What the keep-alives of each neighbour say.
+    /// A failure detector for each neighbour, fed by its keep-alives.
     watches: SortedMap<u32, Watch>,
-    /// How many keep-alives it has sent to its neighbours.
+    /// Sequence number of the last keep-alive sent.
     beats: u64,
-    /// The neighbours that get announcements only.
+    /// The neighbours that receive only announcements.
     pub(super) lazy: SortedSet<u32>,
-    /// The payloads it has, with the hops they made and who brought them.
+    /// Received payloads by ID, each with its hop count and its sender.
     have: SortedMap<u64, (u16, Option<u32>)>,
-    /// Who announced a payload that has not come, in order, and the hops it would have made from them.
+    /// For each missing payload, the neighbours that announced it (in arrival order) and their hop counts.
     announced: SortedMap<u64, Vec<(u32, Hops)>>,
-    /// The name of its latest payload.
+    /// ID of the last payload that this node originated.
     name: u64,
-    /// The latest steps of walks that came here, and the last number given to one.
+    /// IDs of recently received random-walk messages, and the last ID that this node assigned.
     walked: Heard,
     number: u64,
 }
@@ -75,7 +75,7 @@ impl Node for PlumtreeNode {
 }
 
 impl PlumtreeNode {
-    /// Its neighbours, those that get announcements only, and how many payloads it has.
+    /// Adds the number of payloads and each neighbour's link type (eager or lazy) to the snapshot.
     pub(super) fn glance(&self, glance: &mut Glance) {
         glance.put("payloads", self.have.len());
         for peer in &self.views.active {
@@ -84,12 +84,12 @@ impl PlumtreeNode {
         }
     }
 
-    /// A node that boots, alone or as part of another model's node.
+    /// Boots a Plumtree node, either standalone or embedded in another model's node.
     pub fn start(shared: &Arc<Shared>, ctx: &mut impl Port) -> PlumtreeNode {
         let (settings, me) = (&shared.settings, ctx.me().raw());
         let name = first_number(ctx.rng());
         let phase = ctx.rng().unit();
-        // At the first start one after the other; a restarted node joins at once.
+        // At the start of the run, nodes join one after another. A restarted node joins immediately.
         let at = Time::ZERO + Span(settings.tree.join_gap.0.saturating_mul(u64::from(me)));
         ctx.arm(Timer::Join, at.since(ctx.now()));
         ctx.arm(Timer::Keepalive, settings.tree.keepalive.times(phase));
@@ -112,7 +112,7 @@ impl PlumtreeNode {
         }
     }
 
-    /// A message of the tree came.
+    /// Handles a Plumtree or HyParView message.
     pub fn receive(&mut self, from: Peer, message: Message, ctx: &mut impl Port) {
         let peer = from.raw();
         if let (Message::Keepalive(number), Some(watch)) = (&message, self.watches.get_mut(&peer)) {
@@ -170,7 +170,7 @@ impl PlumtreeNode {
         }
     }
 
-    /// A timer of the tree fired.
+    /// Handles a Plumtree or HyParView timer.
     pub fn remind(&mut self, timer: Timer, ctx: &mut impl Port) {
         match timer {
             Timer::Join => self.join(ctx),
@@ -198,32 +198,32 @@ impl PlumtreeNode {
         }
     }
 
-    /// The name that its next payload gets.
+    /// Returns the ID that this node's next broadcast will have.
     #[must_use]
     pub fn name_next(&self) -> u64 {
         self.name + 1
     }
 
-    /// Sends a payload of its own along the tree.
+    /// Originates a broadcast.
     pub fn broadcast(&mut self, ctx: &mut impl Port) {
         self.name = self.name_next();
         self.deliver(None, self.name, 0, ctx);
     }
 
-    /// Whether it has a payload.
+    /// Returns whether this node has the payload with the given ID.
     #[must_use]
     pub fn has(&self, name: u64) -> bool {
         self.have.contains_key(&name)
     }
 
-    /// Whom it knows.
+    /// Returns the active and passive views.
     #[must_use]
     pub fn views(&self) -> &Views {
         &self.views
     }
 
-    /// To any node before it: at the first start those have joined. Node 0 of a fresh cluster has nobody to join, and
-    /// after a restart asks whoever there may be through the node after it.
+    /// Sends `Join` to a random node with a lower index, since those nodes join first. Node 0 sends nothing at time
+    /// zero, and contacts node 1 after that.
     fn join(&mut self, ctx: &mut impl Port) {
         let me = ctx.me().raw();
         if me == 0 && ctx.now() == Time::ZERO {
@@ -246,7 +246,7 @@ impl PlumtreeNode {
         }
     }
 
-    /// What a peer is to this node as a neighbour is over.
+    /// Removes a peer from the active view and discards all per-neighbour state for it.
     fn forget(&mut self, peer: u32) {
         self.views.active.retain(|known| *known != peer);
         self.watches.remove(&peer);
@@ -256,7 +256,8 @@ impl PlumtreeNode {
         }
     }
 
-    /// A neighbour left (and may be a reserve) or is given up; a reserve takes its place.
+    /// Drops a neighbour that disconnected or is suspected, and tries to replace it from the passive view. A neighbour
+    /// that is still alive moves to the passive view.
     fn drop_neighbor(&mut self, peer: u32, lives: bool, ctx: &mut impl Port) {
         if !self.views.active.contains(&peer) {
             return;
@@ -268,13 +269,14 @@ impl PlumtreeNode {
         self.promote(ctx);
     }
 
-    /// Asks a random reserve to be a neighbour, if there is room.
+    /// Asks a random passive peer to become a neighbour, if the active view is not full.
     fn promote(&mut self, ctx: &mut impl Port) {
         if self.views.active.len() >= self.shared.settings.tree.active as usize {
             return;
         }
         let pick = ctx.rng().below(self.views.passive.len() as u64) as usize;
-        // It leaves the reserve: if it is dead, it is not asked again; if it refuses, it comes back.
+        // Remove the peer from the passive view, so that a dead peer is not tried again. A peer that refuses is added
+        // back.
         if !self.views.passive.is_empty() {
             let peer = self.views.passive.swap_remove(pick);
             ctx.send(Peer::node(peer), Message::Neighbor(self.views.active.is_empty()));
@@ -283,7 +285,7 @@ impl PlumtreeNode {
         }
     }
 
-    /// A refusal puts a peer back into the reserve; a keep-alive from one that is no neighbour is set right.
+    /// Returns a peer that refused to the passive view, and replies `Disconnect` to a keep-alive from a non-neighbour.
     fn stray(&mut self, from: Peer, message: &Message, ctx: &mut impl Port) {
         let peer = from.raw();
         if matches!(message, Message::Refuse) {
@@ -358,7 +360,7 @@ impl PlumtreeNode {
         ctx.send(Peer::node(to), Message::Payload(name, hops, bytes));
     }
 
-    /// A payload is new here: it is kept, passed on to eager neighbours and announced to lazy ones.
+    /// Delivers a new payload: stores it, forwards it to eager neighbours and announces it to lazy ones.
     fn deliver(&mut self, from: Option<u32>, name: u64, hops: u16, ctx: &mut impl Port) {
         self.have.insert(name, (hops, from));
         ctx.mark("applied");
@@ -376,7 +378,7 @@ impl PlumtreeNode {
 
     fn payload(&mut self, from: u32, name: u64, hops: u16, ctx: &mut impl Port) {
         if let Some((_, first)) = self.have.get(&name) {
-            // A copy of the one message says nothing against its link.
+            // A duplicate from the original sender does not show a redundant link, so do not prune it.
             if self.shared.settings.tree.prune && *first != Some(from) {
                 self.lazy.insert(from);
                 ctx.send(Peer::node(from), Message::Prune);
@@ -403,7 +405,7 @@ impl PlumtreeNode {
         by.push((from, hops));
     }
 
-    /// Fetches a missing payload from the next who announced it, and grafts that link into the tree.
+    /// Requests a missing payload from the next neighbour that announced it, and grafts that link into the tree.
     fn fetch(&mut self, name: u64, ctx: &mut impl Port) {
         let Some(by) = self.announced.get_mut(&name).filter(|by| !by.is_empty()) else { return };
         let (from, _) = by.remove(0);

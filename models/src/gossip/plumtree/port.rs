@@ -1,5 +1,5 @@
-//! What a node of the tree asks of whatever it is part of: of the engine, where it stands alone, or of a model that spreads
-//! its news along the tree and puts content into payloads.
+//! The interface through which a Plumtree node sends messages and sets timers. The engine's context implements it for a
+//! standalone node. A model that embeds Plumtree implements it to attach its own content to payloads.
 
 use sim_core::node::Context;
 use sim_core::peer::Peer;
@@ -8,23 +8,23 @@ use sim_core::time::{Span, Time};
 
 use super::message::{Message, Timer};
 
-/// The surroundings of a node of the tree.
+/// The environment of a Plumtree node: identity, clock, randomness, messaging and timers.
 pub trait Port {
-    /// Who it is.
+    /// Returns this node's ID.
     fn me(&self) -> Peer;
-    /// Its monotonic clock.
+    /// Returns the time on this node's monotonic clock.
     fn now(&self) -> Time;
-    /// Its random stream.
+    /// Returns this node's random number generator.
     fn rng(&mut self) -> &mut Rng;
-    /// Sends a message of the tree.
+    /// Sends a Plumtree message.
     fn send(&mut self, to: Peer, message: Message);
-    /// Sets a timer of the tree.
+    /// Sets a Plumtree timer.
     fn arm(&mut self, timer: Timer, after: Span);
-    /// Takes it back.
+    /// Cancels a Plumtree timer.
     fn disarm(&mut self, timer: Timer);
-    /// Marks that something happened.
+    /// Counts an occurrence of the named event.
     fn mark(&mut self, name: &'static str);
-    /// Notes a number.
+    /// Records a sample of the named measure.
     fn measure(&mut self, name: &'static str, value: i64);
 }
 

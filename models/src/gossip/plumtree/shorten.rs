@@ -1,8 +1,9 @@
-//! Long paths exchanged for short ones (Leitão, Pereira & Rodrigues, SRDS'07, §3.8).
+//! Plumtree's tree optimisation, which replaces long paths with shorter ones (Leitão, Pereira & Rodrigues, SRDS'07,
+//! §3.8).
 //!
-//! A tree is as short as it was for the first broadcast along it, and repairs make it longer. Whoever hears of a payload
-//! over a shorter way before it comes takes that way from then on. Not modelled: announcements that come after the
-//! payload, which were on a slower way.
+//! The first broadcast determines the tree's paths, and repairs lengthen them. If an announcement with a lower hop
+//! count arrives before the payload, the node switches to the announcer's link. Not modelled: announcements that arrive
+//! after the payload, since they took a slower path.
 
 use sim_core::peer::Peer;
 
@@ -11,8 +12,8 @@ use super::node::PlumtreeNode;
 use super::port::Port;
 
 impl PlumtreeNode {
-    /// The link that brought a payload is exchanged for one over which it was announced before, if that would have been
-    /// shorter by the threshold (§3.8).
+    /// Replaces the link that delivered a payload with the link of an earlier announcement, if that saves at least
+    /// `threshold` hops (§3.8).
     pub(super) fn shorten(&mut self, from: u32, hops: u16, announced: &[(u32, Hops)], ctx: &mut impl Port) {
         let Some(threshold) = self.shared.settings.tree.threshold else { return };
         let told = announced.iter().filter_map(|(by, told)| told.0.map(|told| (told, *by)));
@@ -20,7 +21,7 @@ impl PlumtreeNode {
         if shortest.saturating_add(threshold) > hops || by == from {
             return;
         }
-        // Either may have left the view while its word was on its way.
+        // Either peer may have left the active view while its message was in flight.
         let known = &self.views().active;
         if !known.contains(&by) || !known.contains(&from) {
             return;
@@ -45,7 +46,7 @@ mod tests {
     use crate::gossip::plumtree::node::PlumtreeNode;
     use crate::gossip::plumtree::port::Port;
 
-    /// Keeps what node 0 sends.
+    /// A mock transport that records the messages node 0 sends.
     struct Desk {
         rng: Rng,
         sent: Vec<(u32, Message)>,
@@ -70,8 +71,8 @@ mod tests {
         fn measure(&mut self, _: &'static str, _: i64) {}
     }
 
-    /// Node 0 hears of a payload from these (who, hops) and then gets it from node 9; whom it links to, and whom it
-    /// prunes.
+    /// Sends node 0 the announcements in `announced` (sender, hops), then the payload from node 9. Checks which peers
+    /// it grafts and prunes.
     fn check(threshold: &str, announced: &[(u32, u16)], hops: u16, expected: &[(u32, &str)]) {
         let tree: Tree = ron::from_str(&format!(
             "(active: 9, passive: 9, walk_active: 3, walk_passive: 2, shuffle: \"1s\", shuffled: (1, 1), \
@@ -126,7 +127,7 @@ mod tests {
         node.broadcast(&mut desk);
         let to = |peer: u32| desk.sent.iter().find(|(to, _)| *to == peer).map(|(_, message)| message.kind());
         assert_eq!((to(3), to(9)), (Some("payload"), Some("ihave")));
-        // Whoever is linked to sends payloads again.
+        // After a `Link` message from node 9, that node is sent full payloads again.
         node.receive(Peer::node(9), Message::Link, &mut desk);
         desk.sent.clear();
         node.broadcast(&mut desk);

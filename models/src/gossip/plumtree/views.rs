@@ -1,21 +1,22 @@
-//! HyParView's two views (Leitão et al., DSN'07, §4): few active peers, both ways, and more passive ones in reserve.
+//! HyParView's partial views (Leitão et al., DSN'07, §4): a small, symmetric active view and a larger passive view of
+//! backup peers.
 //!
-//! Pure state: what is sent when is [`super::node`]'s.
+//! This module only stores the views. [`super::node`] sends the messages.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::random::Rng;
 
-/// Whom a node knows.
+/// The peers that a node knows.
 #[derive(Clone, Debug, Default)]
 pub struct Views {
-    /// Neighbours, in the order they came.
+    /// Neighbours, in the order in which they were added.
     pub active: Vec<u32>,
-    /// Reserves.
+    /// Backup peers, which can replace failed neighbours.
     pub passive: Vec<u32>,
 }
 
 impl Views {
-    /// Adds a neighbour; answers who had to leave for it, if anyone.
+    /// Adds a neighbour. If the active view is full, evicts a random neighbour and returns it.
     pub fn add_active(&mut self, peer: u32, me: u32, limit: u32, rng: &mut Rng) -> Option<u32> {
         let pick = rng.below(self.active.len() as u64) as usize;
         if peer == me || self.active.contains(&peer) {
@@ -28,7 +29,7 @@ impl Views {
         left
     }
 
-    /// Adds a reserve; a random one leaves if there are too many.
+    /// Adds a peer to the passive view. If the view is full, evicts a random peer.
     pub fn add_passive(&mut self, peer: u32, me: u32, limit: u32, rng: &mut Rng) {
         let pick = rng.below(self.passive.len() as u64) as usize;
         if peer == me || limit == 0 || self.active.contains(&peer) || self.passive.contains(&peer) {
@@ -40,13 +41,13 @@ impl Views {
         self.passive.push(peer);
     }
 
-    /// A random neighbour other than these two.
+    /// Picks a random neighbour that is not in `but`.
     pub fn any_active(&self, but: [u32; 2], rng: &mut Rng) -> Option<u32> {
         let others: Vec<u32> = self.active.iter().copied().filter(|peer| !but.contains(peer)).collect_vec();
         others.get(rng.below(others.len() as u64) as usize).copied()
     }
 
-    /// A sample for a shuffle: so many neighbours and so many reserves.
+    /// Picks up to `active` neighbours and up to `passive` backup peers at random, for a shuffle.
     pub fn sample(&self, (active, passive): (u32, u32), rng: &mut Rng) -> Vec<u32> {
         let mut pick = |from: &[u32], count: u32| {
             let mut list = from.to_vec();

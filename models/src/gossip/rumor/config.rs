@@ -1,4 +1,4 @@
-//! Settings of rumor mongering in scenario files: the variants of Demers et al., §1.4.
+//! Scenario settings of rumor mongering, covering the variants of Demers et al., §1.4.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
@@ -14,32 +14,33 @@ use sim_core::units::Bytes;
 pub struct Rumor {
     /// Direction in which a call passes the rumor.
     pub exchange: Exchange,
-    /// Times of the calls.
+    /// Schedule of the calls: synchronous cycles or random intervals.
     #[serde(alias = "schedule")]
     #[describe(prefer_alias)]
     pub pace: Pace,
-    /// Events that reduce a node's interest in the rumor.
+    /// Events that count towards the stop rule in `stop_rule`.
     pub feedback: Feedback,
     /// Condition under which a node stops spreading the rumor.
     #[serde(alias = "stop_rule")]
     #[describe(prefer_alias)]
     pub interest: Interest,
-    /// Number of nodes that know the rumor at the start, the first by index. Default: 1.
+    /// Number of nodes that know the rumor at the start, counted from node 0. Default: 1.
     #[serde(default = "one")]
     pub origins: u32,
-    /// Number of nodes that a node calls each time. Default: 1.
+    /// Number of peers that a node calls in each round. Default: 1.
     #[serde(default = "one")]
     pub fanout: u32,
-    /// Maximum number of calls that a node accepts in one cycle, up to 60,000. Requires `pace: Cycles`. Default:
+    /// Maximum number of calls that a node accepts in one cycle, up to 60,000. Requires `schedule: Cycles`. Default:
     /// unlimited.
     #[serde(default, alias = "connection_limit")]
     #[describe(prefer_alias)]
     pub connections: Option<u32>,
-    /// Number of other nodes that a caller tries in one cycle after it is turned away. Requires `connections`. Default: 0.
+    /// Number of other nodes that a caller tries in one cycle after a call is rejected. Requires `connection_limit`.
+    /// Default: 0.
     #[serde(default, alias = "hunt_limit")]
     #[describe(prefer_alias)]
     pub hunts: u8,
-    /// Size of the rumor, from 1 B to 1 GiB. Calls without it have 16 B. Default: 1 KiB.
+    /// Size of the rumor, from 1 B to 1 GiB. A call without the rumor is 16 B. Default: 1 KiB.
     #[serde(default = "payload")]
     pub payload: Bytes,
 }
@@ -56,27 +57,27 @@ pub enum Exchange {
     PushPull,
 }
 
-/// Times of the calls.
+/// Schedule of a node's calls.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Pace {
     /// Synchronous cycles: each node calls at every multiple of this length on its own clock. At least 1 µs.
     Cycles(Span),
-    /// Asynchronous calls: each node draws a new gap before every call.
+    /// Asynchronous calls: before each call, a node waits for a time drawn from this distribution.
     #[serde(alias = "Asynchronous")]
     #[describe(prefer_alias)]
     Freely(Distribution),
 }
 
-/// Events that reduce a node's interest in the rumor.
+/// Events that count towards a node's decision to stop spreading the rumor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Feedback {
-    /// Blind: every cycle (or gap) of spreading counts, whatever the other nodes knew.
+    /// Blind: every round in which the node spreads the rumor counts, whether or not its peers knew it.
     Blind,
-    /// Feedback: every contact with a node that knew the rumor counts.
+    /// Feedback: every contact with a node that already knew the rumor counts.
     Contact,
-    /// Feedback per cycle: a cycle counts if all its contacts knew the rumor. This is the rule of the paper's pull
+    /// Feedback per cycle: a cycle counts if all its contacts already knew the rumor. The paper uses this rule for pull
     /// (table 3).
     Cycle,
 }
@@ -85,27 +86,27 @@ pub enum Feedback {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Interest {
-    /// Never.
+    /// Never stop.
     #[serde(alias = "Never")]
     #[describe(prefer_alias)]
     Kept,
-    /// Coin: each counted event stops it with probability 1/k.
+    /// Coin: after each counted event, the node stops with probability 1/k.
     Coin {
         /// Inverse of the probability, at least 1.
         k: f64,
     },
-    /// Counter: it stops after k counted events.
+    /// Counter: the node stops after k counted events.
     Counter {
         /// Number of events, at least 1.
         k: u16,
-        /// Whether a useful contact resets the count to 0.
+        /// Whether contact with a node that lacked the rumor resets the count to 0.
         resets: bool,
     },
 }
 
 impl Interest {
-    /// Counts an event against the rumor. Returns whether the node stops spreading it. `count` is the number of such
-    /// events.
+    /// Applies the stop rule to one counted event, and returns whether the node stops spreading the rumor. `count` is
+    /// the running total for `Counter`.
     pub fn ends(self, count: &mut u16, rng: &mut Rng) -> bool {
         match self {
             Interest::Kept => false,
@@ -117,7 +118,7 @@ impl Interest {
         }
     }
 
-    /// Registers a useful contact.
+    /// Records contact with a node that lacked the rumor. Resets `count` if the rule says so.
     pub fn renews(self, count: &mut u16) {
         if let Interest::Counter { resets: true, .. } = self {
             *count = 0;
@@ -134,18 +135,18 @@ fn payload() -> Bytes {
 }
 
 impl Rumor {
-    /// Checks the settings against the number of nodes.
+    /// Validates the settings for a cluster of `nodes` nodes.
     pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |path: &str, why: String| Err((path.to_string(), why));
         if nodes < 2 {
             return fail("", format!("a rumor needs at least 2 nodes, the cluster has {nodes}"));
         }
         if self.origins == 0 || self.origins > nodes {
-            return fail("origins", format!("from 1 to the {nodes} nodes there are, found {}", self.origins));
+            return fail("origins", format!("must be 1 to {nodes} (the number of nodes), found {}", self.origins));
         }
         if self.fanout == 0 || self.fanout >= nodes {
             let others = nodes - 1;
-            return fail("fanout", format!("from 1 to the {others} others there are, found {}", self.fanout));
+            return fail("fanout", format!("must be 1 to {others} (the number of other nodes), found {}", self.fanout));
         }
         if self.hunts > 0 && self.connections.is_none() {
             return fail("hunts", "nobody is turned away without connection_limit".into());
@@ -183,10 +184,10 @@ impl Rumor {
         }
     }
 
-    /// Checks that a contact fits into a cycle.
+    /// Checks that a call's message exchange fits within one cycle at the mean network latency.
     pub(super) fn check_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
         let Pace::Cycles(length) = self.pace else { return Ok(()) };
-        // A contact of more than a call has an answer, and feedback on the answer.
+        // Count the one-way trips: the call, plus the reply and the feedback where this variant has them.
         let legs = match (self.exchange, self.feedback) {
             (Exchange::Push, Feedback::Blind) => 1,
             (Exchange::Push, _) | (_, Feedback::Blind) => 2,
@@ -197,8 +198,8 @@ impl Rumor {
             return Ok(());
         }
         let why = format!(
-            "a contact of these takes {legs} messages of {usual} on average (network.link.latency), which is no less \
-             than a cycle of {length}, so what is told in a cycle would not be heard in it"
+            "a contact takes {legs} messages of {usual} on average (network.link.latency), which is no less \
+             than a cycle of {length}, so it would not finish within the cycle; use longer cycles"
         );
         Err(("pace".into(), why))
     }

@@ -1,16 +1,16 @@
-//! Rumor mongering: one piece of news spreads by random calls (Demers et al., PODC'87, §1.4).
+//! Rumor mongering: one update spreads through calls between random nodes (Demers et al., PODC'87, §1.4).
 //!
-//! All variants of the paper are settings: who tells whom ([`Exchange`]), what a contact tells the teller
-//! ([`Feedback`]), when a node stops telling ([`Interest`]), how many calls a node takes in a cycle and how often a
-//! caller hunts on. Time goes in cycles, which all nodes begin together, or runs freely ([`Pace`]).
+//! Every variant in the paper is a setting: push or pull ([`Exchange`]), blind or with feedback ([`Feedback`]), the
+//! stop rule ([`Interest`]), the connection limit and the hunt limit. Nodes call in synchronous cycles or at random
+//! intervals ([`Pace`]).
 //!
-//! In cycles, everything is judged as of the cycle's start: what a node hears in a cycle it passes on from the next,
-//! and to a second caller of the same cycle it still counts as new. Each node keeps the number of the cycle it heard
-//! in and compares, so this holds in any order of events, as long as a contact (a call, with its answer and the feedback on
-//! it where there are such) fits into a cycle.
+//! With cycles, nodes act on their state at the start of the cycle. A node spreads a rumor from the cycle after it
+//! hears it, and a second caller in the same cycle still finds it uninformed. Each node stores the cycle in which it
+//! heard the rumor, so the order of events does not matter. This requires that a whole contact (call, reply and
+//! feedback) fits in one cycle.
 //!
-//! [`config`] is what a file says, [`node`] what runs. Not modelled: a second rumor ([`crate::gossip::anti_entropy`] has a whole database), and membership: every
-//! node can call every other.
+//! [`config`] contains the settings and [`node`] the protocol. Not modelled: multiple rumors (see
+//! [`crate::gossip::anti_entropy`]) and membership. Every node can call every other node.
 
 pub mod config;
 pub mod node;

@@ -1,4 +1,4 @@
-//! A node that hears a rumor, tells it, and stops telling it.
+//! A rumor-mongering node: it hears the rumor, spreads it, and eventually stops.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -11,47 +11,47 @@ use sim_core::time::Span;
 use super::config::{Exchange, Feedback, Pace, Rumor};
 use crate::gossip::someone_else;
 
-/// The size of a call or an answer that does not carry the rumor.
+/// Size in bytes of a call or reply that does not carry the rumor.
 pub const CALL_BYTES: u32 = 16;
 
-/// The number of a caller's call, which tells it from its copies and from other calls.
+/// A caller's sequence number for a call, used to detect duplicates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CallNumber(pub u16);
 
 impl Hash for CallNumber {
-    /// It says nothing that a message's sender and time do not say already.
+    /// Hashes nothing: the message's sender and time already identify the call.
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// What nodes say.
+/// Messages of rumor mongering.
 #[derive(Clone, Debug, Hash)]
 pub enum Message {
-    /// The start of a contact.
+    /// Opens a contact with another node.
     Call {
-        /// The rumor's size, 0 where it is not told.
+        /// Size of the rumor in bytes, or 0 if the call does not carry it.
         rumor: u32,
-        /// Whether the other is to tell what it has.
+        /// Whether the caller wants to pull the rumor.
         asks: bool,
-        /// Which of the caller's calls it is.
+        /// The caller's sequence number for this call.
         number: CallNumber,
     },
-    /// The other half of a contact; an answer with nothing in it is not sent.
+    /// Reply to a call. Sent only if it carries the rumor or feedback.
     Answer {
-        /// The rumor's size, 0 where it is not told.
+        /// Size of the rumor in bytes, or 0 if the reply does not carry it.
         rumor: u32,
-        /// Where the call told the rumor, and the caller wants to know: whether it was known.
+        /// Feedback on a pushed rumor: whether the called node already knew it. `None` if no feedback is due.
         knew: Option<bool>,
     },
-    /// The feedback on an answer: whether it was known.
+    /// The caller's feedback on a pulled rumor.
     Told {
-        /// Whether it was.
+        /// Whether the caller already knew the rumor.
         knew: bool,
     },
-    /// All connections of this cycle are taken, so this call came to nothing.
+    /// Rejects a call because the called node has reached its connection limit for this cycle.
     Busy(CallNumber),
 }
 
-/// What the nodes of a run share.
+/// Boot configuration shared by all nodes.
 #[derive(Debug)]
 pub struct Shared {
     pub(super) settings: Rumor,
@@ -60,39 +60,41 @@ pub struct Shared {
     pub(super) interval: Span,
 }
 
-/// How many calls a node remembers: copies come soon after each other, and few call the same node meanwhile.
+/// Number of recent calls that a node remembers to detect duplicates. A few suffice, because duplicates arrive close
+/// together.
 const REMEMBERED: usize = 4;
 
-/// A node. Sixty-four bytes, for there may be ten million.
+/// A rumor-mongering node. It fits in 64 bytes, because a cluster may have ten million nodes.
 pub struct RumorNode {
     shared: Arc<Shared>,
-    /// The cycle in which it heard the rumor; [`NEVER`] if it has not.
+    /// The cycle in which this node heard the rumor, or [`NEVER`].
     heard: u32,
-    /// The cycle that the fields below speak of.
+    /// The cycle to which the per-cycle fields below refer.
     cycle: u32,
-    /// How often something counted against telling on.
+    /// Number of events counted towards the stop rule.
     count: u16,
-    /// Calls taken in this cycle.
+    /// Number of calls accepted in this cycle.
     taken: u16,
-    /// Calls that may still be made in this cycle in the place of refused ones.
+    /// Remaining retries in this cycle for calls that are rejected.
     hunts: u8,
-    /// What it told and has not heard of: a link that delivers twice answers twice.
+    /// Number of sent rumors that await feedback. Any further feedback is a network duplicate.
     awaited: u8,
     flags: u8,
-    /// How many calls it has made, modulo 2¹⁶.
+    /// Number of calls made, modulo 2¹⁶.
     calls: u16,
-    /// Calls that were not refused, by their numbers modulo 64: a refusal counts once.
+    /// Bit set of the calls not yet rejected, by call number modulo 64. Ensures that a duplicated rejection counts
+    /// once.
     open: u64,
-    /// The latest calls taken, by caller and number, the newest first; its own number where there were fewer.
+    /// The most recently received calls as (caller, call number), newest first. Unused entries hold this node's own ID.
     latest: [(Peer, CallNumber); REMEMBERED],
 }
 
 const NEVER: u32 = u32::MAX;
-/// It spreads the rumor.
+/// Flag: the node is spreading the rumor.
 const HOT: u8 = 1;
-/// It had a contact in this cycle.
+/// Flag: the node had a contact in this cycle.
 const MET: u8 = 2;
-/// One of this cycle's contacts was useful.
+/// Flag: a contact in this cycle reached a node that lacked the rumor.
 const USEFUL: u8 = 4;
 
 type Ctx<'a> = Context<'a, Message, ()>;
@@ -166,7 +168,7 @@ impl Node for RumorNode {
     fn on_timer(&mut self, (): (), ctx: &mut Ctx<'_>) {
         let cycle = match self.shared.settings.pace {
             Pace::Cycles(_) => self.cycle_at(ctx),
-            // Where time runs freely, a node's cycle is what lies between two of its calls.
+            // In asynchronous mode, a node's cycle is the time between two of its calls.
             Pace::Freely(_) => self.cycle.wrapping_add(1),
         };
         self.roll(cycle, ctx);
@@ -199,7 +201,7 @@ impl Node for RumorNode {
 }
 
 impl RumorNode {
-    /// Whether it knows the rumor, and whether it tells it.
+    /// Adds the node's state to the snapshot: uninformed, informed, or spreading.
     pub(super) fn glance(&self, glance: &mut Glance) {
         let rumor = match (self.heard, self.flags & HOT) {
             (NEVER, _) => "not heard",
@@ -209,20 +211,20 @@ impl RumorNode {
         glance.put("rumor", rumor);
     }
 
-    /// Whether it has heard the rumor.
+    /// Returns whether this node has heard the rumor.
     #[must_use]
     pub fn has_heard(&self) -> bool {
         self.heard != NEVER
     }
 
-    /// Whether it is telling the rumor.
+    /// Returns whether this node is spreading the rumor.
     #[must_use]
     pub fn is_spreading(&self) -> bool {
         self.flags & HOT != 0
     }
 
-    /// The present cycle. A clock that drifts may fire a timer a hair before its instant; that is still the cycle
-    /// that begins there.
+    /// Returns the current cycle. Allows 0.1% of a cycle as slack, because a drifting clock may fire a timer slightly
+    /// early.
     fn cycle_at(&self, ctx: &Ctx<'_>) -> u32 {
         match self.shared.settings.pace {
             Pace::Cycles(length) => ((ctx.now().0 + length.0 / 1000) / length.0) as u32,
@@ -230,7 +232,8 @@ impl RumorNode {
         }
     }
 
-    /// Whether it counts as one who knew: in cycles, since before this one.
+    /// Returns whether this node counts as informed. With synchronous cycles, it must have heard the rumor before
+    /// `cycle`.
     fn knew(&self, cycle: u32) -> bool {
         self.has_heard() && (self.heard != cycle || matches!(self.shared.settings.pace, Pace::Freely(_)))
     }
@@ -239,14 +242,14 @@ impl RumorNode {
         self.is_spreading() && self.knew(cycle)
     }
 
-    /// If a cycle has ended since, draws its conclusions.
+    /// If `cycle` is a new cycle, applies the stop rule for the previous cycle and resets the per-cycle state.
     fn roll(&mut self, cycle: u32, ctx: &mut Ctx<'_>) {
         if cycle == self.cycle {
             return;
         }
         let flags = self.flags;
         let counts = match self.shared.settings.feedback {
-            // Not the cycle it heard in: it has not spread anything in that.
+            // Skip the cycle in which the node heard the rumor, because it did not spread the rumor then.
             Feedback::Blind => self.is_spreading() && self.heard != self.cycle,
             Feedback::Contact => false,
             Feedback::Cycle => flags & (MET | USEFUL) == MET,
@@ -261,7 +264,7 @@ impl RumorNode {
         self.cycle = cycle;
     }
 
-    /// Something counts against telling on.
+    /// Counts one event towards the stop rule, and stops spreading the rumor if the rule fires.
     fn strike(&mut self, ctx: &mut Ctx<'_>) {
         if !self.is_spreading() {
             return;
@@ -276,7 +279,7 @@ impl RumorNode {
         self.shared.settings.interest.renews(&mut self.count);
     }
 
-    /// What it told was known or not. Answers beyond what it told are copies.
+    /// Handles feedback on a sent rumor. Ignores duplicates, which exceed the number of rumors sent.
     fn answered(&mut self, knew: bool, ctx: &mut Ctx<'_>) {
         if self.awaited > 0 {
             self.awaited -= 1;
@@ -284,7 +287,7 @@ impl RumorNode {
         }
     }
 
-    /// A contact's outcome: whether the other knew the rumor that it was told.
+    /// Applies the feedback rule to one contact. `knew` is whether the peer already knew the rumor.
     fn judge(&mut self, knew: bool, ctx: &mut Ctx<'_>) {
         match self.shared.settings.feedback {
             Feedback::Blind => {}
@@ -313,7 +316,7 @@ impl RumorNode {
         if rumor > 0 {
             self.hear(cycle, ctx);
             if asks && spread {
-                // Both sides told each other what both knew: to no use for either.
+                // Both nodes already knew the rumor, so the contact was useless for both.
                 self.judge(true, ctx);
             }
         }
@@ -325,14 +328,14 @@ impl RumorNode {
         }
     }
 
-    /// Counts the rumor as sent; its size.
+    /// Records that the rumor is being sent, and returns its size in bytes.
     fn tell(&mut self, ctx: &mut Ctx<'_>) -> u32 {
         self.awaited = self.awaited.saturating_add(1);
         ctx.mark("rumor sent");
         self.shared.settings.payload.0 as u32
     }
 
-    /// Calls another node.
+    /// Calls a random node.
     fn call(&mut self, cycle: u32, ctx: &mut Ctx<'_>) {
         let to = someone_else(self.shared.nodes, ctx);
         let exchange = self.shared.settings.exchange;
@@ -376,7 +379,7 @@ impl RumorNode {
     }
 }
 
-/// A call's place among the latest.
+/// Returns the bit for a call in the `open` bit set.
 fn bit(number: CallNumber) -> u64 {
     1 << (number.0 % 64)
 }

@@ -1,7 +1,7 @@
-//! What brokers do for the removal of old records.
+//! The broker's log cleaner, which applies retention and compaction.
 //!
-//! Each broker looks after its own replicas. A follower that needs records which the leader has removed begins at the first
-//! one that is left, as Kafka's do.
+//! Each broker cleans its own replicas. As in Kafka, a follower that needs records which the leader has removed
+//! restarts from the leader's first remaining offset.
 
 use super::super::broker::{Broker, Ctx};
 use super::super::message::Timer;
@@ -9,7 +9,7 @@ use super::super::storage::Change;
 use super::segments::{compact, compactable, expired};
 
 impl Broker {
-    /// Removes what may go, and looks again after the interval.
+    /// Applies retention and compaction to the replicas of topic 0, and schedules the next pass.
     pub(in crate::log) fn clean(&mut self, ctx: &mut Ctx<'_>) {
         let shared = self.shared.clone();
         let Some(terms) = &shared.settings.cleanup else { return };
@@ -32,7 +32,7 @@ impl Broker {
         }
     }
 
-    /// The log of a replica begins at an offset from now on.
+    /// Advances a replica's log start offset to `start`, and removes all earlier records.
     fn begin_at(&mut self, number: u32, start: u64, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
         let removed = replica.log.begin_at(start);
@@ -43,7 +43,7 @@ impl Broker {
         self.journal.append(ctx, |out| Change::Start(start).write(number, out));
     }
 
-    /// The leader has removed records that this follower lacks.
+    /// Handles the leader's reply that it has removed the records this follower needs: skips ahead to `start`.
     pub(in crate::log) fn on_expired(&mut self, at: (u32, u64), start: u64, ctx: &mut Ctx<'_>) {
         let (number, epoch) = at;
         let Some(replica) = self.replicas.get(&number) else { return };

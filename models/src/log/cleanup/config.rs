@@ -1,19 +1,19 @@
-//! Settings for the removal of old records, with their defaults and validation.
+//! Settings for log retention and compaction, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::time::Span;
 use sim_core::units::Ratio;
 
-/// Removal of old records from topic 0. Brokers remove them a segment at a time. Producers append to the last segment, which
-/// stays until all its records are too old; even then, the last batch stays.
+/// Retention and compaction for topic 0. Brokers remove old records one segment at a time. The active (last) segment
+/// remains until all its records have expired, and its last batch always remains.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Cleanup {
-    /// Time for which brokers keep records (`retention.ms`). It is the time in which consumers must read them. Default: no
+    /// Time for which brokers retain records (`retention.ms`). Consumers must read them within this time. Default: no
     /// limit; Kafka's own default is 7 days.
     pub retention: Option<Span>,
-    /// Number of records that a partition keeps. Kafka's `retention.bytes` counts bytes. Default: no limit.
+    /// Number of records that a partition retains. Kafka's `retention.bytes` counts bytes. Default: no limit.
     pub retention_records: Option<u64>,
     /// Compaction: brokers keep the latest record of each key (`cleanup.policy=compact`). Default: none.
     pub compaction: Option<Compaction>,
@@ -21,27 +21,27 @@ pub struct Cleanup {
     pub segment_time: Span,
     /// Number of records after which brokers begin a new segment. Kafka's `segment.bytes` counts bytes. Default: 1 million.
     pub segment_records: u64,
-    /// Interval at which brokers look for records to remove (`log.retention.check.interval.ms`). Default: 5 min.
+    /// Interval at which brokers check for records to remove (`log.retention.check.interval.ms`). Default: 5 min.
     pub interval: Span,
 }
 
-/// Compaction of a log.
+/// Log compaction, which keeps only the latest record of each key.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Compaction {
-    /// Time for which a deletion stays after the first compaction that meets it (`delete.retention.ms`). A consumer that takes
-    /// longer to read the log may miss the deletion. Default: 1 day.
+    /// Time for which a tombstone is retained after a compaction first sees it (`delete.retention.ms`). A consumer that
+    /// takes longer to read the log may miss the deletion. Default: 1 day.
     pub delete_retention: Span,
-    /// Time for which each record stays (`min.compaction.lag.ms`). Default: 0.
+    /// Minimum age of a record before compaction may remove it (`min.compaction.lag.ms`). Default: 0.
     pub min_lag: Span,
-    /// Share of the log that must be new since the last compaction (`min.cleanable.dirty.ratio`). Default: 50%.
+    /// Fraction of the log that must be uncompacted before a compaction starts (`min.cleanable.dirty.ratio`). Default:
+    /// 50%.
     pub dirty_ratio: Ratio,
 }
 
 const DAY: Span = Span::secs(24 * 3600);
 
 impl Default for Cleanup {
-    /// The defaults that the fields document.
     fn default() -> Cleanup {
         Cleanup {
             retention: None,
@@ -55,17 +55,16 @@ impl Default for Cleanup {
 }
 
 impl Default for Compaction {
-    /// The defaults that the fields document.
     fn default() -> Compaction {
         Compaction { delete_retention: DAY, min_lag: Span::ZERO, dirty_ratio: Ratio::HALF }
     }
 }
 
 impl Cleanup {
-    /// Checks the settings.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the name of the invalid field and the reason.
     pub(in crate::log) fn check(&self) -> Result<(), (&'static str, String)> {
         if self.retention.is_none() && self.retention_records.is_none() && self.compaction.is_none() {
             return Err(("retention", "retention, retention_records or compaction is required".into()));

@@ -1,13 +1,13 @@
-//! Removal of old records: retention by age and by number, and compaction, which keeps the latest record of each key.
+//! Removal of old records: retention by age and by count, and compaction, which keeps the latest record of each key.
 //!
-//! | file | content |
+//! | module | contents |
 //! |---|---|
-//! | `config` | the settings |
-//! | `segments` | records of a log that may go |
-//! | `cleaner` | what brokers do at intervals, and followers that lack what the leader has removed |
+//! | `config` | settings |
+//! | `segments` | selection of the records to remove |
+//! | `cleaner` | the broker's periodic cleanup, and followers that fall behind the leader's log start |
 //!
-//! Sources: Kafka's design, section 4.9 on log compaction, and the texts of its topic settings (`TopicConfig`); KIP-534
-//! on the time at which tombstones go.
+//! Sources: Kafka's design documentation, section 4.9 on log compaction; the descriptions of its topic settings
+//! (`TopicConfig`); KIP-534 on when tombstones are removed.
 
 mod cleaner;
 pub mod config;

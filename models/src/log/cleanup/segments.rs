@@ -1,4 +1,4 @@
-//! The segments of a log, and the records in them that may go.
+//! Splits a log into segments, and selects the records that retention and compaction remove.
 
 use std::mem;
 
@@ -10,7 +10,7 @@ use super::super::batch::Entry;
 use super::super::replica::Log;
 use super::config::Cleanup;
 
-/// The segments of a log, the oldest first. Producers append to the last one.
+/// Splits a log into segments, oldest first. Producers append to the last segment.
 fn segments<'l>(log: &'l Log, terms: &Cleanup) -> Vec<&'l [Entry]> {
     let (mut found, mut rest) = (Vec::new(), log.entries());
     while let Some(first) = rest.first() {
@@ -25,12 +25,13 @@ fn segments<'l>(log: &'l Log, terms: &Cleanup) -> Vec<&'l [Entry]> {
     found
 }
 
-/// Time of the newest record of a segment.
+/// Returns the append time of a segment's newest record.
 fn newest(segment: &[Entry]) -> Time {
     segment.iter().map(|entry| entry.at).max().unwrap_or(Time::ZERO)
 }
 
-/// Offset at which a log is to begin, if records before it are too old or too many. They are committed.
+/// Returns the new log start offset if segments exceed the retention time or record count. Only committed records are
+/// removed.
 pub(super) fn expired(log: &Log, terms: &Cleanup, committed: u64, now: Time) -> Option<u64> {
     let (mut start, end) = (log.start(), log.end());
     for segment in segments(log, terms) {
@@ -45,7 +46,8 @@ pub(super) fn expired(log: &Log, terms: &Cleanup, committed: u64, now: Time) -> 
     (start > log.start()).then_some(start)
 }
 
-/// Offset up to which a compaction is due. The last segment stays as it is.
+/// Returns the offset up to which the log should be compacted, if a compaction is due. The last segment is never
+/// compacted.
 pub(super) fn compactable(log: &Log, terms: &Cleanup, committed: u64, now: Time) -> Option<u64> {
     let compaction = terms.compaction.as_ref()?;
     let mut segments = segments(log, terms);
@@ -66,8 +68,9 @@ pub(super) fn compactable(log: &Log, terms: &Cleanup, committed: u64, now: Time)
     (dirty > 0 && share >= compaction.dirty_ratio.get()).then_some(until)
 }
 
-/// Removes the records up to an offset that have a later one of the same key there, and deletions whose time is over. A
-/// deletion that it meets for the first time stays until `horizon`. Returns the number of removed records.
+/// Compacts the log up to offset `until`: removes expired tombstones, and records that a later record with the same key
+/// replaces in that range. A tombstone seen for the first time expires at `horizon`. Returns the number of records
+/// removed.
 pub(in crate::log) fn compact(log: &mut Log, until: u64, now: Time, horizon: Time) -> usize {
     let mut deletions = mem::take(&mut log.deletions);
     let records = || {
@@ -103,7 +106,7 @@ mod tests {
     use super::super::config::{Cleanup, Compaction};
     use super::{compact, compactable, expired};
 
-    /// One record a second; a key and a value for each.
+    /// Builds a log from (key, value) pairs, one record per second. A value of 0 is a tombstone.
     fn log(records: &[(u64, i64)]) -> Log {
         let mut log = Log::default();
         for ((key, value), second) in records.iter().zip(0..) {
@@ -118,7 +121,7 @@ mod tests {
         Time::ZERO + Span::secs(second)
     }
 
-    /// The offsets and values that are left.
+    /// Returns the offset and value of each remaining record.
     fn left(log: &Log) -> Vec<(u64, i64)> {
         let value = |value: &Value| if let Value::Int(value) = value { *value } else { 0 };
         let records = log.entries().iter().flat_map(|entry| (entry.offset..).zip(&entry.batch.records));
@@ -133,7 +136,7 @@ mod tests {
         let log = log(&[(1, 1); 10]);
         let terms =
             Cleanup { retention: Some(Span::secs(5)), segment_time: Span::secs(3), ..Cleanup::default() };
-        // Segments have the seconds 0 to 2, 3 to 5, 6 to 8, and 9.
+        // The segments cover seconds 0–2, 3–5, 6–8 and 9.
         for (now, committed, start) in [
             (6, 10, None),
             (7, 10, Some(3)),
@@ -163,7 +166,7 @@ mod tests {
         assert_eq!(compactable(&log, &terms, 5, at(9)), None);
         assert_eq!(compactable(&log, &terms, 7, at(9)), Some(6));
         compact(&mut log, 6, at(9), at(20));
-        // Key 1 has a later value, but in the segment that producers append to.
+        // Key 1's newer value is in the active segment, so the older one is kept.
         assert_eq!(left(&log), [(2, 12), (4, 0), (5, 22), (6, 13)]);
         assert_eq!((compactable(&log, &terms, 7, at(99)), log.end()), (None, 7));
         compact(&mut log, 6, at(19), at(30));

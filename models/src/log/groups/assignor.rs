@@ -1,4 +1,4 @@
-//! The partitions of each member of a group, as Kafka's `RangeAssignor` and `CooperativeStickyAssignor` choose them.
+//! Partition assignment for consumer groups, following Kafka's `RangeAssignor` and `CooperativeStickyAssignor`.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -6,7 +6,7 @@ use std::ops::Range;
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::sorted::SortedSet;
 
-/// Consecutive partitions for each member. The first members get one more if the number is uneven.
+/// Assigns consecutive partitions to each member. If they do not divide evenly, the first members get one extra.
 pub(super) fn range(members: usize, partitions: Range<u32>) -> Vec<Vec<u32>> {
     let mut rest = partitions;
     let (each, more) = shares(members, &rest);
@@ -15,8 +15,8 @@ pub(super) fn range(members: usize, partitions: Range<u32>) -> Vec<Vec<u32>> {
         .collect_vec()
 }
 
-/// An even distribution in which members keep as many of their partitions as possible. Partitions that another member
-/// still has are left out: it must give them up first.
+/// Assigns partitions evenly while moving as few as possible. A partition that must move stays unassigned until its
+/// current owner revokes it.
 pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>> {
     let (each, more) = shares(owned.len(), &partitions);
     let mut order: Vec<usize> = (0..owned.len()).collect_vec();
@@ -26,7 +26,7 @@ pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>
     let mut assigned: Vec<Vec<u32>> = vec![Vec::new(); owned.len()];
     let mut free: SortedSet<u32> = partitions.collect();
     for member in order {
-        // Those that it must give up are not free yet.
+        // Partitions that this member must revoke are not free yet.
         assigned[member] =
             owned[member].iter().copied().filter(|partition| free.remove(partition)).collect_vec();
         assigned[member].truncate(room[member]);
@@ -39,7 +39,7 @@ pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>
     assigned
 }
 
-/// The number of partitions for each member, and the number of members that get one more.
+/// Returns the number of partitions per member, and how many members get one extra.
 fn shares(members: usize, partitions: &Range<u32>) -> (usize, usize) {
     (partitions.len() / members.max(1), partitions.len() % members.max(1))
 }
@@ -57,7 +57,7 @@ mod tests {
 
     #[test]
     fn members_keep_what_they_have() {
-        // A new member: another one has too many, and gives one up first.
+        // When a member joins, an overloaded member must first give up a partition.
         assert_eq!(sticky(&[vec![0, 1], vec![2, 3], vec![]], 0..4), [vec![0, 1], vec![2], vec![]]);
         assert_eq!(sticky(&[vec![0, 1], vec![2], vec![]], 0..4), [vec![0, 1], vec![2], vec![3]]);
         // A member has left.

@@ -1,4 +1,4 @@
-//! The records that consumer groups have yet to reach.
+//! Computes the backlog of records that consumer groups have not processed yet.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use super::super::Member;
 use super::super::replica::Log;
 use super::consumer::Consumer;
 
-/// Each waiting record with a member of its group; `None` without consumer groups. All nodes must be up.
+/// Returns the value of each unprocessed record, paired with a member of the group that must process it. Returns `None`
+/// if there are no consumer groups. All nodes must be up.
 pub(in crate::log) fn of(nodes: &[(Peer, &Member)]) -> Option<Vec<(Peer, i64)>> {
     let controller = nodes
         .iter()
@@ -18,7 +19,7 @@ pub(in crate::log) fn of(nodes: &[(Peer, &Member)]) -> Option<Vec<(Peer, i64)>> 
         let (members, first) = (members(nodes, group), settings.groups[group].topic * settings.partitions);
         let mut values: BTreeSet<i64> = members.iter().flat_map(|(_, member)| member.fetched()).collect();
         for partition in first..first + settings.partitions {
-            // The group resumes at its committed offset, unless a member is still before it.
+            // Start at the earliest position of any member, or else at the group's committed offset.
             let positions = members.iter().flat_map(|(_, member)| member.fetcher.positions());
             let positions = positions.filter(|(own, _)| *own == partition).map(|(_, position)| position);
             let committed = controller.groups[group].offsets.get(&partition).copied();
@@ -32,7 +33,7 @@ pub(in crate::log) fn of(nodes: &[(Peer, &Member)]) -> Option<Vec<(Peer, i64)>> 
     };
     let mut backlog = Vec::new();
     for (group, terms) in settings.groups.iter().enumerate().filter(|(_, terms)| terms.output.is_none()) {
-        // Records that wait upstream, for a group that writes to this group's topic, wait for this group too.
+        // The backlog of an upstream group, which writes to this group's topic, counts for this group too.
         let (mut values, mut topics) = (of_group(group), vec![terms.topic]);
         let mut upstream: Vec<usize> = (0..settings.groups.len()).collect();
         while let Some(topic) = topics.pop() {
@@ -55,7 +56,7 @@ fn members<'n>(nodes: &[(Peer, &'n Member)], group: usize) -> Vec<(Peer, &'n Con
     nodes.iter().filter_map(member).collect()
 }
 
-/// The log of a partition's leader, or its most advanced replica.
+/// Returns the log of a partition's leader, or of its most advanced replica if there is no leader.
 fn log<'n>(nodes: &[(Peer, &'n Member)], partition: u32) -> Option<&'n Log> {
     let replicas = nodes.iter().filter_map(|(_, node)| match node {
         Member::Broker(broker) => broker.replicas.get(&partition),

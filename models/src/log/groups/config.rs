@@ -1,4 +1,4 @@
-//! Settings of consumer groups, with their defaults and validation.
+//! Settings of consumer groups, with their defaults.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
@@ -6,9 +6,8 @@ use sim_core::peer::Peer;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
-/// A consumer group. Its members are nodes of the cluster and have the group's name: `billing0`, `billing1` and so on.
-/// Each partition belongs to one member at a time. A member polls for records, works on them one after another, and
-/// polls again.
+/// A consumer group. Its members are cluster nodes named after the group: `billing0`, `billing1` and so on. Each
+/// partition belongs to one member at a time. A member polls for records, processes them in order, and polls again.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct ConsumerGroup {
@@ -17,40 +16,41 @@ pub struct ConsumerGroup {
     /// Number of members. Default: 1.
     #[describe(size)]
     pub members: u32,
-    /// Topic from which they read. Default: 0.
+    /// Topic that the group consumes. Default: 0.
     pub topic: u32,
-    /// Topic to which they write a record for each that they have handled, with its key and value. Without one, they
-    /// have an effect outside the log, which the check `Effects` counts. Default: none.
+    /// Topic to which the group copies each record that it has processed. Without it, processing has an external side
+    /// effect, which the `Effects` check counts. Default: none.
     pub output: Option<u32>,
-    /// Time that a consumer works on a record. Default: 1 ms.
+    /// Processing time per record. Default: 1 ms.
     pub work: Distribution,
-    /// Time at which consumers commit their offsets. Default: `Auto`.
+    /// Point at which consumers commit their offsets. Default: `Auto`.
     pub commit: Commit,
     /// Interval of commits with `commit: Auto` (`auto.commit.interval.ms`). Default: 5 s.
     pub auto_commit_interval: Span,
-    /// Records of transactions that consumers receive (`isolation.level`). Default: `ReadUncommitted`.
+    /// Whether consumers see records of uncommitted transactions (`isolation.level`). Default: `ReadUncommitted`.
     pub isolation: Isolation,
     /// Time after which the coordinator aborts a transaction (`transaction.timeout.ms`). Default: 1 min.
     pub transaction_timeout: Span,
-    /// Choice of the partitions for each member (`partition.assignment.strategy`). Default: `Range`.
+    /// Strategy for assigning partitions to members (`partition.assignment.strategy`). Default: `Range`.
     pub assignor: Assignor,
-    /// Whether a restarted consumer is the same member as before (`group.instance.id`). It then gets its partitions back
-    /// without a rebalance. Default: false.
+    /// Whether a consumer keeps its member identity across restarts (`group.instance.id`). It then gets its partitions
+    /// back without a rebalance. Default: false.
     pub static_membership: bool,
-    /// Start of a partition for which the group has committed no offset (`auto.offset.reset`). Default: `Latest`.
+    /// Starting position in a partition for which the group has no committed offset (`auto.offset.reset`). Default:
+    /// `Latest`.
     pub offset_reset: OffsetReset,
     /// Time without a heartbeat after which the coordinator removes a member (`session.timeout.ms`). Default: 45 s.
     pub session_timeout: Span,
     /// Interval of a member's heartbeats (`heartbeat.interval.ms`). Default: 3 s.
     pub heartbeat_interval: Span,
-    /// Maximum time between two polls, after which a member leaves the group (`max.poll.interval.ms`). A rebalance waits
-    /// this long for members that still work. Default: 5 min.
+    /// Maximum time between two polls, after which a member leaves the group (`max.poll.interval.ms`). A rebalance also
+    /// waits this long for busy members. Default: 5 min.
     pub max_poll_interval: Span,
     /// Maximum number of records that a poll returns (`max.poll.records`). Default: 500.
     pub max_poll_records: u32,
 }
 
-/// Time at which consumers commit their offsets.
+/// Point at which consumers commit their offsets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Commit {
@@ -58,43 +58,43 @@ pub enum Commit {
     /// (`enable.auto.commit=true`). Consumers do not wait for the result.
     #[default]
     Auto,
-    /// After each poll, before the work. A crash loses the records under work.
+    /// After each poll, before processing. A crash loses the records not yet processed.
     BeforeWork,
-    /// After the work on all records of a poll. A crash repeats records.
+    /// After processing all records of a poll. A crash causes records to be processed again.
     AfterWork,
-    /// Together with the records that the consumers write, in one transaction for each poll. Requires `output`.
+    /// Atomically with the output records, in one transaction per poll. Requires `output`.
     Transaction,
 }
 
-/// Records of transactions that consumers receive.
+/// Visibility of transactional records to consumers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Isolation {
-    /// All, even if their transaction is open or aborted.
+    /// All records, including those of open and aborted transactions.
     #[default]
     ReadUncommitted,
-    /// Those of committed transactions, up to the first one that is open.
+    /// Only committed records, up to the first open transaction.
     ReadCommitted,
 }
 
-/// Choice of the partitions for each member.
+/// Strategy for assigning partitions to members.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Assignor {
-    /// Consecutive partitions (`RangeAssignor`). Rebalances are eager: all members stop and give up all partitions
-    /// before the coordinator assigns them anew.
+    /// Consecutive partitions (`RangeAssignor`). Rebalances are eager: all members stop and revoke all partitions
+    /// before the coordinator reassigns them.
     #[default]
     Range,
-    /// As few changes as possible (`CooperativeStickyAssignor`). Members go on with the partitions that they keep, and
-    /// a second rebalance assigns those that others gave up.
+    /// Moves as few partitions as possible (`CooperativeStickyAssignor`). Members continue with the partitions that
+    /// they keep, and a second rebalance assigns the revoked ones.
     CooperativeSticky,
 }
 
-/// Start of a partition for which a group has committed no offset.
+/// Starting position in a partition for which a group has no committed offset.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum OffsetReset {
-    /// The end of the partition. The group never sees the records before it.
+    /// The end of the partition. The group never sees earlier records.
     #[default]
     Latest,
     /// The beginning of the partition.
@@ -102,7 +102,6 @@ pub enum OffsetReset {
 }
 
 impl Default for ConsumerGroup {
-    /// The defaults that the fields document.
     fn default() -> ConsumerGroup {
         ConsumerGroup {
             name: "consumers".into(),
@@ -126,7 +125,8 @@ impl Default for ConsumerGroup {
 }
 
 impl ConsumerGroup {
-    /// The member that a node is in one of its lives. A static member is the same in all of them, with life 0.
+    /// Returns the member ID of a node with boot count `life`. A static member always uses 0, so its ID survives
+    /// restarts.
     pub(super) fn member(&self, node: Peer, life: u32) -> (Peer, u32) {
         (node, if self.static_membership { 0 } else { life })
     }

@@ -1,8 +1,8 @@
-//! A consumer: it polls, works, commits, and takes part in rebalances.
+//! A consumer group member: it polls, processes records, commits offsets, and takes part in rebalances.
 //!
-//! Polls and work alternate in one thread, and heartbeats come from another, as in Kafka's consumer. So a consumer learns
-//! of a rebalance or of its removal at once, and reacts in its next poll. Until then it goes on with records that
-//! another member may have too.
+//! As in Kafka's consumer, one thread alternates between polling and processing, and another sends heartbeats. A
+//! consumer learns of a rebalance or of its removal from a heartbeat, but reacts only at its next poll. Until then it
+//! processes records that another member may also have.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -21,55 +21,55 @@ use super::config::{Assignor, Commit, ConsumerGroup};
 use super::fetcher::{Fetcher, Taken};
 use super::message::{GroupMessage, Standing};
 
-/// A consumer.
+/// A member of a consumer group.
 #[derive(Debug)]
 pub struct Consumer {
     shared: Arc<Shared>,
-    /// Number of its group.
+    /// Index of this consumer's group.
     pub(super) group: usize,
     pub(in crate::log) fetcher: Fetcher,
     stage: Stage,
-    /// Records of the latest poll that are left.
+    /// Records of the latest poll that are not processed yet.
     polled: VecDeque<Taken>,
-    /// Generation of the group in which it is a member; 0 if it is none.
+    /// The group generation that this consumer belongs to; 0 if it is not a member.
     pub(in crate::log) generation: u64,
-    /// It has joined a rebalance and waits for its partitions.
+    /// Whether this consumer has joined a rebalance and awaits its assignment.
     is_joining: bool,
-    /// Partitions that it has been assigned since its latest poll, with the committed offsets.
+    /// An assignment received since the latest poll, as (partition, committed offset).
     assigned: Option<Vec<(u32, Option<u64>)>>,
-    /// The next poll begins with joining a rebalance.
+    /// Whether the next poll must join a rebalance.
     must_join: bool,
-    /// It is a member no more, and the next poll begins anew.
+    /// Whether this consumer has lost its membership, so that the next poll must rejoin from scratch.
     is_out: bool,
-    /// Its producer, if it writes to another topic.
+    /// The producer for the output topic, if the group has one.
     output: Option<Output>,
-    /// Number of commits, which differs from those of its earlier lives.
+    /// ID of the latest commit request, unique across restarts.
     commits: u64,
     /// Time of the latest commit.
     committed: Time,
 }
 
-/// What the thread that polls does.
+/// State of the polling thread.
 #[derive(Debug)]
 enum Stage {
-    /// It waits for records or partitions.
+    /// Waiting for records or for an assignment.
     Idle,
-    /// It works on a record with this value, or on several whose effects nobody sees.
+    /// Processing one record with this value, or (`None`) several records without observable effects.
     Working(Option<i64>, OwnWork),
-    /// It waits until its offsets are stored.
+    /// Waiting for the coordinator to confirm an offset commit.
     Committing(Then),
-    /// It waits until its records are written.
+    /// Waiting for its output records to be written.
     Writing,
 }
 
-/// What follows a commit.
+/// The action to take after an offset commit completes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Then {
     Work,
     Poll,
-    /// Take part in the rebalance.
+    /// Join the rebalance.
     Join,
-    /// Give up partitions that belong to others now.
+    /// Revoke the partitions that were reassigned to other members.
     Revoke,
 }
 
@@ -189,20 +189,20 @@ impl Consumer {
         &self.shared.settings.groups[self.group]
     }
 
-    /// The values of the records that it has fetched and not handled yet.
+    /// Iterates over the values of the records that are fetched but not processed yet.
     pub(super) fn fetched(&self) -> impl Iterator<Item = i64> {
         let current = if let Stage::Working(value, _) = self.stage { value } else { None };
         current.into_iter().chain(self.polled.iter().flat_map(Taken::values)).chain(self.fetcher.buffered())
     }
 
-    /// Something has happened that an idle consumer must look at.
+    /// Polls if the consumer is idle.
     fn wake(&mut self, ctx: &mut Ctx<'_>) {
         if matches!(self.stage, Stage::Idle) {
             self.poll(ctx);
         }
     }
 
-    /// Kafka's `poll`: takes part in rebalances, commits if that is due, and takes the next records.
+    /// Runs Kafka's `poll`: handles rebalances, auto-commits if due, and takes the next records.
     fn poll(&mut self, ctx: &mut Ctx<'_>) {
         self.stage = Stage::Idle;
         ctx.disarm(Timer::Poll);
@@ -235,14 +235,14 @@ impl Consumer {
         if commit == Commit::BeforeWork { self.commit(Then::Work, ctx) } else { self.work(ctx) }
     }
 
-    /// It is a member no more: others have its partitions.
+    /// Drops all partitions and joins the group as a new member.
     fn begin_anew(&mut self, ctx: &mut Ctx<'_>) {
         (self.generation, self.is_out, self.is_joining, self.assigned) = (0, false, false, None);
         self.fetcher.retain(|_| false);
         self.join(ctx);
     }
 
-    /// Asks for partitions. Before an eager rebalance, it gives up those that it has.
+    /// Joins a rebalance. With an eager assignor, revokes all partitions first.
     fn join(&mut self, ctx: &mut Ctx<'_>) {
         if self.terms().assignor == Assignor::Range {
             self.fetcher.retain(|_| false);
@@ -262,16 +262,16 @@ impl Consumer {
         ctx.send(self.shared.controller(), Message::Group(message));
     }
 
-    /// Whether it must give up partitions that it has.
+    /// Returns whether the pending assignment omits a partition that this consumer owns.
     fn must_give_up(&self) -> bool {
         let Some(assigned) = &self.assigned else { return false };
         let is_lost = |partition: u32| assigned.iter().all(|(own, _)| *own != partition);
         self.fetcher.partitions().into_iter().any(is_lost)
     }
 
-    /// Begins with the partitions that it has been assigned.
+    /// Applies the pending assignment.
     fn adopt(&mut self, ctx: &mut Ctx<'_>) {
-        // Others wait for what it gives up.
+        // After revoking partitions, rejoin so that a second rebalance can assign them.
         self.must_join |= self.must_give_up();
         let Some(assigned) = self.assigned.take() else { return };
         self.fetcher.retain(|partition| assigned.iter().any(|(own, _)| *own == partition));
@@ -279,7 +279,7 @@ impl Consumer {
         ctx.status("consumer", self.generation);
     }
 
-    /// Works on the next record of the latest poll. Behind the last one, it commits or polls.
+    /// Processes the next record of the latest poll. After the last record, writes the output, commits or polls.
     fn work(&mut self, ctx: &mut Ctx<'_>) {
         let mut cost = Span::ZERO;
         while let Some(taken) = self.polled.front_mut() {
@@ -290,7 +290,7 @@ impl Consumer {
             };
             cost = cost.saturating_add(self.shared.settings.groups[self.group].work.sample(ctx.rng()));
             if let Some(output) = &mut self.output {
-                // It writes them at the end of the poll's work.
+                // The output is sent after all records of the poll are processed.
                 output.add(partition, record);
             } else if let Value::Int(value) = record.value {
                 return self.begin(Some(value), cost, ctx);
@@ -308,12 +308,12 @@ impl Consumer {
         }
     }
 
-    /// The work of a poll is done, and so is what it wrote.
+    /// Completes a poll whose records are processed and written: commits if `commit` is `AfterWork`, then polls again.
     fn finish(&mut self, ctx: &mut Ctx<'_>) {
         if self.terms().commit == Commit::AfterWork { self.commit(Then::Poll, ctx) } else { self.poll(ctx) }
     }
 
-    /// Sends what its producer has to send.
+    /// Sends the output producer's pending requests.
     fn write(&mut self, ctx: &mut Ctx<'_>) {
         let claim = Claim { generation: self.generation, member: ctx.life() };
         if let Some(output) = &self.output {
@@ -327,7 +327,7 @@ impl Consumer {
             Progress::More => self.write(ctx),
             Progress::Done(true) => self.finish(ctx),
             Progress::Done(false) => {
-                // The records of the poll are to be handled again, perhaps by another member.
+                // The write failed, so this poll's records must be processed again, perhaps by another member.
                 self.write(ctx);
                 self.is_out = true;
                 self.poll(ctx);
@@ -341,7 +341,7 @@ impl Consumer {
         self.stage = Stage::Working(value, own);
     }
 
-    /// The work on a record is done: this is its effect.
+    /// Records the effect of a processed record, and continues with the next.
     fn on_worked(&mut self, ctx: &mut Ctx<'_>) {
         if let Stage::Working(value, _) = self.stage {
             if let Some(value) = value {
@@ -351,7 +351,7 @@ impl Consumer {
         }
     }
 
-    /// Commits, and waits for the result.
+    /// Commits the current offsets, and continues with `then` once the coordinator confirms.
     fn commit(&mut self, then: Then, ctx: &mut Ctx<'_>) {
         self.stage = Stage::Committing(then);
         self.send_commit(ctx);
@@ -369,7 +369,7 @@ impl Consumer {
     fn on_committed(&mut self, standing: Standing, ctx: &mut Ctx<'_>) {
         let Stage::Committing(then) = self.stage else { return };
         match (standing, then) {
-            // Another generation has begun, and its partitions are on their way.
+            // A new generation has begun and its assignment is in flight, so retry the commit later.
             (Standing::Rebalancing, _) => ctx.arm(Timer::Retry, self.shared.settings.retry_backoff),
             (Standing::Unknown, _) => {
                 ctx.mark("commit refused");
@@ -390,7 +390,7 @@ impl Consumer {
         }
     }
 
-    /// Repeats what the coordinator has not answered.
+    /// Retries an unanswered commit or join request.
     fn repeat(&mut self, ctx: &mut Ctx<'_>) {
         if let Stage::Committing(then) = self.stage {
             self.commit(then, ctx);
@@ -399,7 +399,7 @@ impl Consumer {
         }
     }
 
-    /// Tells the coordinator that it is alive. While it joins, it repeats that instead.
+    /// Sends a heartbeat to the coordinator. While joining, resends the join request instead.
     fn beat(&self, ctx: &mut Ctx<'_>) {
         if self.is_joining {
             self.send_join(ctx);
@@ -409,8 +409,8 @@ impl Consumer {
         }
     }
 
-    /// It has worked for too long without a poll. A static member only falls silent, and keeps its partitions until its
-    /// session ends.
+    /// Leaves the group after `max_poll_interval` passes without a poll. A static member only stops its heartbeats, and
+    /// keeps its partitions until its session expires.
     fn on_poll_missed(&mut self, ctx: &mut Ctx<'_>) {
         ctx.mark("poll interval exceeded");
         self.is_out = true;

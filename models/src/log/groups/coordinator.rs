@@ -1,12 +1,13 @@
-//! The coordinator of consumer groups: members, generations, and committed offsets.
+//! The consumer group coordinator: members, generations, and committed offsets.
 //!
-//! It is a part of the controller, so that it survives what the controller survives. Kafka has a coordinator on the
-//! broker that leads the group's partition of `__consumer_offsets`, and the first member computes the assignment. Here
-//! the coordinator does, which saves a round trip.
+//! It runs inside the controller, and so survives the same failures. In Kafka, the coordinator is the leader of the
+//! group's `__consumer_offsets` partition, and the first member computes the assignment. Here the coordinator computes
+//! it, which saves a round trip.
 //!
-//! A rebalance begins when a member comes, goes or asks for it. The others learn of it by their next heartbeat. It ends
-//! when all have joined again, or after `max_poll_interval` without those that have not. The first rebalance of an empty
-//! group waits for `initial_rebalance_delay`, so that members which start together share one.
+//! A rebalance begins when a member joins, leaves or requests one. Other members learn of it from their next heartbeat.
+//! It ends when all members have rejoined, or after `max_poll_interval`, when the missing members are removed. The
+//! first rebalance of an empty group waits for `initial_rebalance_delay`, so that members that start together share one
+//! rebalance.
 
 use std::sync::Arc;
 
@@ -22,45 +23,45 @@ use super::config::{Assignor, ConsumerGroup};
 use super::message::{GroupMessage, Standing};
 use super::storage::Change;
 
-/// A member: its node, and its life. A static member has life 0, for it is the same in all its lives.
+/// A member ID as (node, boot count). Static members use boot count 0, so their ID survives restarts.
 pub(super) type MemberId = (Peer, u32);
 
-/// What the coordinator knows of a group.
+/// The coordinator's state for one consumer group.
 #[derive(Debug, Default)]
 pub(in crate::log) struct Group {
     pub(in crate::log) generation: u64,
     pub(in crate::log) members: SortedMap<MemberId, Member>,
-    /// Offset of the next record, by partition.
+    /// Committed offset (the next record to consume) of each partition.
     pub(in crate::log) offsets: SortedMap<u32, u64>,
     rebalance: Option<Rebalance>,
 }
 
-/// A member of a group.
+/// The coordinator's state for one group member.
 #[derive(Clone, Debug, Default)]
 pub(in crate::log) struct Member {
-    /// Its latest message.
+    /// Arrival time of the member's latest message.
     seen: Time,
-    /// Latest life of its node in which it joined.
+    /// Boot count of the member's node at its latest join.
     life: u32,
-    /// The latest generation that it was told; 0 before the first.
+    /// The latest generation in which the member received an assignment; 0 before the first.
     generation: u64,
-    /// Its partitions in that generation.
+    /// The partitions assigned to the member in `generation`.
     pub(in crate::log) partitions: Vec<u32>,
-    /// The partitions that it goes on with, once it has joined the rebalance.
+    /// The partitions that the member still owns; `None` until it joins the current rebalance.
     joined: Option<Vec<u32>>,
 }
 
-/// A rebalance under way.
+/// A rebalance in progress.
 #[derive(Clone, Copy, Debug)]
 struct Rebalance {
     since: Time,
     until: Time,
-    /// The group was empty, so more members may come soon.
+    /// Whether the group was empty, in which case the rebalance waits for more members.
     is_first: bool,
 }
 
 impl Group {
-    /// Takes in a record from the disk.
+    /// Replays one record from the disk.
     pub(in crate::log) fn restore(&mut self, change: Change, now: Time) {
         match change {
             Change::Offsets(offsets) => self.offsets.extend(offsets),
@@ -74,7 +75,7 @@ impl Group {
         }
     }
 
-    /// Standing of a member that wants to commit offsets in a generation.
+    /// Checks whether a member may commit offsets in `generation`. If so, also renews its session.
     fn standing(&mut self, id: MemberId, generation: u64, now: Time) -> Standing {
         match self.members.get_mut(&id) {
             Some(member) if member.generation == generation => {
@@ -86,25 +87,25 @@ impl Group {
         }
     }
 
-    /// When something must be done although no message comes.
+    /// Returns the earliest time at which a session or the current rebalance expires.
     fn deadline(&self, terms: &ConsumerGroup) -> Option<Time> {
         let sessions = self.members.values().map(|member| member.seen + terms.session_timeout);
         sessions.chain(self.rebalance.map(|own| own.until)).min()
     }
 
-    /// Whether a static member has restarted since it sent a message. Kafka refuses that message
-    /// (`FENCED_INSTANCE_ID`): what it commits may be under work in the new life.
+    /// Returns whether a message comes from before a static member's latest restart. Kafka rejects such messages
+    /// (`FENCED_INSTANCE_ID`), because the restarted member may still be processing the records that they commit.
     fn is_past(&self, id: MemberId, life: u32) -> bool {
         self.members.get(&id).is_some_and(|member| life < member.life)
     }
 
-    /// Whether some partition belongs to nobody. Each topic has this many.
+    /// Returns whether any of the topic's `partitions` partitions is unassigned.
     fn has_free(&self, partitions: u32) -> bool {
         let assigned: usize = self.members.values().map(|member| member.partitions.len()).sum();
         assigned < partitions as usize
     }
 
-    /// The partitions of each member in the next generation. Each topic has this many.
+    /// Starts the next generation and assigns the topic's `partitions` partitions to the members.
     fn assign(&mut self, terms: &ConsumerGroup, partitions: u32) {
         let partitions = terms.topic * partitions..(terms.topic + 1) * partitions;
         let owned: Vec<Vec<u32>> =
@@ -121,7 +122,7 @@ impl Group {
 }
 
 impl Controller {
-    /// A message of a consumer.
+    /// Handles a group message from a consumer.
     pub(in crate::log) fn on_group(&mut self, from: Peer, message: GroupMessage, ctx: &mut Ctx<'_>) {
         let Some(number) = self.shared.group_of(from) else { return };
         let Some(life) = message.life() else { return };
@@ -147,7 +148,8 @@ impl Controller {
         }
     }
 
-    /// A consumer joins, with the latest generation that it knows and the partitions that it has.
+    /// Handles a join request. `who` is (member ID, boot count), and `has` is (latest known generation, owned
+    /// partitions).
     fn join(&mut self, number: usize, who: (MemberId, u32), has: (u64, Vec<u32>), ctx: &mut Ctx<'_>) {
         let ((id, life), (generation, owned)) = (who, has);
         let (now, members) = (ctx.now(), &mut self.groups[number].members);
@@ -161,14 +163,14 @@ impl Controller {
         let has_restarted = member.life < life && !is_new;
         member.life = life;
         if has_restarted {
-            // What its earlier life had is no longer under work.
+            // The restarted member has dropped the partitions that it owned before.
             member.joined = None;
         }
         if generation < member.generation {
-            // It missed the reply, or has restarted under its static name.
+            // The member missed its assignment, or is a static member that restarted.
             self.tell_partitions(number, id, ctx);
             if has_restarted && self.groups[number].has_free(self.shared.settings.partitions) {
-                // Its earlier life was to give them up, and to ask for the rebalance that assigns them.
+                // Before its restart, the member was due to request the rebalance that assigns the revoked partitions.
                 self.rebalance(number, ctx);
             }
             return;
@@ -182,7 +184,8 @@ impl Controller {
         self.rebalance(number, ctx);
     }
 
-    /// The members of a group have changed, or one wants other partitions.
+    /// Starts a rebalance if none is in progress, and completes it once all members have joined or its deadline has
+    /// passed.
     fn rebalance(&mut self, number: usize, ctx: &mut Ctx<'_>) {
         let (settings, now) = (&self.shared.settings, ctx.now());
         let terms = &settings.groups[number];
@@ -201,7 +204,7 @@ impl Controller {
         self.watch(number, ctx);
     }
 
-    /// Begins a generation with the members that have joined.
+    /// Completes a rebalance: starts a new generation with the members that have joined.
     fn complete(&mut self, number: usize, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         let group = &mut self.groups[number];
@@ -223,7 +226,7 @@ impl Controller {
         }
     }
 
-    /// Tells a member its partitions, once they are on disk.
+    /// Sends a member its assignment as soon as the assignment is durable.
     fn tell_partitions(&mut self, number: usize, id: MemberId, ctx: &mut Ctx<'_>) {
         let group = &self.groups[number];
         let Some(Member { generation, partitions, .. }) = group.members.get(&id) else { return };
@@ -235,7 +238,7 @@ impl Controller {
         self.answer(ctx);
     }
 
-    /// Standing of a consumer that wants to commit offsets with a transaction.
+    /// Checks whether a consumer may commit offsets in a transaction.
     pub(in crate::log) fn standing(
         &mut self,
         (consumer, life): (Peer, u32),
@@ -261,7 +264,7 @@ impl Controller {
         ctx.send(id.0, Message::Group(GroupMessage::Beaten { generation, standing }));
     }
 
-    /// Stores offsets, if they are those of a member in its present generation.
+    /// Handles an offset commit. Stores the offsets only if the member's generation is current.
     fn store(
         &mut self,
         number: usize,
@@ -281,7 +284,7 @@ impl Controller {
         self.answer(ctx);
     }
 
-    /// Ends sessions and rebalances whose time is over.
+    /// Removes members whose sessions have expired, and completes an overdue rebalance.
     pub(in crate::log) fn review_group(&mut self, number: usize, ctx: &mut Ctx<'_>) {
         let (now, shared) = (ctx.now(), self.shared.clone());
         let Some(terms) = shared.settings.groups.get(number) else { return };
@@ -296,7 +299,7 @@ impl Controller {
         }
     }
 
-    /// Arms the timer for the next session or rebalance that may end.
+    /// Arms the group's timer for the next session or rebalance deadline.
     pub(in crate::log) fn watch(&self, number: usize, ctx: &mut Ctx<'_>) {
         let deadline = self.groups[number].deadline(&self.shared.settings.groups[number]);
         if let Some(deadline) = deadline {

@@ -1,8 +1,8 @@
-//! The fetching part of a consumer: it asks the leaders of its partitions for records, and keeps those that the
-//! application has not taken yet.
+//! A consumer's fetcher, which requests records from partition leaders and buffers them until the application takes
+//! them.
 //!
-//! As in Kafka's consumer, a partition is not asked again before all of its records are taken. The leader holds a
-//! question until it has records, or until the consumer has waited for `fetch_wait` (`fetch.max.wait.ms`).
+//! As in Kafka's consumer, it fetches a partition again only after all buffered records are taken. The leader parks a
+//! fetch until it has records, or until the consumer has waited for `fetch_wait` (`fetch.max.wait.ms`).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,51 +20,51 @@ use super::super::metadata::Metadata;
 use super::config::OffsetReset;
 use super::message::{Found, GroupMessage};
 
-/// Partitions of a consumer, with what it has of them.
+/// Fetches and buffers the records of a consumer's partitions.
 #[derive(Debug)]
 pub(in crate::log) struct Fetcher {
     shared: Arc<Shared>,
     metadata: Arc<Metadata>,
     reset: OffsetReset,
     sources: SortedMap<u32, Source>,
-    /// The partition whose records were taken last. The others have their turn first.
+    /// The partition whose records were taken last. The next poll starts after it, for fairness.
     latest: u32,
-    /// Number of questions for metadata, which go to each broker in turn.
+    /// Index of the broker that received the last metadata request. Requests rotate over all brokers.
     questions: u32,
 }
 
-/// A partition.
+/// Fetch state of one partition.
 #[derive(Debug)]
 struct Source {
     /// Offset of the next record for the application.
     position: u64,
-    /// Batches with such records.
+    /// Fetched batches that still contain records for the application.
     entries: VecDeque<Entry>,
-    /// Offset behind them.
+    /// Offset of the next fetch, just after the buffered batches.
     next: u64,
-    /// Time since which the leader has not answered.
+    /// Send time of the oldest unanswered fetch.
     asked: Option<Time>,
-    /// End of the partition in the latest answer.
+    /// End offset of the partition, from the leader's latest reply.
     end: Option<u64>,
 }
 
-/// Records of a batch that the application has taken.
+/// A range of one batch's records that a poll returned to the application.
 #[derive(Debug)]
 pub(in crate::log) struct Taken {
     pub(in crate::log) partition: u32,
     entry: Entry,
-    /// Offset of the next of them, and the offset behind the last.
+    /// The remaining records have the offsets `next..end`.
     next: u64,
     end: u64,
 }
 
 impl Taken {
-    /// Offset behind the records so far.
+    /// Returns the offset after the records consumed so far.
     pub(in crate::log) fn offset(&self) -> u64 {
         self.next
     }
 
-    /// The values of the records that are left.
+    /// Iterates over the values of the remaining records.
     pub(super) fn values(&self) -> impl Iterator<Item = i64> {
         self.entry.values(self.next..self.end)
     }
@@ -97,14 +97,14 @@ impl Fetcher {
         }
     }
 
-    /// The partitions, each with the offset of the next record for the application. A partition whose end is not known
-    /// yet has none.
+    /// Iterates over (partition, offset of the application's next record). Skips partitions that start at the end and
+    /// do not know that offset yet.
     pub(in crate::log) fn positions(&self) -> impl Iterator<Item = (u32, u64)> {
         let known = self.sources.iter().filter(|(_, source)| source.position < u64::MAX);
         known.map(|(partition, source)| (*partition, source.position))
     }
 
-    /// The values of the records that the application has not taken yet.
+    /// Iterates over the values of the records that the application has not taken yet.
     pub(super) fn buffered(&self) -> impl Iterator<Item = i64> {
         let sources = self.sources.values();
         sources.flat_map(|source| {
@@ -112,34 +112,35 @@ impl Fetcher {
         })
     }
 
-    /// Whether the application has taken everything that the leaders had when they last answered.
+    /// Returns whether the application has reached the last known end of every partition.
     pub(in crate::log) fn is_at_end(&self) -> bool {
         self.sources.values().all(|source| source.end.is_some_and(|end| source.position >= end))
     }
 
-    /// The partitions.
+    /// Returns the assigned partitions.
     pub(in crate::log) fn partitions(&self) -> Vec<u32> {
         self.sources.keys().copied().collect_vec()
     }
 
-    /// Gives up all partitions but these.
+    /// Drops the partitions for which the predicate returns false.
     pub(in crate::log) fn retain(&mut self, partitions: impl Fn(u32) -> bool) {
         self.sources.retain(|partition, _| partitions(*partition));
     }
 
-    /// Begins with a partition, unless it has that already.
+    /// Starts fetching a partition from `offset`, or as `reset` specifies if there is none. Does nothing if the
+    /// partition is already assigned.
     pub(in crate::log) fn add(&mut self, partition: u32, offset: Option<u64>, ctx: &mut Ctx<'_>) {
         if self.sources.contains_key(&partition) {
             return;
         }
-        // An offset behind the end lets the leader say where that is.
+        // Fetching past the end makes the leader reply with the actual end offset.
         let position = offset.unwrap_or(if self.reset == OffsetReset::Latest { u64::MAX } else { 0 });
         let source = Source { position, entries: VecDeque::new(), next: position, asked: None, end: None };
         self.sources.insert(partition, source);
         self.pull(partition, ctx);
     }
 
-    /// Asks the leader for more, unless there are records left.
+    /// Fetches more records from the leader, unless some are still buffered.
     pub(in crate::log) fn pull(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let (now, settings) = (ctx.now(), &self.shared.settings);
         let Some(source) = self.sources.get_mut(&partition).filter(|source| source.entries.is_empty()) else {
@@ -163,13 +164,13 @@ impl Fetcher {
         }
     }
 
-    /// Asks the next broker for metadata.
+    /// Requests metadata from the next broker.
     pub(in crate::log) fn refresh(&mut self, ctx: &mut Ctx<'_>) {
         self.questions = (self.questions + 1) % self.shared.brokers;
         ctx.send(Peer::node(self.questions), Message::Ask);
     }
 
-    /// A broker tells brokers and partitions. Partitions that waited for a leader go on at once.
+    /// Applies newer metadata, and resumes fetching the partitions that were waiting for a leader.
     pub(in crate::log) fn on_metadata(&mut self, metadata: Arc<Metadata>, ctx: &mut Ctx<'_>) {
         if metadata.version <= self.metadata.version {
             return;
@@ -183,12 +184,12 @@ impl Fetcher {
         }
     }
 
-    /// The leader of a partition.
+    /// Returns the last known leader of a partition.
     pub(in crate::log) fn leader(&self, partition: u32) -> Option<Peer> {
         self.metadata.leader(partition)
     }
 
-    /// A leader answers.
+    /// Handles a leader's reply to a fetch.
     pub(in crate::log) fn on_pulled(&mut self, partition: u32, offset: u64, found: Found, ctx: &mut Ctx<'_>) {
         let Some(source) = self.sources.get_mut(&partition) else { return };
         if source.next != offset || !source.entries.is_empty() {
@@ -223,8 +224,8 @@ impl Fetcher {
         }
     }
 
-    /// Takes records for the application, `most` at most, and asks for more where none are left. The records of a
-    /// partition come before those of the next.
+    /// Takes up to the given number of records for the application, one partition after another. Fetches more for each
+    /// partition that it drains.
     pub(in crate::log) fn take(&mut self, most: u32, ctx: &mut Ctx<'_>) -> VecDeque<Taken> {
         let mut taken = VecDeque::new();
         let mut left = u64::from(most);

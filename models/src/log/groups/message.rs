@@ -12,127 +12,128 @@ use super::super::storage;
 /// Messages of consumer groups.
 #[derive(Clone, PartialEq, Hash)]
 pub enum GroupMessage {
-    /// A consumer wants partitions. The coordinator answers once all members have joined.
+    /// A consumer joins a rebalance to get partitions. The coordinator replies once all members have joined.
     Join {
-        /// Life of the consumer, which makes it another member after each start unless it is a static one.
+        /// The consumer's boot count. A non-static consumer becomes a new member after each restart.
         life: u32,
-        /// The latest generation that it knows; 0 if it is not a member.
+        /// The latest generation that the consumer knows; 0 if it is not a member.
         generation: u64,
-        /// Partitions that it has and goes on with.
+        /// Partitions that the consumer keeps during the rebalance.
         owned: Vec<u32>,
     },
-    /// A new generation of the group has begun.
+    /// Reply to `Join`: the consumer's assignment in a new generation.
     Joined {
-        /// Its number.
+        /// The new generation.
         generation: u64,
-        /// Partitions of the consumer, each with the offset that the group has committed.
+        /// The assigned partitions, each with the group's committed offset.
         partitions: Vec<(u32, Option<u64>)>,
-        /// Brokers and partitions. Without them, a consumer might ask an old leader that lacks the committed offset.
+        /// Current cluster metadata. Without it, the consumer might fetch from an old leader that lacks the committed
+        /// offset.
         metadata: Arc<Metadata>,
     },
-    /// A consumer is alive.
+    /// A consumer's heartbeat to the coordinator.
     Beat {
-        /// Life of the consumer.
+        /// The consumer's boot count.
         life: u32,
-        /// Its generation.
+        /// The consumer's generation.
         generation: u64,
     },
-    /// What the coordinator says to a heartbeat, or to a consumer that is no member.
+    /// The coordinator's reply to a heartbeat, or to a `Join` from a consumer that was removed.
     Beaten {
-        /// Generation of the consumer.
+        /// The generation that the consumer sent.
         generation: u64,
-        /// Its standing.
+        /// The consumer's membership status.
         standing: Standing,
     },
     /// A consumer leaves the group.
     Leave {
-        /// Life of the consumer.
+        /// The consumer's boot count.
         life: u32,
     },
-    /// A consumer has come so far.
+    /// A consumer commits its offsets.
     Commit {
-        /// Life of the consumer.
+        /// The consumer's boot count.
         life: u32,
-        /// Its generation.
+        /// The consumer's generation.
         generation: u64,
-        /// Number of the request.
+        /// Request ID.
         number: u64,
         /// Offset of the next record, by partition.
         offsets: Vec<(u32, u64)>,
     },
     /// The result of a commit.
     Committed {
-        /// Number of the request.
+        /// ID of the `Commit` request.
         number: u64,
-        /// The offsets of a member are stored, and others are refused. A member for which a new generation has begun
-        /// must repeat the request in that one.
+        /// `Member`: the offsets are stored. `Rebalancing`: retry in the new generation. `Unknown`: the commit is
+        /// rejected.
         standing: Standing,
     },
-    /// A consumer asks a leader for records.
+    /// A consumer fetches records from a partition leader.
     Pull {
-        /// The partition.
+        /// Partition to fetch.
         partition: u32,
-        /// Epoch of the leader. A broker that has led before and missed its successors must not answer.
+        /// The leader epoch that the consumer knows. A stale leader with a different epoch must not serve the fetch.
         epoch: u64,
-        /// Offset of the first record.
+        /// Offset of the first record to fetch.
         offset: u64,
-        /// It has waited for new records for long enough and wants a reply now.
+        /// Whether `fetch_wait` has elapsed, so that the leader must reply even without new records.
         is_late: bool,
     },
-    /// What the leader found.
+    /// The leader's reply to `Pull`.
     Pulled {
-        /// The partition.
+        /// The fetched partition.
         partition: u32,
         /// Offset that the consumer asked for.
         offset: u64,
-        /// The records, or why there are none.
+        /// The records, or the reason why there are none.
         found: Found,
     },
-    /// The machine of the coordinator is up and its process is not.
+    /// The connection was refused: the coordinator's machine is up but its process is down.
     Unreachable,
 }
 
-/// Standing of a consumer in its group.
+/// A consumer's membership status, as reported by the coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Standing {
-    /// It is a member.
+    /// The consumer is a current member.
     Member,
-    /// It is a member and must join again.
+    /// The consumer is a member, but must rejoin because of a rebalance.
     Rebalancing,
-    /// It is no member.
+    /// The consumer is not a member.
     Unknown,
 }
 
-/// What a leader found for a consumer.
+/// The result of a consumer's fetch.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub enum Found {
-    /// Records.
+    /// The fetch succeeded.
     Records {
-        /// The batches, perhaps none. The first may begin before the offset that the consumer asked for.
+        /// The batches, possibly none. The first may start before the requested offset.
         entries: Vec<Entry>,
-        /// Offset behind them.
+        /// Offset from which to fetch next.
         next: u64,
-        /// Offset behind the last record that the consumer can receive now.
+        /// Offset after the last record that is currently visible to the consumer.
         end: u64,
     },
-    /// The partition does not have this offset.
+    /// The requested offset is outside the partition's log.
     OutOfRange {
-        /// Offset of its first record.
+        /// Offset of the partition's first record.
         start: u64,
-        /// Offset behind its last record.
+        /// Offset after the last record that is visible to the consumer.
         end: u64,
     },
     /// The broker does not lead the partition, or is down.
     NotLeader,
 }
 
-/// A consumer is done with all records before these offsets.
+/// Reports to the callback that a consumer has processed all records before these offsets.
 pub(in crate::log) fn done(offsets: &[(u32, u64)], tell: &mut dyn FnMut(Carried<'_>)) {
     offsets.iter().for_each(|(log, until)| tell(Carried::Passed { log: *log, from: 0, until: *until }));
 }
 
 impl GroupMessage {
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -149,7 +150,7 @@ impl GroupMessage {
         }
     }
 
-    /// Life of the consumer that sent it; `None` if it comes from others.
+    /// Returns the boot count in a consumer's request to the coordinator, or `None` for other messages.
     pub(super) fn life(&self) -> Option<u32> {
         match self {
             GroupMessage::Join { life, .. }
@@ -160,7 +161,7 @@ impl GroupMessage {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes the log ranges that this message delivers or commits to the callback.
     pub(in crate::log) fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         match self {
             GroupMessage::Commit { offsets, .. } => done(offsets, tell),
@@ -171,7 +172,7 @@ impl GroupMessage {
         }
     }
 
-    /// Its size on the wire, without the frame.
+    /// Returns the message's size on the wire in bytes, excluding the header.
     pub(in crate::log) fn bytes(&self) -> u32 {
         match self {
             GroupMessage::Join { owned, .. } => 16 + 4 * owned.len() as u32,
@@ -185,7 +186,7 @@ impl GroupMessage {
         }
     }
 
-    /// What the operating system of a node that is down answers.
+    /// Returns the reply that models a refused connection when the receiver's process is down.
     pub(in crate::log) fn refusal(&self) -> Option<GroupMessage> {
         match *self {
             GroupMessage::Pull { partition, offset, .. } => {
@@ -198,7 +199,7 @@ impl GroupMessage {
 }
 
 impl fmt::Debug for GroupMessage {
-    /// One line: `joined generation 3: p0 from 25, p1 from 31`.
+    /// Formats the message on one line: `joined generation 3, p0 from 25, p1 from 31`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             GroupMessage::Join { generation, owned, .. } => {

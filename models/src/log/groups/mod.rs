@@ -1,19 +1,19 @@
 //! Consumer groups: members, generations, assignments, committed offsets, and the consumers themselves.
 //!
-//! | file | content |
+//! | module | contents |
 //! |---|---|
-//! | `config` | the settings |
-//! | `assignor` | the partitions of each member |
+//! | `config` | settings |
+//! | `assignor` | assignment of partitions to members |
 //! | `coordinator`, `storage` | generations and offsets, in the controller and on its disk |
-//! | `consumer`, `fetcher` | polls, work and commits; fetching |
-//! | `serving` | what leaders do for consumers |
+//! | `consumer`, `fetcher` | polling, processing and commits; fetching |
+//! | `serving` | the leader's handling of consumer fetches |
 //!
-//! The rules are those of Kafka's classic group protocol (`group.protocol=classic`). Sources: Kafka's documentation of
-//! consumers (`ConsumerConfig`, `CommonClientConfigs`) and of the coordinator (`GroupCoordinatorConfig`); its design, on
-//! delivery semantics and static membership; KIP-134 on the first rebalance.
+//! The model follows Kafka's classic group protocol (`group.protocol=classic`). Sources: Kafka's documentation of
+//! consumers (`ConsumerConfig`, `CommonClientConfigs`) and of the coordinator (`GroupCoordinatorConfig`); its design
+//! documentation on delivery semantics and static membership; KIP-134 on the first rebalance.
 //!
-//! A consumer that starts beside a former leader which is cut off may learn old metadata from it. It then finds its
-//! offset out of range, and begins where `offset_reset` says.
+//! A starting consumer may get stale metadata from a partitioned former leader. It then finds its offset out of range,
+//! and resets it according to `offset_reset`.
 
 mod assignor;
 pub(super) mod backlog;

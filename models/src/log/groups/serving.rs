@@ -1,4 +1,4 @@
-//! What the leader of a partition does for consumers: it hands out committed records.
+//! The leader's handling of consumer fetches, which serves committed records.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -9,14 +9,14 @@ use super::super::message::Message;
 use super::config::Isolation;
 use super::message::{Found, GroupMessage};
 
-/// Most batches of a reply.
+/// Maximum number of batches per reply.
 const BATCHES: usize = 256;
 
-/// Questions of consumers that wait for records: the offset of each.
+/// Consumer fetches that wait for new records: the requested offset for each consumer.
 pub(in crate::log) type Pulls = SortedMap<Peer, u64>;
 
 impl Broker {
-    /// A consumer asks for records. Without new ones it waits, unless it has waited already.
+    /// Handles a consumer's fetch. If there are no new records, parks the fetch, or sends an empty reply if `is_late`.
     pub(in crate::log) fn on_pull(
         &mut self,
         from: Peer,
@@ -40,14 +40,14 @@ impl Broker {
         }
     }
 
-    /// Answers the consumers that wait for what is there now.
+    /// Replies to the parked consumer fetches that can be served.
     pub(in crate::log) fn serve_consumers(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&partition) else { return };
         let Some(leading) = &mut replica.leading else { return };
         let (shared, log) = (&self.shared, &replica.log);
         let isolation =
             |consumer: Peer| shared.group_of(consumer).map(|group| shared.settings.groups[group].isolation);
-        // A new leader does not know yet where the partition ends.
+        // A new leader does not know the partition's end until its high watermark reaches the start of its epoch.
         let knows_end = replica.high_watermark >= leading.start;
         leading.pulls.retain(|consumer, offset| {
             let is_committed = isolation(*consumer) == Some(Isolation::ReadCommitted);
@@ -72,7 +72,7 @@ impl Broker {
     }
 }
 
-/// Answers a consumer.
+/// Sends a consumer the result of its fetch. `at` is (partition, offset).
 pub(in crate::log) fn tell(consumer: Peer, at: (u32, u64), found: Found, ctx: &mut Ctx<'_>) {
     let (partition, offset) = at;
     ctx.send(consumer, Message::Group(GroupMessage::Pulled { partition, offset, found }));

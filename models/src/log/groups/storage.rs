@@ -1,29 +1,29 @@
-//! What the coordinator writes to disk: generations with their members, and committed offsets.
+//! The group coordinator's disk records: generations with their members, and committed offsets.
 
 use sim_core::peer::Peer;
 
 use super::coordinator::MemberId;
 use crate::wal::bytes::{Reader, Writer};
 
-/// A change of a group.
+/// A durable change to a consumer group.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::log) enum Change {
-    /// A generation has begun, with these members and their partitions.
+    /// A new generation has begun.
     Generation {
-        /// Its number.
+        /// The new generation.
         generation: u64,
-        /// The members.
+        /// The members and their assigned partitions.
         members: Vec<(MemberId, Vec<u32>)>,
     },
-    /// Offsets were committed.
+    /// Committed offsets, as (partition, offset).
     Offsets(Vec<(u32, u64)>),
 }
 
 impl Change {
-    /// Writes the record of a change to the group of this number.
+    /// Encodes this change as a disk record for the group at index `group`.
     pub(super) fn write(&self, group: usize, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // Records of the controller's metadata begin with one 0, and have no second.
+        // Two leading zeros mark a group record. A metadata record starts with only one.
         [0, 0, group as u64].into_iter().for_each(|number| writer.number(number));
         match self {
             Change::Offsets(offsets) => {
@@ -48,7 +48,7 @@ impl Change {
         }
     }
 
-    /// The group and the change of a record; `None` if it is something else.
+    /// Decodes a disk record into (group index, change), or returns `None` for any other record.
     pub(in crate::log) fn read(record: &[u8]) -> Option<(usize, Change)> {
         let mut reader = Reader(record);
         if (reader.number()?, reader.number()?) != (0, 0) {

@@ -9,27 +9,27 @@ use sim_core::value::{Key, Value};
 pub enum ProjectionMessage {
     /// An application asks for the state of a key.
     Query {
-        /// Number of the query.
+        /// Query ID.
         number: u64,
-        /// The key.
+        /// Key to read.
         key: Option<Key>,
-        /// Partition of its events.
+        /// The partition that contains the key's events.
         partition: u32,
         /// Offset up to which the node must have applied the partition.
         at_least: u64,
     },
-    /// The answer of a node.
+    /// A projection node's reply to `Query`.
     Answer {
-        /// Number of the query.
+        /// Query ID.
         number: u64,
-        /// The state, and the offset up to which the node has applied the partition. A node that is down or replays
-        /// events has none.
+        /// The key's state, and the offset up to which the node has applied the partition. `None` if the node is down
+        /// or still replaying events.
         state: Option<(Value, u64)>,
     },
 }
 
 impl ProjectionMessage {
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -38,7 +38,7 @@ impl ProjectionMessage {
         }
     }
 
-    /// What the operating system of a node that is down answers.
+    /// Returns the reply that models a refused connection when the receiver's process is down.
     pub(in crate::log) fn refusal(&self) -> Option<ProjectionMessage> {
         let ProjectionMessage::Query { number, .. } = self else { return None };
         Some(ProjectionMessage::Answer { number: *number, state: None })
@@ -46,7 +46,7 @@ impl ProjectionMessage {
 }
 
 impl fmt::Debug for ProjectionMessage {
-    /// One line: `query #7 x3 from offset 25`.
+    /// Formats the message on one line: `query #7 x3 from offset 25`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ProjectionMessage::Query { number, key, at_least, .. } => {

@@ -1,14 +1,14 @@
-//! A projection: a read model that is built from the events in a log, and answers queries (event sourcing with CQRS).
+//! A projection: a read model that is built from the events in a log and serves queries (event sourcing with CQRS).
 //!
-//! | file | content |
+//! | module | contents |
 //! |---|---|
-//! | `config` | the settings |
-//! | `view` | a node of the projection: it applies events and answers queries |
+//! | `config` | settings |
+//! | `view` | a projection node, which applies events and serves queries |
 //! | `model` | the read model and its snapshots |
-//! | `query` | the applications' part |
+//! | `query` | the application side of queries |
 //!
-//! A node lags behind the log by the time that it takes to fetch and apply events. While it replays them, it sends
-//! applications to another node, unless `answers_early` is set.
+//! A node lags behind the log by the time that it needs to fetch and apply events. While it replays events, it rejects
+//! queries and applications try another node, unless `answers_early` is set.
 
 pub mod config;
 pub mod message;

@@ -5,10 +5,10 @@ use sim_core::value::{Key, Value};
 
 use crate::wal::bytes::{Reader, Writer};
 
-/// State of each key, and how far the partitions are applied.
+/// The state of each key, and the applied offset of each partition.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct ReadModel {
-    /// Number of rebuilds before it.
+    /// Number of rebuilds so far.
     pub(super) version: u64,
     pub(super) values: SortedMap<Option<Key>, Value>,
     /// Offset of the next event, by partition.
@@ -16,7 +16,7 @@ pub(super) struct ReadModel {
 }
 
 impl ReadModel {
-    /// Offset of the next event of a partition.
+    /// Returns the offset of the next event to apply from a partition.
     pub(super) fn position(&self, partition: u32) -> u64 {
         self.positions.get(&partition).copied().unwrap_or(0)
     }
@@ -36,7 +36,7 @@ impl ReadModel {
         }
     }
 
-    /// The read model of a snapshot; `None` if the bytes are something else.
+    /// Decodes a snapshot, or returns `None` if the record is not one.
     pub(super) fn read(record: &[u8]) -> Option<ReadModel> {
         let mut reader = Reader(record);
         let mut model = ReadModel { version: reader.number()?, ..ReadModel::default() };

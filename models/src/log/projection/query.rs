@@ -1,6 +1,7 @@
-//! Queries of applications to the nodes of a projection.
+//! The application side of queries to a projection.
 //!
-//! A client stays with one node. If that does not answer, or replays events, the application asks the next one.
+//! Each client has a preferred projection node. If that node times out or is replaying events, the application tries
+//! the next node.
 
 use std::sync::Arc;
 
@@ -15,18 +16,18 @@ use super::super::message::{Message, Timer};
 use super::config::Reads;
 use super::message::ProjectionMessage;
 
-/// A query without an answer.
+/// A query that awaits its reply.
 #[derive(Debug)]
 pub(in crate::log) struct Query {
     id: RequestId,
     key: Option<Key>,
     at_least: u64,
     since: Time,
-    /// Number of the node that it goes to.
+    /// Index of the projection node to query, modulo the number of nodes.
     node: u32,
 }
 
-/// The offset behind an event, as clients keep it.
+/// Encodes the offset after an event as a client's session token.
 pub(in crate::log) fn token(next: u64) -> Token {
     Arc::from(next.to_le_bytes())
 }
@@ -36,7 +37,7 @@ fn offset(token: &Token) -> u64 {
 }
 
 impl Application {
-    /// A client reads from the projection.
+    /// Starts a client's read from the projection.
     pub(in crate::log) fn query(&mut self, request: &Request, ctx: &mut Ctx<'_>) {
         let Request { id, operation, token, .. } = request;
         self.requests += 1;
@@ -63,7 +64,7 @@ impl Application {
         ctx.arm(Timer::Query(number), settings.request_timeout);
     }
 
-    /// A node has not answered: the next one may.
+    /// Retries a query at the next projection node.
     pub(in crate::log) fn ask_next(&mut self, number: u64, ctx: &mut Ctx<'_>) {
         if let Some(query) = self.queries.get_mut(&number) {
             query.node += 1;
@@ -71,7 +72,7 @@ impl Application {
         }
     }
 
-    /// A node answers.
+    /// Handles a projection node's reply: completes the client's read, or schedules a retry if the node was not ready.
     pub(in crate::log) fn on_answer(&mut self, number: u64, state: Option<(Value, u64)>, ctx: &mut Ctx<'_>) {
         let Some((value, next)) = state else {
             return ctx.arm(Timer::Query(number), self.shared.settings.retry_backoff);

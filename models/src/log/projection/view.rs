@@ -1,4 +1,4 @@
-//! A node of a projection: it applies events in the order of their partitions, and answers queries.
+//! A projection node, which applies each partition's events in order and serves queries.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,25 +25,25 @@ use crate::wal::Journal;
 /// Maximum number of events that a node takes from its fetcher at once.
 const EVENTS: u32 = 500;
 
-/// A node of a projection.
+/// A node that builds the read model and serves queries from it.
 #[derive(Debug)]
 pub struct View {
     shared: Arc<Shared>,
     fetcher: Fetcher,
     model: ReadModel,
-    /// Events that are fetched and not applied.
+    /// Events that are fetched but not applied yet.
     taken: VecDeque<Taken>,
-    /// The event under work, with its partition and offset.
+    /// The event being applied, with its partition, offset and processing progress.
     event: Option<(u32, u64, Record, OwnWork)>,
-    /// Queries that wait for an event.
+    /// Queries that wait until their minimum offset is applied.
     waiting: Vec<Query>,
-    /// Time since which it replays events; `None` once it has caught up.
+    /// Start time of the current replay; `None` once the node has caught up.
     replays: Option<Time>,
-    /// Snapshots.
+    /// The on-disk log of snapshots.
     journal: Journal<()>,
 }
 
-/// A query.
+/// A query received from an application.
 #[derive(Clone, Copy, Debug)]
 struct Query {
     from: Peer,
@@ -96,7 +96,8 @@ impl Node for View {
         match message {
             Message::Metadata(metadata) => self.fetcher.on_metadata(metadata, ctx),
             Message::Group(GroupMessage::Pulled { partition, offset, found }) => {
-                // A broker that lacks applied events leads no more. The next one has them.
+                // A broker that lacks events already applied here is a stale leader. Look for the new leader instead of
+                // resetting the offset.
                 let lacks_some = matches!(found, Found::OutOfRange { start, .. } if start <= offset);
                 let found = if lacks_some { Found::NotLeader } else { found };
                 self.fetcher.on_pulled(partition, offset, found, ctx);
@@ -167,13 +168,13 @@ impl View {
         self.shared.settings.projection.as_ref().expect("a projection")
     }
 
-    /// Number of rebuilds, and how far the partitions are applied.
+    /// Returns the number of rebuilds, and the next offset to apply in each partition.
     pub(in crate::log) fn state(&self) -> (u64, impl Iterator<Item = (u32, u64)>) {
         let positions = self.model.positions.iter().map(|(partition, position)| (*partition, *position));
         (self.model.version, positions)
     }
 
-    /// Fetches the events behind those of the read model.
+    /// Starts replaying all events that the read model lacks.
     fn replay(&mut self, ctx: &mut Ctx<'_>) {
         self.replays = Some(ctx.now());
         for partition in 0..self.shared.settings.partitions {
@@ -181,7 +182,7 @@ impl View {
         }
     }
 
-    /// Begins to apply the next event.
+    /// Starts applying the next event. Ends the replay if the node has caught up.
     fn apply(&mut self, ctx: &mut Ctx<'_>) {
         loop {
             let Some(taken) = self.taken.front_mut() else {
@@ -222,7 +223,7 @@ impl View {
         self.apply(ctx);
     }
 
-    /// Everything before an offset is applied, or a compaction has removed it.
+    /// Advances a partition's applied offset to `next`, and serves the queries that were waiting for it.
     fn reach(&mut self, partition: u32, next: u64, ctx: &mut Ctx<'_>) {
         self.model.positions.insert(partition, next);
         let is_due = |query: &mut Query| query.partition == partition && query.at_least <= next;
@@ -231,7 +232,8 @@ impl View {
         }
     }
 
-    /// Answers a query, once everything is applied that it must show.
+    /// Replies to a query, or parks it until its minimum offset is applied. Replies "not ready" during a replay, unless
+    /// `answers_early` is set.
     fn answer(&mut self, query: Query, ctx: &mut Ctx<'_>) {
         let Query { from, number, key, partition, at_least } = query;
         let position = self.model.position(partition);

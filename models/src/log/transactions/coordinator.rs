@@ -1,7 +1,7 @@
-//! The coordinator of transactions: it gives each transaction an epoch, decides, and writes the markers.
+//! The transaction coordinator, which assigns each transaction an epoch, decides its outcome, and writes the markers.
 //!
-//! It is a part of the controller, as the coordinator of groups is, so a transaction and the offsets that it commits are
-//! one record on disk. In Kafka the offsets go to the group's coordinator first, and wait there for the marker.
+//! Like the group coordinator, it runs inside the controller, so a decision and the offsets that it commits are one
+//! disk record. In Kafka, the offsets first go to the group coordinator and wait there for the marker.
 
 use std::sync::Arc;
 
@@ -17,32 +17,32 @@ use super::super::message::{Message, Outcome, Timer};
 use super::message::{Ending, TransactionMessage};
 use super::storage::{Decision, Step};
 
-/// What the coordinator knows of a producer.
+/// The coordinator's state for one transactional producer.
 #[derive(Debug, Default)]
 pub(in crate::log) struct Transaction {
-    /// Latest life of the producer.
+    /// The producer's latest boot count.
     life: u32,
-    /// Epoch of its transaction; of the next one while the markers are on their way.
+    /// Epoch of the current transaction, or of the next transaction while markers are being written.
     epoch: u64,
     /// Partitions of the transaction that have no marker yet.
     partitions: SortedSet<u32>,
-    /// Time at which the first of them was added.
+    /// Time at which the first partition was added. The transaction timeout counts from here.
     since: Time,
     /// Whether the latest transaction was committed, once it has ended.
     is_committed: bool,
-    /// The markers are on their way.
+    /// Whether the transaction is decided and its markers are being written.
     is_ending: bool,
-    /// A question that waits for them.
+    /// A request from the producer that is deferred until all markers are written.
     waiting: Option<TransactionMessage>,
 }
 
-/// Number by which a producer's batches are known in the logs. Those of applications end with a life from 1 up.
+/// Returns a transactional producer's ID. Its low 32 bits are 0, whereas other producers put their boot count there.
 pub(super) fn number_of(producer: Peer) -> u64 {
     (producer.index() as u64) << 32
 }
 
 impl Transaction {
-    /// Takes in a record from the disk.
+    /// Replays one record from the disk.
     pub(in crate::log) fn restore(&mut self, step: &Step, now: Time) {
         (self.life, self.epoch, self.since) = (step.life, step.epoch, now);
         self.partitions = step.partitions.iter().copied().collect();
@@ -52,7 +52,7 @@ impl Transaction {
 }
 
 impl Controller {
-    /// A message of a producer.
+    /// Handles a message from a transactional producer.
     pub(in crate::log) fn on_transaction(
         &mut self,
         from: Peer,
@@ -113,7 +113,7 @@ impl Controller {
         }
     }
 
-    /// Gives a producer the epoch of its next transaction, once the markers of the one before are written.
+    /// Sends a producer the epoch of its next transaction, once the previous transaction's markers are written.
     fn begin(&mut self, producer: Peer, message: TransactionMessage, ctx: &mut Ctx<'_>) {
         let Some(own) = self.transactions.get_mut(&producer) else { return };
         if own.is_ending {
@@ -126,7 +126,7 @@ impl Controller {
         self.answer_later(producer, TransactionMessage::Begun { epoch }, ctx);
     }
 
-    /// Writes the state of a transaction to disk.
+    /// Appends the state of a producer's transaction to the on-disk log.
     fn note(&mut self, producer: Peer, decision: Option<Decision>, ctx: &mut Ctx<'_>) {
         let Some(own) = self.transactions.get(&producer) else { return };
         let partitions = own.partitions.iter().copied().collect_vec();
@@ -134,13 +134,13 @@ impl Controller {
         self.journal.append(ctx, |out| step.write(out));
     }
 
-    /// Answers once everything so far is on disk.
+    /// Sends a reply once all log writes so far are durable.
     fn answer_later(&mut self, to: Peer, message: TransactionMessage, ctx: &mut Ctx<'_>) {
         self.journal.wait((to, Message::Transaction(message)), ctx);
         self.answer(ctx);
     }
 
-    /// Decides on a transaction.
+    /// Commits or aborts a transaction: logs the decision and starts writing the markers.
     fn end(&mut self, producer: Peer, decision: Decision, ctx: &mut Ctx<'_>) {
         let Some(own) = self.transactions.get_mut(&producer) else { return };
         own.epoch += 1;
@@ -153,7 +153,7 @@ impl Controller {
         self.write_markers(producer, ctx);
     }
 
-    /// Sends the markers that are missing to the leaders of their partitions, once the decision is on disk.
+    /// Sends the missing markers to their partition leaders, once the decision is durable.
     fn write_markers(&mut self, producer: Peer, ctx: &mut Ctx<'_>) {
         let Some(own) = self.transactions.get(&producer).filter(|own| own.is_ending) else { return };
         let kind = if own.is_committed { Kind::Commit } else { Kind::Abort };
@@ -170,7 +170,7 @@ impl Controller {
         self.watch_transaction(producer, ctx);
     }
 
-    /// A leader says what became of a marker.
+    /// Handles a leader's reply to a marker write.
     pub(in crate::log) fn on_marked(
         &mut self,
         partition: u32,
@@ -192,7 +192,7 @@ impl Controller {
         }
     }
 
-    /// Repeats markers that are missing, and ends a transaction that has taken too long.
+    /// Resends missing markers, or aborts a transaction that has timed out.
     pub(in crate::log) fn review_transaction(&mut self, producer: Peer, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         let timeout = self.transaction_timeout(producer);
@@ -213,7 +213,7 @@ impl Controller {
         group.map_or(Span::FOREVER, |group| group.transaction_timeout)
     }
 
-    /// Arms the timer for what [`Controller::review_transaction`] does.
+    /// Arms the timer that calls [`Controller::review_transaction`].
     pub(in crate::log) fn watch_transaction(&self, producer: Peer, ctx: &mut Ctx<'_>) {
         let Some(own) = self.transactions.get(&producer).filter(|own| !own.partitions.is_empty()) else {
             return;
@@ -225,7 +225,7 @@ impl Controller {
     }
 }
 
-/// Number of the requests that write the markers of an epoch.
+/// Returns the request ID for writing the markers of `epoch`.
 fn request(producer: Peer, epoch: u64) -> u64 {
     number_of(producer) | (epoch & u64::from(u32::MAX))
 }

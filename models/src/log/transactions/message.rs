@@ -6,54 +6,55 @@ use sim_core::carried::Carried;
 
 use crate::log::groups::message::done;
 
-/// Messages of transactions. Each names the life of the producer, because an earlier one must not interfere.
+/// Transaction messages. Each request carries the producer's boot count, so the coordinator can fence requests from
+/// before a restart.
 #[derive(Clone, PartialEq, Hash)]
 pub enum TransactionMessage {
-    /// A producer begins its life, and ends the transaction of the one before (`InitProducerId`).
+    /// A producer initialises itself, which aborts any transaction that it left open (`InitProducerId`).
     Begin {
-        /// Life of the producer.
+        /// The producer's boot count.
         life: u32,
     },
-    /// The epoch of the producer's next transaction.
+    /// The coordinator's reply to `Begin`.
     Begun {
-        /// The epoch.
+        /// Epoch of the producer's next transaction.
         epoch: u64,
     },
-    /// A producer is about to write to these partitions.
+    /// A producer adds partitions to its transaction before writing to them.
     Add {
-        /// Life of the producer.
+        /// The producer's boot count.
         life: u32,
-        /// Epoch of its transaction.
+        /// Epoch of the transaction.
         epoch: u64,
-        /// The partitions.
+        /// Partitions to add.
         partitions: Vec<u32>,
     },
-    /// The partitions are a part of the transaction.
+    /// Reply to `Add`: the partitions are part of the transaction.
     Added {
         /// Epoch of the transaction.
         epoch: u64,
     },
-    /// A producer has written everything and commits, with the offsets of what it consumed.
+    /// A producer commits its transaction, together with the offsets of the records that it consumed.
     End {
-        /// Life of the producer.
+        /// The producer's boot count.
         life: u32,
-        /// Epoch of its transaction.
+        /// Epoch of the transaction.
         epoch: u64,
         /// Generation of the consumer in its group.
         generation: u64,
-        /// Life by which the group knows the consumer.
+        /// The boot count in the consumer's group member ID.
         member: u32,
         /// Offset of the next record, by partition.
         offsets: Vec<(u32, u64)>,
     },
-    /// The transaction has ended.
+    /// The coordinator's reply to `End`.
     Ended {
         /// Epoch of the transaction.
         epoch: u64,
-        /// Its result.
+        /// Whether the transaction committed, aborted or is still open.
         result: Ending,
     },
-    /// The coordinator knows a later epoch or life.
+    /// The coordinator rejects a request because it knows a later epoch or boot count.
     Fenced {
         /// Epoch in the refused message.
         epoch: u64,
@@ -63,16 +64,16 @@ pub enum TransactionMessage {
 /// The result of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Ending {
-    /// Its records and offsets are visible.
+    /// The transaction's records and offsets are visible.
     Committed,
-    /// None of them is.
+    /// The transaction's records and offsets are discarded.
     Aborted,
-    /// It goes on: the group has a new generation, in which the consumer must repeat its request.
+    /// The transaction is still open: the consumer must retry in the group's new generation.
     Open,
 }
 
 impl TransactionMessage {
-    /// The name of its kind.
+    /// Returns the name of the message kind.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -86,14 +87,14 @@ impl TransactionMessage {
         }
     }
 
-    /// The values of clients in it.
+    /// Passes the log ranges that this message commits to the callback.
     pub(in crate::log) fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
         if let TransactionMessage::End { offsets, .. } = self {
             done(offsets, tell);
         }
     }
 
-    /// Its size on the wire, without the frame.
+    /// Returns the message's size on the wire in bytes, excluding the header.
     pub(in crate::log) fn bytes(&self) -> u32 {
         match self {
             TransactionMessage::Add { partitions, .. } => 16 + 4 * partitions.len() as u32,
@@ -104,7 +105,7 @@ impl TransactionMessage {
 }
 
 impl fmt::Debug for TransactionMessage {
-    /// One line: `add p3 p5 to transaction 7`.
+    /// Formats the message on one line: `add p3 p5 to transaction 7`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             TransactionMessage::Begin { life } => write!(f, "begin life {life}"),

@@ -1,16 +1,16 @@
-//! Transactions: records in several partitions, and committed offsets, that become visible together or not at all.
+//! Transactions, which make records in several partitions and committed offsets visible atomically.
 //!
-//! | file | content |
+//! | module | contents |
 //! |---|---|
 //! | `message` | messages between producers and the coordinator |
 //! | `coordinator`, `storage` | epochs, decisions and markers, in the controller and on its disk |
-//! | `output` | the producer of a consumer that writes to another topic |
+//! | `output` | the producer with which a consumer writes to another topic |
 //!
-//! A producer adds partitions to its transaction, writes to them, and ends the transaction. The coordinator has the
-//! decision on disk before it writes a marker into each partition. Each transaction has an epoch of its own, so a record
-//! that arrives behind the marker is refused.
+//! A producer adds partitions to its transaction, writes to them, and ends the transaction. The coordinator makes its
+//! decision durable before it writes a marker to each partition. Each transaction has a new epoch, so the leader
+//! rejects a record that arrives after the marker.
 //!
-//! Sources: Kafka's design (delivery semantics), `ProducerConfig`, and KIP-890 on epochs.
+//! Sources: Kafka's design documentation (delivery semantics), `ProducerConfig`, and KIP-890 on epochs.
 
 pub(super) mod coordinator;
 pub mod message;

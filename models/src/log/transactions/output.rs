@@ -1,7 +1,7 @@
-//! The producer of a consumer that writes a record to another topic for each record that it has handled.
+//! The producer with which a consumer copies each processed record to an output topic.
 //!
-//! It writes the records of a poll together, and the consumer polls again once all are acknowledged. With transactions,
-//! the records become visible together with the offsets of the poll.
+//! It writes all records of a poll together, and the consumer polls again once they are acknowledged. With
+//! transactions, the records become visible atomically with the poll's offsets.
 
 use std::mem;
 use std::sync::Arc;
@@ -18,48 +18,48 @@ use super::super::message::{Message, Outcome, Timer};
 use super::coordinator::number_of;
 use super::message::{Ending, TransactionMessage};
 
-/// The producer.
+/// A consumer's producer for its output topic.
 #[derive(Debug)]
 pub(in crate::log) struct Output {
     shared: Arc<Shared>,
     topic: u32,
     is_transactional: bool,
-    /// Number by which the logs know it.
+    /// The producer ID.
     producer: u64,
     epoch: u64,
     /// Number of records written to each partition in this epoch.
     sequences: SortedMap<u32, u64>,
-    /// Records that wait for the end of the poll's work, by partition.
+    /// Output records buffered until the poll is fully processed, by partition.
     gathered: SortedMap<u32, Vec<Record>>,
-    /// The work of the poll has ended.
+    /// Whether all records of the poll have been processed.
     is_complete: bool,
-    /// Batches without an acknowledgement.
+    /// Unacknowledged batches, by partition.
     sending: SortedMap<u32, Arc<Batch>>,
-    /// Number of its latest requests, which differs from those of its earlier lives.
+    /// ID of the current round of produce requests, unique across restarts.
     requests: u64,
     step: Step,
 }
 
-/// What the producer waits for.
+/// The producer's state, named after the request in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Step {
-    /// Records.
+    /// Waiting for output records.
     Idle,
-    /// An epoch for its next transaction.
+    /// Waiting for the epoch of the next transaction.
     Begin,
-    /// The coordinator, which notes the partitions of the transaction.
+    /// Waiting for the coordinator to add the partitions to the transaction.
     Add,
-    /// Acknowledgements of its batches.
+    /// Waiting for the leaders to acknowledge the batches.
     Write,
-    /// The decision of the coordinator.
+    /// Waiting for the coordinator's decision.
     End,
 }
 
-/// What the coordinator needs to know of the consumer to commit its offsets.
+/// The consumer's group membership, which the coordinator checks before it commits offsets.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::log) struct Claim {
     pub(in crate::log) generation: u64,
-    /// Life by which the group knows the consumer.
+    /// The boot count in the consumer's group member ID.
     pub(in crate::log) member: u32,
 }
 
@@ -86,14 +86,14 @@ impl Output {
         }
     }
 
-    /// The consumer is done with a record of this partition.
+    /// Buffers the output for a processed record from input partition `partition`.
     pub(in crate::log) fn add(&mut self, partition: u32, record: Record) {
         let partitions = self.shared.settings.partitions;
         let place = record.key.map_or(partition % partitions, |key| (key.0 % u64::from(partitions)) as u32);
         self.gathered.entry(self.topic * partitions + place).or_default().push(record);
     }
 
-    /// The records of a poll are complete.
+    /// Marks the poll's output as complete, so that it can be sent.
     pub(in crate::log) fn flush(&mut self) {
         self.is_complete = true;
         if !self.is_transactional {
@@ -103,7 +103,7 @@ impl Output {
         }
     }
 
-    /// Makes batches of what was gathered.
+    /// Seals the buffered records into batches with sequence numbers.
     fn stamp(&mut self) {
         let kind = if self.is_transactional { Kind::Transactional } else { Kind::Plain };
         self.requests += 1;
@@ -116,7 +116,7 @@ impl Output {
         }
     }
 
-    /// Sends what the present step needs, again if need be.
+    /// Sends or resends the requests of the current step, and arms the retry timer.
     pub(in crate::log) fn proceed(&self, claim: Claim, fetcher: &mut Fetcher, ctx: &mut Ctx<'_>) {
         let (life, epoch) = (ctx.life(), self.epoch);
         let mut wait = self.shared.settings.request_timeout;
@@ -150,7 +150,7 @@ impl Output {
         ctx.arm(Timer::Write, wait);
     }
 
-    /// The coordinator answers. Returns whether there is more to send, or the result.
+    /// Handles a reply from the transaction coordinator, and returns what the consumer should do next.
     pub(in crate::log) fn on_transaction(
         &mut self,
         message: &TransactionMessage,
@@ -182,7 +182,7 @@ impl Output {
         }
     }
 
-    /// A leader says what became of a batch.
+    /// Handles a leader's reply to a produce request, and returns what the consumer should do next.
     pub(in crate::log) fn on_produced(
         &mut self,
         at: (u32, u64),
@@ -211,7 +211,7 @@ impl Output {
             }
             Outcome::Fenced | Outcome::OutOfOrder if self.is_transactional => self.give_up(),
             Outcome::OutOfOrder | Outcome::Fenced => {
-                // The log has lost records that were acknowledged.
+                // The log has lost acknowledged records, so resend in a new epoch.
                 ctx.mark("producer epoch raised");
                 self.begin_epoch(self.epoch + 1);
                 if let Some(batch) = self.sending.remove(&partition) {
@@ -237,7 +237,7 @@ impl Output {
         self.sequences.clear();
     }
 
-    /// The transaction cannot be committed any more. The coordinator ends it when the next one begins.
+    /// Abandons a transaction that cannot commit. The coordinator aborts it at the next `Begin`.
     pub(in crate::log) fn give_up(&mut self) -> Progress {
         self.gathered.clear();
         self.sending.clear();
@@ -246,13 +246,13 @@ impl Output {
     }
 }
 
-/// What follows an answer.
+/// The producer's state after handling a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::log) enum Progress {
-    /// Nothing yet.
+    /// Still waiting.
     None,
-    /// There is more to send.
+    /// There are more requests to send.
     More,
-    /// Everything is written, or given up.
+    /// Finished: `true` if everything was written, `false` if the transaction failed.
     Done(bool),
 }

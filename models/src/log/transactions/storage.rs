@@ -1,47 +1,45 @@
-//! What the coordinator writes to disk of a transaction: its partitions before they are written to, and the decision,
-//! together with the offsets that it commits.
+//! The transaction coordinator's disk records. It logs a transaction's partitions before the producer writes to them,
+//! and later the decision together with the committed offsets.
 
 use sim_core::peer::Peer;
 
 use crate::wal::bytes::{Reader, Writer};
 
-/// A step of a transaction.
+/// A disk record with the state of one producer's transaction.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::log) struct Step {
-    /// The producer.
     pub(super) producer: Peer,
-    /// Its latest life.
+    /// The producer's latest boot count.
     pub(super) life: u32,
-    /// Epoch of the transaction, or of the next one behind a decision.
+    /// Epoch of the transaction, or of the next transaction if this record has a decision.
     pub(super) epoch: u64,
     /// Partitions of the transaction.
     pub(super) partitions: Vec<u32>,
-    /// The decision, if there is one.
+    /// The outcome; `None` while the transaction is undecided.
     pub(super) decision: Option<Decision>,
 }
 
-/// The decision on a transaction.
+/// The decision to commit or abort a transaction.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::log) struct Decision {
     pub(super) is_committed: bool,
-    /// Offsets of the producer's group, by partition.
+    /// Offsets to commit for the producer's consumer group, as (partition, offset).
     pub(super) offsets: Vec<(u32, u64)>,
 }
 
 impl Step {
-    /// The producer.
     pub(in crate::log) fn producer(&self) -> Peer {
         self.producer
     }
 
-    /// Offsets that it commits for the producer's group.
+    /// Iterates over the offsets that this record commits for the producer's consumer group.
     pub(in crate::log) fn offsets(&self) -> impl Iterator<Item = (u32, u64)> {
         self.decision.iter().flat_map(|decision| &decision.offsets).copied()
     }
 
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // Records of groups have the number of the group in the place of the third number, and it is small.
+        // `u64::MAX` distinguishes this from a group record, which has a small group index in that position.
         [0, 0, u64::MAX, self.producer.index() as u64].into_iter().for_each(|number| writer.number(number));
         writer.number(u64::from(self.life));
         writer.number(self.epoch);
@@ -54,7 +52,7 @@ impl Step {
         }
     }
 
-    /// The step of a record; `None` if it is something else.
+    /// Decodes a disk record, or returns `None` if it is not a transaction record.
     pub(in crate::log) fn read(record: &[u8]) -> Option<Step> {
         let mut reader = Reader(record);
         let head = (reader.number()?, reader.number()?, reader.number()?);

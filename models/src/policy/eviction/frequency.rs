@@ -1,11 +1,11 @@
-//! Places by how often they were used, and by their latest use among equals.
+//! Least-frequently-used ordering of cache slots. Ties go to the least recently used slot.
 
 use sim_core::sorted::SortedSet;
 
-/// How often, and when for the last time, counted in steps.
+/// A slot's eviction rank: (use count, logical time of its last use).
 type Rank = (u64, u64);
 
-/// The order.
+/// Cache slots, ordered for least-frequently-used eviction.
 #[derive(Clone, Debug, Default)]
 pub(in crate::policy) struct Frequency {
     ranks: Vec<Rank>,
@@ -14,7 +14,7 @@ pub(in crate::policy) struct Frequency {
 }
 
 impl Frequency {
-    /// A new place, used once.
+    /// Adds a slot with a use count of 1.
     pub(super) fn came(&mut self, place: u32) {
         if self.ranks.len() <= place as usize {
             self.ranks.push((0, 0));
@@ -23,7 +23,7 @@ impl Frequency {
         self.used(place);
     }
 
-    /// A place is used once more.
+    /// Increments a slot's use count.
     pub(super) fn used(&mut self, place: u32) {
         self.steps += 1;
         let rank = self.ranks[place as usize];
@@ -33,7 +33,7 @@ impl Frequency {
         self.order.insert((rank, place));
     }
 
-    /// Takes the place used least often.
+    /// Removes and returns the least frequently used slot.
     pub(super) fn pop(&mut self) -> Option<u32> {
         self.order.pop_first().map(|(_, place)| place)
     }

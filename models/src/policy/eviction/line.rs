@@ -1,16 +1,16 @@
-//! Places in a line: a doubly linked list over a vector, so that every step takes the same time.
+//! A doubly linked list of cache slots, stored in a vector, so that every operation takes constant time.
 
-/// No neighbour.
+/// Sentinel for a missing neighbour.
 const NONE: u32 = u32::MAX;
 
-/// The neighbours of a place: towards the end, towards the front.
+/// A slot's next and previous slots in the list.
 #[derive(Clone, Copy, Debug)]
 struct Link {
     after: u32,
     before: u32,
 }
 
-/// A line.
+/// Cache slots in eviction order, with the next victim at the front.
 #[derive(Clone, Debug)]
 pub(in crate::policy) struct Line {
     links: Vec<Link>,
@@ -25,7 +25,7 @@ impl Default for Line {
 }
 
 impl Line {
-    /// Puts a place at the end that is not in the line.
+    /// Appends a slot that is not in the list.
     pub(super) fn push(&mut self, place: u32) {
         let link = Link { after: NONE, before: self.end };
         match self.links.get_mut(place as usize) {
@@ -40,7 +40,7 @@ impl Line {
         self.end = place;
     }
 
-    /// Moves a place of the line to its end.
+    /// Moves a slot that is in the list to the back.
     pub(super) fn move_back(&mut self, place: u32) {
         if self.end != place {
             self.take(place);
@@ -48,7 +48,7 @@ impl Line {
         }
     }
 
-    /// Takes the place at the front.
+    /// Removes and returns the slot at the front.
     pub(super) fn pop(&mut self) -> Option<u32> {
         let front = self.front;
         (front != NONE).then(|| {

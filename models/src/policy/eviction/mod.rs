@@ -1,6 +1,6 @@
-//! Which entry a full cache gives up: the least recently used, the first that came, any, or the least often used.
+//! Cache eviction policies: LRU, FIFO, random and LFU.
 //!
-//! An entry is known by its place, a small number.
+//! A policy identifies each entry by its slot, an index into the cache's entries.
 
 mod frequency;
 mod line;
@@ -12,29 +12,29 @@ use sim_core::random::Rng;
 use self::frequency::Frequency;
 use self::line::Line;
 
-/// Which entry makes room.
+/// Policy that chooses the entry to evict from a full cache.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Evict {
-    /// The least recently used.
+    /// The least recently used entry.
     #[default]
     Lru,
-    /// The one that came first.
+    /// The oldest entry.
     Fifo,
-    /// Any.
+    /// A random entry.
     Random,
-    /// The one used least often since it came; of several the least recently used.
+    /// The entry used least often since its insertion. Ties go to the least recently used.
     Lfu,
 }
 
-/// The order of a cache's entries.
+/// The state of a cache's eviction policy.
 #[derive(Clone, Debug)]
 pub(super) enum Order {
-    /// By their use, if uses count, or by their coming.
+    /// A list in order of last use (LRU) if `uses` is true, and in order of insertion (FIFO) otherwise.
     Line { line: Line, uses: bool },
-    /// How many there are, and what the next choice hangs on.
+    /// The number of entries, and the random state for the next eviction.
     Random { count: u32, state: u64 },
-    /// By how often they were used.
+    /// Slots ordered by use count (LFU).
     Frequency(Frequency),
 }
 
@@ -48,7 +48,7 @@ impl Order {
         }
     }
 
-    /// An entry is looked at; `draw` is any number that the look drew.
+    /// Records a lookup of an entry. `draw` is a random value that feeds random eviction.
     pub(super) fn used(&mut self, place: u32, draw: u64) {
         match self {
             Order::Line { line, uses: true } => line.move_back(place),
@@ -58,7 +58,7 @@ impl Order {
         }
     }
 
-    /// A new entry comes, at a place after all others or at the one that was given up.
+    /// Records a new entry, in either the next unused slot or the slot just evicted.
     pub(super) fn came(&mut self, place: u32) {
         match self {
             Order::Line { line, .. } => line.push(place),
@@ -67,14 +67,14 @@ impl Order {
         }
     }
 
-    /// An entry that is there is filled anew.
+    /// Records that an existing entry was overwritten.
     pub(super) fn filled(&mut self, place: u32) {
         if let Order::Line { line, uses: true } = self {
             line.move_back(place);
         }
     }
 
-    /// The place of the entry that is given up, which is free then.
+    /// Chooses an entry to evict, and returns its slot for reuse.
     pub(super) fn give_up(&mut self, draw: u64) -> Option<u32> {
         match self {
             Order::Line { line, .. } => line.pop(),

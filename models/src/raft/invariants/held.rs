@@ -1,7 +1,8 @@
-//! What logs have held, place by place, by the digests of everything up to there.
+//! History of all entries seen in any log, used to check log matching. Entries are identified by index and cumulative
+//! digest.
 //!
-//! Mostly all logs hold the same: so the digest of whoever held a place first is in a list of its own, and the rest is looked at
-//! only where a log differs.
+//! Logs usually agree, so the first digest seen at each index is kept in a compact array. The other data is read only
+//! when a log differs.
 
 use sim_core::peer::Peer;
 use sim_core::room;
@@ -9,49 +10,48 @@ use sim_core::sorted::SortedMap;
 
 use crate::raft::entry::{Index, Position, Term};
 
-/// The entries that any log has held.
+/// All entries that have appeared in any server's log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Held {
-    /// The digest of the first one at each place, 0 where there was none: a digest of 0 is as likely as two that are equal by
-    /// chance.
+    /// First cumulative digest seen at each index. 0 means none; a real digest of 0 is as unlikely as a hash collision.
     first: Vec<u64>,
-    /// The rest of it.
+    /// Details of the entries in `first`.
     rest: Vec<Rest>,
-    /// What others held at such a place in other terms.
+    /// Entries of other terms seen at the same index, with their cumulative digests.
     others: SortedMap<Index, Vec<(u64, Rest)>>,
 }
 
-/// An entry besides the digest of everything up to it.
+/// Details of a recorded entry.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rest {
     term: Term,
-    /// The digest of everything before it.
+    /// Cumulative digest of the preceding entries.
     before: u64,
-    /// Who held it first.
+    /// First server seen with this entry.
     pub(super) by: Peer,
 }
 
-/// What there was to say of an entry in a log.
+/// Result of checking an entry against the entries seen so far.
 pub(super) enum Known {
-    /// It is held elsewhere, or nothing of its term is.
+    /// The entry matches, or is the first with its index and term.
     Fits,
-    /// Another entry of its term is, or was: who held it first.
+    /// This server had an entry with the same index and term but a different cumulative digest.
     Differs(Peer),
 }
 
 impl Held {
-    /// Whether everything up to a place is what was first held there.
+    /// Returns whether `chain` is the first cumulative digest that was seen at `index`.
     #[inline(always)]
     pub(super) fn is_first(&self, index: Index, chain: u64) -> bool {
         self.first.get(index as usize) == Some(&chain)
     }
 
-    /// A log has this entry, behind what has this digest.
+    /// Records an entry of server `by` and checks it for log matching. `before` is the digest of the preceding entries.
     pub(super) fn hold(&mut self, position: Position, before: u64, by: Peer) -> Known {
         let Position { index, term, chain } = position;
         let rest = Rest { term, before, by };
         if self.first.len() as u64 == index {
-            // The next place of all.
+            // Common case: the entry extends the longest log seen so far.
             room::make(&mut self.first, 1);
             room::make(&mut self.rest, 1);
             self.first.push(chain);
@@ -79,7 +79,7 @@ impl Held {
         }
     }
 
-    /// The digest of everything before a place, in a log that has this one there.
+    /// Returns the cumulative digest that precedes the entry with this `index` and `chain`.
     pub(super) fn before(&self, index: Index, chain: u64) -> Option<u64> {
         if self.is_first(index, chain) {
             return self.rest.get(index as usize).map(|rest| rest.before);
@@ -106,10 +106,11 @@ mod tests {
             Known::Fits => None,
             Known::Differs(by) => Some(by.index()),
         };
-        // A gap before, which is filled later.
+        // Leave a gap at lower indexes, to be filled later.
         assert_eq!(hold(5, 1, 51, 41, 0), None);
         assert_eq!((hold(5, 2, 52, 42, 1), hold(5, 3, 53, 43, 2)), (None, None));
-        // The same again, and others of terms that were there: of whoever was the first, and of each of the others.
+        // Identical entries are accepted. A different entry with a known index and term reports the node that first
+        // held that index and term.
         assert_eq!((hold(5, 1, 51, 41, 3), hold(5, 2, 52, 42, 3), hold(5, 3, 53, 43, 3)), (None, None, None));
         assert_eq!(
             (hold(5, 1, 9, 8, 3), hold(5, 2, 9, 8, 3), hold(5, 3, 9, 8, 4)),

@@ -1,9 +1,9 @@
-//! The five properties of the paper's figure 3, watched at every step: election safety, leader append-only, log
-//! matching, leader completeness, state machine safety. The first violation stops the run.
+//! Checks the five safety properties of the Raft paper's figure 3 after every step: election safety, leader
+//! append-only, log matching, leader completeness and state machine safety. The first violation stops the run.
 //!
-//! Only what changed is looked at. Each place of a log carries the digest of everything up to it, so that two logs
-//! agree up to a place if and only if they agree there in one number. Not covered: liveness, which no step
-//! can show, and what the disk must keep, which shows in these five when it is lost.
+//! Only changes are examined. Each log index has a cumulative digest, so one comparison shows whether two logs agree up
+//! to that index. Liveness is not checked, because no single step can violate it. Durability is checked indirectly:
+//! lost data violates one of the five.
 
 mod held;
 mod prefix;
@@ -21,41 +21,42 @@ use self::prefix::Prefix;
 use super::entry::{Index, Payload, Position, Term};
 use super::node::{RaftNode, Role};
 
-/// What is remembered of a run so far.
+/// Checker for Raft's safety properties, with the history that it needs.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
-    /// Each node as it was after its latest step.
+    /// Summary of each node after its latest step.
     nodes: Vec<Glance>,
-    /// Who was elected in each term.
+    /// Leader elected in each term.
     leaders: SortedMap<Term, Peer>,
-    /// The entries that any log has held.
+    /// All entries that have appeared in any log.
     held: Held,
-    /// What has been committed.
+    /// Longest log prefix that any server has committed.
     committed: Prefix,
-    /// What has been applied.
+    /// Longest log prefix that any server has applied.
     applied: Prefix,
-    /// The terms in which places were committed: each from this place on.
+    /// First index committed in each term, with that term.
     commit_terms: Vec<(Index, Term)>,
     /// The nodes and entries of the last violation.
     involved: Option<Involved>,
 }
 
-/// What a step may change that concerns the properties: if all of it is as it was, they hold as they did.
+/// The parts of a server's state that the safety properties depend on. If a step leaves them unchanged, no check is
+/// needed.
 #[derive(Clone, Copy, Debug)]
 struct Glance {
-    /// The term it leads, or else the last there is.
+    /// Current term if the server is the leader, otherwise `Term::MAX`.
     leads: Term,
     boots: u32,
     base: Index,
     last: Index,
-    /// The digest of its log, terms included.
+    /// Cumulative digest of the whole log, including terms.
     chain: u64,
     committed: Index,
     applied: Index,
 }
 
 impl Default for Glance {
-    /// A node that has not begun.
+    /// Returns the summary of a node that has not booted.
     fn default() -> Glance {
         let (base, last, chain, committed, applied) = (0, 0, 0, 0, 0);
         Glance { leads: Term::MAX, boots: 0, base, last, chain, committed, applied }
@@ -68,7 +69,7 @@ impl Glance {
         self.leads != Term::MAX
     }
 
-    /// Whether anything is not as it was; without a branch a field.
+    /// Returns whether any field differs. Uses XOR to avoid a branch per field.
     #[inline(always)]
     fn differs(&self, other: &Glance) -> bool {
         let differences = (self.leads ^ other.leads)
@@ -98,18 +99,18 @@ impl Glance {
 
 type Flow = ControlFlow<Violation>;
 
-/// The names of the five, as verdicts give them.
+/// Names of the five safety properties, as reported in violations.
 pub const PROPERTIES: [&str; 5] =
     ["election safety", "leader append-only", "log matching", "leader completeness", "state machine safety"];
 
-/// A server right after it did something.
+/// A server's state immediately after one of its steps.
 #[derive(Debug)]
 pub struct Moment<'a> {
-    /// When.
+    /// Time of the step.
     pub at: Time,
-    /// Which.
+    /// Server that took the step.
     pub node: Peer,
-    /// What it is now.
+    /// State after the step.
     pub state: &'a RaftNode,
 }
 
@@ -118,7 +119,7 @@ impl Moment<'_> {
         let property = PROPERTIES[property].to_string();
         ControlFlow::Break(Violation { at: self.at, node: self.node, property, detail })
     }
-    /// The entry at a place, for a sentence that names the place.
+    /// Describes the entry at `index` for a violation message.
     fn entry(&self, index: Index) -> String {
         let Some(entry) = self.state.log().get(index) else { return "a compacted entry".to_string() };
         match &entry.payload {
@@ -144,16 +145,17 @@ impl Observer<RaftNode> for Invariants {
 }
 
 impl Invariants {
-    /// Nothing seen yet.
+    /// Creates a checker with an empty history.
     #[must_use]
     pub fn new() -> Invariants {
         Invariants::default()
     }
 
-    /// Looks at what changed. `boots` is how often the server has booted, `others` finds another one that is up.
+    /// Checks the properties after a server's step. `boots` is the server's boot count; `others` looks up any running
+    /// server.
     ///
     /// # Errors
-    /// Breaks with the property that is violated.
+    /// Breaks with the violated property.
     #[inline(always)]
     pub fn look<'a>(
         &mut self,
@@ -174,13 +176,13 @@ impl Invariants {
         self.look_closer(now, before, glance, others)
     }
 
-    /// A node is seen for the first time.
+    /// Grows `nodes` to include a node seen for the first time.
     #[cold]
     fn meet(&mut self, place: usize) {
         self.nodes.resize_with(place + 1, Glance::default);
     }
 
-    /// Something is not as it was.
+    /// Runs the checks affected by the difference between `before` and `glance`.
     #[inline(never)]
     fn look_closer<'a>(
         &mut self,
@@ -199,7 +201,7 @@ impl Invariants {
         if elected {
             self.leader_completeness(now)?;
         }
-        // A node that is further back than it was has restarted: it knows nothing of before.
+        // A commit or applied index that went backwards means that the node restarted.
         let is_back = glance.committed < before.committed || glance.applied < before.applied;
         if glance.committed > self.committed.len() && (is_back || glance.committed > before.committed) {
             self.committed_more(now, others)?;
@@ -210,7 +212,7 @@ impl Invariants {
         ControlFlow::Continue(())
     }
 
-    /// At most one leader can be elected in a given term (§5.2).
+    /// Checks that at most one leader is elected in a term (§5.2).
     fn election_safety(&mut self, now: &Moment<'_>) -> Flow {
         let term = now.state.term();
         match self.leaders.insert(term, now.node) {
@@ -223,7 +225,7 @@ impl Invariants {
         }
     }
 
-    /// A log is not what it was: leader append-only (§5.3) and log matching (§5.3).
+    /// Checks leader append-only and log matching (§5.3) after a log has changed.
     #[inline(always)]
     fn log_changed(&mut self, now: &Moment<'_>, before: Glance, leading: bool) -> Flow {
         let log = now.state.log();
@@ -243,7 +245,8 @@ impl Invariants {
         ControlFlow::Continue(())
     }
 
-    /// How far a log is what it was, and the digest there: it was compacted or cut, or its server restarted.
+    /// Returns the last unchanged index and its digest after a compaction, truncation or restart. Breaks if a leader
+    /// lost entries.
     #[cold]
     #[inline(never)]
     fn log_rewritten(
@@ -276,10 +279,10 @@ impl Invariants {
         ControlFlow::Continue((same, chain))
     }
 
-    /// What was committed in a term is in the logs of the leaders of all later terms (§5.4).
+    /// Checks that a new leader's log has every entry committed in earlier terms (§5.4).
     fn leader_completeness(&mut self, now: &Moment<'_>) -> Flow {
         let term = now.state.term();
-        // The last place that was committed in an earlier term.
+        // Find the last index committed in an earlier term.
         let later = self.commit_terms.partition_point(|(_, committed_in)| *committed_in < term);
         let end = self.commit_terms.get(later).map_or(self.committed.len() + 1, |(from, _)| *from) - 1;
         self.has_committed(now, end)
@@ -304,7 +307,7 @@ impl Invariants {
         now.broken(3, detail)
     }
 
-    /// A node knows more to be committed than it did: what nobody knew is remembered with the term.
+    /// Records newly committed entries and the term in which they were committed.
     #[inline(always)]
     fn committed_more<'a>(
         &mut self,
@@ -327,7 +330,7 @@ impl Invariants {
         }
     }
 
-    /// If a server has applied an entry at a place, none applies another there (§5.4.3).
+    /// Checks that no two servers apply different entries at the same index (§5.4.3).
     #[inline(always)]
     fn state_machine_safety(&mut self, now: &Moment<'_>, end: Index) -> Flow {
         let (known, log) = (self.applied.len(), now.state.log());
@@ -342,7 +345,7 @@ impl Invariants {
         ControlFlow::Continue(())
     }
 
-    /// Up to here others have applied something else.
+    /// Reports a state machine safety violation at the first differing index up to `end`.
     #[cold]
     #[inline(never)]
     fn applied_differs(&mut self, now: &Moment<'_>, end: Index) -> Flow {
@@ -354,7 +357,7 @@ impl Invariants {
     }
 }
 
-/// Another log holds, or held, something else of the same term at the same place.
+/// Reports a log matching violation: two logs have the same term at an index but differ at or before it.
 #[cold]
 #[inline(never)]
 fn log_differs(

@@ -1,4 +1,4 @@
-//! A prefix of the log on which everyone must agree: what is committed, what is applied.
+//! A log prefix that all servers must agree on: the committed entries or the applied entries.
 
 use sim_core::peer::Peer;
 use sim_core::room;
@@ -6,7 +6,7 @@ use sim_core::room;
 use crate::raft::entry::Index;
 use crate::raft::log::Log;
 
-/// The digest at each place, and who was there first.
+/// The cumulative digest at each index, and the first server that reached the index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Prefix(Vec<(u64, Peer)>);
 
@@ -19,11 +19,11 @@ impl Prefix {
     pub(super) fn at(&self, index: Index) -> Option<u64> {
         self.0.get((index as usize).wrapping_sub(1)).map(|(chain, _)| *chain)
     }
-    /// Who was first at a place that is in it.
+    /// Returns the first server that reached `index`, which must be within the prefix.
     pub(super) fn by(&self, index: Index) -> Peer {
         self.0[index as usize - 1].1
     }
-    /// Takes the places that are new from a node's log.
+    /// Extends the prefix up to `end` from the log of server `by`.
     #[inline(always)]
     pub(super) fn extend(&mut self, log: &Log, end: Index, by: Peer) {
         let known = self.len();
@@ -31,7 +31,7 @@ impl Prefix {
         let chains = (known + 1..=end).map_while(|index| log.chain_at(index));
         self.0.extend(chains.map(|chain| (chain, by)));
     }
-    /// The first place up to `end` at which a log, as far as it is there, has something else.
+    /// Returns the first uncompacted index at which `log` differs from the prefix, or `end` if there is none before it.
     pub(super) fn first_difference(&self, log: &Log, end: Index) -> Index {
         let differs = |index: &Index| log.chain_at(*index) != self.at(*index);
         (log.base().index.max(1)..=end).find(differs).unwrap_or(end)

@@ -1,64 +1,67 @@
-//! Settings of probes, and of the start and the end of instances, with the rules, names and defaults of Kubernetes.
+//! Settings for probes and for the startup and shutdown of instances, with the rules, names and defaults of Kubernetes.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
 use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 
-/// A probe of Kubernetes: the kubelet tests each instance at intervals, on the instance's own machine. A `Pause` of the node stops
-/// the kubelet too; `pauses` of the service do not.
+/// A Kubernetes probe: the kubelet on each instance's machine tests the instance periodically. A `Pause` fault also
+/// stops the kubelet; the service's `pauses` do not.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct ContainerProbe {
-    /// Test that the probe makes.
+    /// Test that the probe performs.
     pub check: Check,
-    /// Time from the start of the process until the first probe; with a startup probe, from its success. Default: 0.
+    /// Delay before the first probe, counted from process start or, with a startup probe, from that probe's success.
+    /// Default: 0.
     #[serde(default)]
     pub initial_delay: Span,
     /// Interval between probes, at least 1 ms. Default: 10 s.
     #[serde(default = "ten_seconds")]
     pub period: Span,
-    /// Time after which a probe without a reply has failed. Default: 1 s.
+    /// Time after which a probe without a reply fails. Default: 1 s.
     #[serde(default = "one_second")]
     pub timeout: Span,
-    /// Number of consecutive failures that counts. Default: 3.
+    /// Number of consecutive failures after which the probe has failed. Default: 3.
     #[serde(default = "three")]
     pub failure_threshold: u32,
-    /// Number of consecutive successes that counts after a failure. Liveness and startup probes require 1. Default: 1.
+    /// Number of consecutive successes after which a failed probe passes again. Liveness and startup probes require 1.
+    /// Default: 1.
     #[serde(default = "one")]
     pub success_threshold: u32,
-    /// Grace period of an instance that this probe stops. Not for readiness probes. Default: that of `lifecycle`.
+    /// Grace period when this probe stops an instance. Not allowed for readiness probes. Default: the value in
+    /// `lifecycle`.
     #[serde(default)]
     pub termination_grace_period: Option<Span>,
 }
 
-/// Test that a probe makes.
+/// Test that a probe performs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Check {
-    /// An open port, as `tcpSocket` tests it. A busy or paused process passes.
+    /// Checks that the port is open, like `tcpSocket`. A busy or paused process passes.
     TcpSocket,
-    /// A request to a thread that does nothing else, as `httpGet` on a management port. A busy process passes, a paused one does
-    /// not.
+    /// A request to a dedicated thread, like `httpGet` on a management port. A busy process passes; a paused process
+    /// fails.
     OwnThread,
-    /// A request that waits in the queue for a worker, as `httpGet` on the port of the calls. A busy process fails, and so does one
-    /// with a full queue (`queue_capacity`).
+    /// A request that queues for a worker, like `httpGet` on the serving port. It fails if the process is too busy or
+    /// its queue is full (`queue_capacity`).
     Worker,
-    /// The same, and the worker carries out the steps of this route. Its calls test what the service depends on.
+    /// Like `Worker`, but also runs the steps of the named route, so it can test the service's dependencies.
     Route(String),
 }
 
-/// Start and end of an instance's process.
+/// Startup and shutdown of an instance's process.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Lifecycle {
     /// Time from the start of the process until it accepts connections. At the start of the run, all instances are ready.
     /// Default: 0.
     pub start: Distribution,
-    /// Length of the `preStop` hook: a pause before the process learns that it must stop. It still accepts calls. Default: 0.
+    /// Duration of the `preStop` hook, which delays SIGTERM. The process still accepts calls during it. Default: 0.
     pub pre_stop: Span,
-    /// Time from the decision to stop a process until it is killed, with all work that it has not completed. The `preStop` hook is
-    /// a part of it; a longer hook extends it by 2 s. With 0, there is no hook. Default: 30 s.
+    /// Time from the decision to stop a process until it is killed and its unfinished work is lost. It includes the
+    /// `preStop` hook; a longer hook extends it by 2 s. With 0, the hook is skipped. Default: 30 s.
     pub termination_grace_period: Span,
 }
 
@@ -85,11 +88,11 @@ fn one() -> u32 {
     1
 }
 
-/// Probes are at least this far apart.
+/// Lower bound on a probe's period.
 const OFTEN: Span = Span::ms(1);
 
 impl ContainerProbe {
-    /// A probe that makes this test, with the defaults of Kubernetes.
+    /// Creates a probe with the defaults of Kubernetes.
     #[must_use]
     pub fn new(check: Check) -> ContainerProbe {
         ContainerProbe {
@@ -103,7 +106,7 @@ impl ContainerProbe {
         }
     }
 
-    /// Checks every field of a probe that stops instances, or of one that does not.
+    /// Checks every field. `stops` is true for liveness and startup probes, which can stop an instance.
     ///
     /// # Errors
     /// The first invalid field, and why it is invalid.
@@ -122,7 +125,7 @@ impl ContainerProbe {
             return Err(("success_threshold", why.into()));
         }
         if !stops && self.termination_grace_period.is_some() {
-            return Err(("termination_grace_period", "a readiness probe stops no instance".into()));
+            return Err(("termination_grace_period", "not allowed for a readiness probe, which never stops an instance".into()));
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
-//! The instances of a service as the platform stores them: where one shall run, in which version, and which are ready.
+//! The platform's record of a service's instances: where each should run, its version, and whether it is ready.
 //!
-//! The platform stores this apart from all nodes, as Kubernetes does in its API server, so no crash loses it. It is also what
-//! service discovery answers. Time that discovery takes is the callers' (`ttl`).
+//! This state lives outside all nodes, like the Kubernetes API server, so no crash loses it. Service discovery reads
+//! it; the caller's `ttl` models discovery delay.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -12,39 +12,39 @@ use sim_core::time::{Span, Time};
 use crate::service::paid::{Paid, Tariff};
 use crate::service::rollout::progress::{Progress, Revision};
 
-/// The machines that a service has, and what runs there.
+/// Desired and observed state of a service's machines.
 #[derive(Debug)]
 pub struct Endpoints {
-    /// The node that starts and stops instances, if there is one.
+    /// The service's controller node, if it has one.
     pub controller: Option<Peer>,
     instances: u32,
     tariff: Tariff,
     state: Mutex<State>,
 }
 
-/// A machine, which runs one instance or none.
+/// A machine, which runs at most one instance.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Machine {
-    /// Whether an instance shall run there.
+    /// Desired state: whether an instance should run here.
     pub runs: bool,
-    /// Whether a process is there, or will start again there.
+    /// Observed state: whether a process is running here or is about to restart.
     pub is_taken: bool,
     /// The instance's version.
     pub revision: Revision,
-    /// When the instance was ordered to run there.
+    /// Time at which the instance was scheduled here.
     pub since: Time,
-    /// Since when the instance is ready.
+    /// Time at which the instance became ready; `None` if it is not ready.
     pub ready: Option<Time>,
-    /// Whether the machine has booted before: what boots again has crashed.
+    /// Whether the machine has booted before, so that another boot means a crash.
     booted: bool,
-    /// When it last got or lost an instance, as a number that grows.
+    /// Logical time at which the machine last gained or lost an instance.
     used: u64,
 }
 
 #[derive(Debug)]
 struct State {
     machines: Vec<Machine>,
-    /// Changes whenever other instances are ready.
+    /// Incremented whenever the set of ready instances may have changed.
     version: u64,
     uses: u64,
     progress: Progress,
@@ -52,7 +52,7 @@ struct State {
 }
 
 impl Clone for Endpoints {
-    /// Another run begins as this one did.
+    /// Returns the initial state, because a clone is used for a new run.
     fn clone(&self) -> Endpoints {
         let (machines, tariff) = (self.state().machines.len() as u32, self.tariff.clone());
         Endpoints { controller: self.controller, ..Endpoints::new(self.instances, machines, tariff) }
@@ -60,7 +60,7 @@ impl Clone for Endpoints {
 }
 
 impl Endpoints {
-    /// This many instances, all of them ready, on the first of this many machines.
+    /// Creates `machines` machines, of which the first `instances` run a ready instance.
     #[must_use]
     pub fn new(instances: u32, machines: u32, tariff: Tariff) -> Endpoints {
         let runs = Machine { runs: true, is_taken: true, ready: Some(Time::ZERO), ..Machine::default() };
@@ -75,30 +75,31 @@ impl Endpoints {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// How many instances the service shall have.
+    /// Returns the desired number of instances.
     #[must_use]
     pub fn instances(&self) -> u32 {
         self.instances
     }
 
-    /// A machine boots; whether for the first time.
+    /// Records that a machine booted. Returns true on its first boot.
     pub fn boots(&self, instance: u32) -> bool {
         !std::mem::replace(&mut self.state().machines[instance as usize].booted, true)
     }
 
-    /// What is stored of a machine.
+    /// Returns the state of one machine.
     #[must_use]
     pub fn machine(&self, instance: u32) -> Machine {
         self.state().machines[instance as usize]
     }
 
-    /// What is stored of all machines.
+    /// Returns the state of all machines.
     #[must_use]
     pub fn machines(&self) -> Vec<Machine> {
         self.state().machines.clone()
     }
 
-    /// An instance is ready at this time, or is not. One that has been ready stays so since then.
+    /// Marks an instance as ready since the given time, or as not ready. An instance that is already ready retains its
+    /// earlier time.
     pub fn set_ready(&self, instance: u32, ready: Option<Time>) {
         let mut state = self.state();
         let machine = &mut state.machines[instance as usize];
@@ -108,7 +109,7 @@ impl Endpoints {
         }
     }
 
-    /// A process is on a machine from now on, or has left it for good.
+    /// Records whether a process occupies a machine, and updates billing.
     pub fn set_taken(&self, instance: u32, is_taken: bool, now: Time) {
         let mut state = self.state();
         state.machines[instance as usize].is_taken = is_taken;
@@ -116,13 +117,13 @@ impl Endpoints {
         state.paid.settle(count, now);
     }
 
-    /// The time that instances cost until `at`, added up.
+    /// Returns the total billed instance time up to `at`.
     #[must_use]
     pub fn paid(&self, at: Time) -> Span {
         self.state().paid.until(at)
     }
 
-    /// The ready instances, if a caller that knows the version `known` would learn something.
+    /// Returns the ready instances if they may have changed since version `known`, and updates `known`.
     pub fn discover(&self, known: &mut u64) -> Option<Vec<u32>> {
         let state = self.state();
         if std::mem::replace(known, state.version) == state.version {
@@ -136,22 +137,21 @@ impl Endpoints {
     }
 }
 
-/// What a controller decides.
+/// Operations for the controller.
 impl Endpoints {
-    /// How far the rollout is.
+    /// Returns the rollout's progress.
     #[must_use]
     pub fn progress(&self) -> Progress {
         self.state().progress.clone()
     }
 
-    /// The rollout has got on. Service discovery may answer something else.
+    /// Stores the rollout's progress, which may change the result of service discovery.
     pub fn set_progress(&self, progress: Progress) {
         let mut state = self.state();
         (state.progress, state.version) = (progress, state.version + 1);
     }
 
-    /// An instance of this version shall run on each of this many machines, as far as some are free. Those that have been free for
-    /// longest come first.
+    /// Schedules up to `count` instances of `revision` on free machines, longest free first.
     pub fn start(&self, count: u32, revision: Revision, now: Time) {
         let mut state = self.state();
         for _ in 0..count {
@@ -164,7 +164,7 @@ impl Endpoints {
         }
     }
 
-    /// An instance shall stop. Service discovery forgets it at once.
+    /// Schedules an instance to stop, and removes it from service discovery immediately.
     pub fn stop(&self, instance: u32) {
         let mut state = self.state();
         (state.version, state.uses) = (state.version + 1, state.uses + 1);
@@ -173,7 +173,7 @@ impl Endpoints {
         (machine.runs, machine.used) = (false, used);
     }
 
-    /// A request to an instance has ended, well or not.
+    /// Counts a request's outcome towards the rollback analysis.
     pub fn count(&self, instance: u32, is_good: bool) {
         let mut state = self.state();
         let revision = state.machines[instance as usize].revision;

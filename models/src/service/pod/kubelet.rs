@@ -1,60 +1,61 @@
-//! The kubelet's rules: when results of probes count, and when an ended process starts again.
+//! The kubelet's rules for probe thresholds and restart backoff.
 
 use sim_core::time::{Span, Time};
 
 use super::config::ContainerProbe;
 
-/// The three probes of an instance.
+/// The kind of a Kubernetes probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::service) enum Kind {
-    /// Until it succeeds, there are no other probes.
+    /// Disables the other probes until it succeeds.
     Startup,
-    /// Its failure restarts the instance.
+    /// Restarts the instance on failure.
     Liveness,
-    /// Its failure removes the instance from service discovery.
+    /// Removes the instance from service discovery on failure.
     Readiness,
 }
 
-/// What the kubelet has planned for an instance.
+/// An event that the kubelet has scheduled for an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::service) enum Duty {
-    /// The process has started, and accepts connections.
+    /// The process finishes starting and accepts connections.
     Listen,
     /// A probe is due.
     Probe(Kind),
     /// A probe's request reaches the process.
     Reach(Kind, u32),
-    /// A probe has taken too long.
+    /// A probe times out.
     Late(Kind, u32),
     /// The process receives SIGTERM.
     Term,
     /// The process receives SIGKILL.
     Kill,
-    /// The process starts again.
+    /// The process restarts.
     Restart,
 }
 
 impl Duty {
-    /// Whether the process must run for it.
+    /// Returns whether the event is handled by the process, and so must wait while the process is paused.
     pub(in crate::service) fn needs_process(self) -> bool {
         matches!(self, Duty::Reach(..) | Duty::Term)
     }
 }
 
-/// One probe at work.
+/// Runtime state of one probe.
 #[derive(Clone, Copy, Debug, Default)]
 pub(in crate::service) struct Prober {
-    /// Number of the latest probe.
+    /// Sequence number of the latest probe.
     round: u32,
     is_pending: bool,
-    /// Whether the next one is due, and waits for the end of this one.
+    /// Whether another probe became due while the current probe was pending.
     is_owed: bool,
     latest: bool,
     in_a_row: u32,
 }
 
 impl Prober {
-    /// A probe is due: its number, unless the one before has not ended.
+    /// Starts a probe and returns its sequence number. Returns `None` and defers it if the previous probe is still
+    /// pending.
     pub(in crate::service) fn begin(&mut self) -> Option<u32> {
         if self.is_pending {
             self.is_owed = true;
@@ -64,12 +65,12 @@ impl Prober {
         Some(self.round)
     }
 
-    /// Whether a probe is still waited for.
+    /// Returns whether probe number `round` is still pending.
     pub(in crate::service) fn awaits(&self, round: u32) -> bool {
         self.is_pending && self.round == round
     }
 
-    /// The probe has ended. Returns its result once that has come often enough in a row to count.
+    /// Records a probe's result. Returns the result once it has reached its success or failure threshold.
     pub(in crate::service) fn ended(&mut self, ok: bool, config: &ContainerProbe) -> Option<bool> {
         self.is_pending = false;
         self.in_a_row = if self.in_a_row > 0 && self.latest == ok { self.in_a_row + 1 } else { 1 };
@@ -78,14 +79,14 @@ impl Prober {
         (self.in_a_row >= needed).then_some(ok)
     }
 
-    /// Whether a probe became due while another had not ended.
+    /// Returns whether a deferred probe is due, and clears the flag.
     pub(in crate::service) fn catches_up(&mut self) -> bool {
         std::mem::take(&mut self.is_owed)
     }
 }
 
-/// Delays between the end of a process and its next start: none at first, then 10 s, 20 s and so on up to 300 s. They begin anew
-/// once a process has run for 10 minutes.
+/// Restart backoff (CrashLoopBackOff): no delay at first, then 10 s, doubling up to 300 s. It resets after a process
+/// has run for 10 minutes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(in crate::service) struct BackOff {
     next: Span,
@@ -93,7 +94,7 @@ pub(in crate::service) struct BackOff {
 }
 
 impl BackOff {
-    /// A process has ended: the time until its next start.
+    /// Returns the delay before restarting a process that has just exited, and increases the next delay.
     pub(in crate::service) fn delay(&mut self, now: Time) -> Span {
         if now.since(self.started) >= Span::secs(600) {
             self.next = Span::ZERO;
@@ -111,7 +112,8 @@ mod tests {
     use crate::service::pod::config::{Check, ContainerProbe};
     use sim_core::time::{Span, Time};
 
-    /// The results that count, of probes that end like this: `+` and `-`, or `.` where nothing changes.
+    /// Feeds probe results (`+` or `-`) to a prober. Returns one character per probe: the reported result, or `.` if
+    /// nothing changes.
     fn counted(results: &str, failures: u32, successes: u32) -> String {
         let config = ContainerProbe {
             failure_threshold: failures,

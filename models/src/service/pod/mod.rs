@@ -1,7 +1,7 @@
-//! Instances as Kubernetes runs them: `config` is what a file says, `kubelet` the rules for probes and restarts, `endpoints`
-//! the instances that service discovery knows.
+//! Kubernetes pod management for service instances: settings in `config`, probe and restart rules in `kubelet`, and the
+//! platform's record of instances in `endpoints`.
 //!
-//! How an instance starts, answers its probes and ends is the server's (`server/pod.rs`).
+//! An instance's side of startup, probes and shutdown is in `server/pod.rs`.
 
 pub mod config;
 pub mod endpoints;

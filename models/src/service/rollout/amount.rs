@@ -1,4 +1,4 @@
-//! A number of instances, or a share of them: `2` or `25%`, as Kubernetes writes both.
+//! An absolute number of instances or a percentage, such as `2` or `25%`, like Kubernetes' `IntOrString`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,29 +11,29 @@ use sim_core::units::Ratio;
 /// A number of instances, or a share of them.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Amount {
-    /// This many.
+    /// An absolute number of instances.
     Instances(u32),
-    /// This share of all.
+    /// A share of all instances.
     Share(Ratio),
 }
 
 impl Amount {
-    /// A quarter of the instances.
+    /// Returns 25%, the default of Kubernetes.
     pub(super) fn quarter() -> Amount {
         Amount::Share(Ratio::new(0.25).unwrap_or(Ratio::ONE))
     }
 
-    /// Of this many instances; a part of one counts as one.
+    /// Resolves to a number out of `of` instances, rounding up.
     #[must_use]
     pub fn up(self, of: u32) -> u32 {
         match self {
             Amount::Instances(count) => count,
-            // A hair less, for 0.07 · 100 is more than 7.
+            // Subtract an epsilon, because 0.07 · 100 exceeds 7 in floating point.
             Amount::Share(share) => libm::ceil(share.get() * f64::from(of) - 1e-9) as u32,
         }
     }
 
-    /// Of this many instances; a part of one does not count.
+    /// Resolves to a number out of `of` instances, rounding down.
     #[must_use]
     pub fn down(self, of: u32) -> u32 {
         match self {

@@ -12,22 +12,21 @@ use sim_core::units::Ratio;
 use super::amount::Amount;
 use crate::service::steps::Step;
 
-/// Rollouts: new instances with a new version replace all instances. The cluster has twice as many nodes as the service has
-/// instances, so that old and new ones can run side by side.
+/// Rollouts that replace all instances with a new version. The service gets twice as many nodes as instances, so that
+/// old and new instances can run side by side.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rollout {
     /// Time at which the first rollout begins.
     pub from: Span,
-    /// Interval between rollouts. If the next one begins before the end of the last one, it takes its place. Default: there is only
-    /// one.
+    /// Interval between rollouts. A new rollout supersedes an unfinished one. Default: a single rollout.
     #[serde(default, alias = "interval")]
     #[describe(prefer_alias)]
     pub every: Option<Span>,
     /// Order in which instances start and stop. Default: `Rolling()`.
     #[serde(default)]
     pub strategy: Strategy,
-    /// Differences of the new version. Default: it behaves like the old one.
+    /// How the new version differs from the old version. Default: it behaves the same.
     #[serde(default)]
     pub version: Option<Version>,
     /// Time for which a new instance must be ready before it counts as available. This is Kubernetes' `minReadySeconds`. Default: 0.
@@ -42,12 +41,12 @@ pub struct Rollout {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Strategy {
-    /// A few at a time: Kubernetes' `RollingUpdate`. One of the two limits must be above 0.
+    /// Replaces a few instances at a time: Kubernetes' `RollingUpdate`. One of the two limits must be above 0.
     Rolling {
         /// Maximum number of additional instances, rounded up. Default: 25%.
         #[serde(default = "Amount::quarter")]
         max_surge: Amount,
-        /// Maximum number of missing instances, rounded down. Default: 25%.
+        /// Maximum number of unavailable instances, rounded down. Default: 25%.
         #[serde(default = "Amount::quarter")]
         max_unavailable: Amount,
     },
@@ -59,14 +58,15 @@ pub enum Strategy {
         #[serde(default = "half_a_minute")]
         scale_down_delay: Span,
     },
-    /// New instances replace a share of the old ones, which stays as it is for a time. After the last step, they replace all.
+    /// Replaces a growing share of the instances in steps, pausing after each. After the last step, all instances are
+    /// replaced.
     Canary {
-        /// Steps: (share of the instances, time). With a share above 0, at least one instance is new.
+        /// Steps, as (share of new instances, pause). With a share above 0, at least one instance is new.
         steps: Vec<(Ratio, Span)>,
         /// Maximum number of additional instances, rounded up. Default: 25%.
         #[serde(default = "Amount::quarter")]
         max_surge: Amount,
-        /// Maximum number of missing instances, rounded down. Default: 25%.
+        /// Maximum number of unavailable instances, rounded down. Default: 25%.
         #[serde(default = "Amount::quarter")]
         max_unavailable: Amount,
     },
@@ -82,45 +82,46 @@ impl Default for Strategy {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Version {
-    /// Probability that a rollout brings this version. Otherwise, its version behaves like the old one. Default: 100%.
+    /// Probability that a rollout deploys this version. Otherwise it deploys a version that behaves like the old one.
+    /// Default: 100%.
     #[serde(default = "always", alias = "probability")]
     #[describe(prefer_alias)]
     pub chance: Ratio,
-    /// Steps of the work for each call. Default: those of the old version.
+    /// Steps that an instance runs for each call. Default: the old version's steps.
     #[serde(default)]
     pub steps: Option<Vec<Step>>,
     /// Steps of methods by name. Methods that are missing here are the same as in the old version. Default: none.
     #[serde(default)]
     pub routes: IndexMap<String, Vec<Step>>,
-    /// Memory leak: after this many requests, a process has no memory left and is killed. Default: none.
+    /// Memory leak: a process runs out of memory and is killed after this many requests. Default: none.
     #[serde(default, alias = "requests_until_oom")]
     #[describe(prefer_alias)]
     pub leak: Option<u32>,
 }
 
-/// Automatic rollback: during a rollout, the requests to new instances are compared with an objective.
+/// Automatic rollback if requests to the new instances miss an objective during a rollout.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rollback {
-    /// Minimum share of requests that succeed in time.
+    /// Minimum share of requests that must succeed, within the time `within` if it is set.
     pub share: Ratio,
-    /// Time limit of a request. Default: none.
+    /// Latency limit for a request to count as successful. Default: none.
     #[serde(default)]
     pub within: Option<Span>,
-    /// Interval between comparisons. Default: 30 s.
+    /// Interval between evaluations of the objective. Default: 30 s.
     #[serde(default = "half_a_minute")]
     pub interval: Span,
-    /// Minimum number of requests for a comparison; with fewer, it waits for the next interval. Default: 10.
+    /// Minimum number of requests for an evaluation; with fewer, it is postponed to the next interval. Default: 10.
     #[serde(default = "ten")]
     pub requests: u32,
-    /// Time without another available instance after which the rollout has failed. This is Kubernetes' `progressDeadlineSeconds`.
+    /// Time without progress after which the rollout has failed. This is Kubernetes' `progressDeadlineSeconds`.
     /// Default: 600 s.
     #[serde(default = "ten_minutes")]
     pub progress_deadline: Span,
 }
 
-/// Number of instances that must stay when machines are drained. It limits neither rollouts nor failures, but counts what they
-/// take away.
+/// Number of instances that must stay ready while machines are drained. It does not limit rollouts or failures, but
+/// instances lost to them count against it.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum DisruptionBudget {
@@ -143,11 +144,11 @@ fn ten_minutes() -> Span {
     Span::secs(600)
 }
 
-/// Rollouts and comparisons are at least this far apart.
+/// Lower bound on the intervals of rollouts and rollback evaluations.
 const OFTEN: Span = Span::ms(1);
 
 impl Rollout {
-    /// Checks every field but the steps.
+    /// Checks every field except the version's steps.
     ///
     /// # Errors
     /// The first invalid field, and why it is invalid.
@@ -160,7 +161,7 @@ impl Rollout {
         {
             return Err((
                 "strategy",
-                format!("steps: {} after {}; shares must not fall", pair[1].0, pair[0].0),
+                format!("steps: {} after {}; shares must not decrease", pair[1].0, pair[0].0),
             ));
         }
         if let Strategy::Rolling { max_surge, max_unavailable }
@@ -185,7 +186,7 @@ impl Rollout {
 }
 
 impl DisruptionBudget {
-    /// How many of this many instances must stay ready.
+    /// Returns how many of `of` instances must stay ready.
     pub(super) fn least(self, of: u32) -> u32 {
         match self {
             DisruptionBudget::MinAvailable(least) => least.up(of).min(of),

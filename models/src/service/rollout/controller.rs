@@ -1,7 +1,7 @@
-//! The node that replaces the instances of a service: it carries out rollouts, and drains machines within a disruption budget.
+//! The controller node of a service: it runs rollouts, and drains machines within a disruption budget.
 //!
-//! Whatever it decides is stored by the platform (`pod/endpoints.rs`), and told to machines again until they have done it, so that
-//! a lost message delays it at most.
+//! The platform stores its decisions (`pod/endpoints.rs`). The controller resends each command until the machine
+//! complies, so a lost message only causes a delay.
 
 use sim_core::lists::{CollectVec as _, Order as _};
 use sim_core::peer::Peer;
@@ -17,19 +17,18 @@ use crate::service::message::Message;
 use crate::service::pod::endpoints::{Endpoints, Machine};
 use crate::service::timers::{Timers, Wake};
 
-/// The interval at which machines that have not done what they shall do are told again, and evictions are tried again, as by
-/// `kubectl drain`.
+/// Interval at which start and stop commands are resent and refused evictions are retried, as `kubectl drain` does.
 const AGAIN: Span = Span::secs(5);
 
-/// The controller.
+/// State of the node that runs a service's rollouts and drains.
 pub(in crate::service) struct Controller {
-    /// When it looks at the instances next, if nothing changes before.
+    /// Time of the next scheduled reconciliation.
     next: Time,
-    /// What it has said that it does.
+    /// Status last reported: idle, rollout or rollback.
     role: &'static str,
 }
 
-/// The service that it cares for, on nodes from `first` on.
+/// The service that a controller manages. Its nodes start at index `first`.
 #[derive(Clone, Copy)]
 pub(in crate::service) struct Ruled<'a> {
     pub(in crate::service) spec: &'a ServiceSpec,
@@ -38,7 +37,7 @@ pub(in crate::service) struct Ruled<'a> {
 }
 
 impl Ruled<'_> {
-    /// When the next rollout is due.
+    /// Returns the start time of the next rollout.
     fn next_rollout(&self, progress: &Progress) -> Time {
         let Some(rollout) = &self.spec.rollout else { return Time::NEVER };
         match (progress.begun, rollout.every) {
@@ -68,7 +67,7 @@ impl Ruled<'_> {
     }
 
     fn available_from(&self, machine: &Machine) -> Time {
-        // What runs from the start of the run on has been ready before it.
+        // Instances that are ready from the start of the run count as available immediately.
         let min_ready = match &self.spec.rollout {
             Some(rollout) if machine.ready != Some(Time::ZERO) => rollout.min_ready,
             _ => Span::ZERO,
@@ -87,7 +86,7 @@ impl Controller {
         controller
     }
 
-    /// Looks at the instances, and does what is due.
+    /// Reconciles the service: starts, rolls back or finishes a rollout, and starts and stops instances.
     pub(in crate::service) fn look(&mut self, of: Ruled<'_>, timers: &mut Timers, ctx: &mut Ctx<'_>) {
         let (now, endpoints, strategy) = (ctx.now(), of.endpoints, of.strategy());
         let mut progress = endpoints.progress();
@@ -116,7 +115,7 @@ impl Controller {
         self.arm(of, &progress, timers, now);
     }
 
-    /// Starts and stops instances.
+    /// Decides which instances to start and stop, and records the decisions with the platform.
     fn order(&self, of: Ruled<'_>, progress: &mut Progress, counts: Counts, now: Time) {
         let machines = of.endpoints.machines();
         let is_old = |machine: &&Machine| machine.is_taken && machine.revision != progress.current;
@@ -124,7 +123,7 @@ impl Controller {
         let orders = progress.orders(&of.strategy(), of.endpoints.instances(), counts, leftovers, now);
         let mut old: Vec<(u32, &Machine)> = (0..).zip(&machines).collect_vec();
         old.retain(|(_, machine)| machine.runs && machine.revision != progress.current);
-        // Those that are not ready go first, then those that have been ready for the shortest time, as in Kubernetes.
+        // Stop unready instances first, then the most recently ready, as Kubernetes does.
         old.order_by_key(|(place, machine)| {
             std::cmp::Reverse((machine.ready.unwrap_or(Time::NEVER), *place))
         });
@@ -133,7 +132,7 @@ impl Controller {
         of.endpoints.start(orders.start, progress.current, now);
     }
 
-    /// Remembers when to look again.
+    /// Schedules the next reconciliation.
     fn arm(&mut self, of: Ruled<'_>, progress: &Progress, timers: &mut Timers, now: Time) {
         let rollback = of.spec.rollout.as_ref().and_then(|rollout| rollout.rollback.as_ref());
         let mut next = progress.due(&of.strategy(), rollback, now).min(of.next_rollout(progress));
@@ -152,7 +151,7 @@ impl Controller {
         self.next = next;
     }
 
-    /// A time has come at which it meant to look.
+    /// Handles the reconciliation timer for time `at`, unless it has been rescheduled.
     pub(in crate::service) fn due(
         &mut self,
         at: Time,
@@ -165,7 +164,7 @@ impl Controller {
         }
     }
 
-    /// Evicts the instances on machines that are drained, as far as the budget allows.
+    /// Evicts the instances on drained machines, as far as the disruption budget allows.
     pub(in crate::service) fn drain(&mut self, of: Ruled<'_>, timers: &mut Timers, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         let least = of.spec.disruption_budget.map_or(0, |budget| budget.least(of.endpoints.instances()));
@@ -175,7 +174,7 @@ impl Controller {
         for (from, drained) in of.spec.drains.iter().filter(|(from, _)| Time::ZERO + *from <= now) {
             for place in drained {
                 let machine = of.endpoints.machine(*place);
-                // What has started since is not on a machine that is drained.
+                // An instance scheduled after the drain began is not on a drained machine.
                 if !machine.runs || machine.since > Time::ZERO + *from {
                     continue;
                 }
@@ -208,7 +207,7 @@ impl Controller {
     }
 }
 
-/// Tells machines what they shall do, if they have not done it.
+/// Sends a start or stop command to each machine whose observed state differs from its desired state.
 fn tell(of: Ruled<'_>, ctx: &mut Ctx<'_>) {
     for (place, machine) in (0..).zip(of.endpoints.machines()) {
         if machine.runs != machine.is_taken {

@@ -1,8 +1,8 @@
-//! Rollouts of new versions, as Kubernetes' Deployments and Argo Rollouts carry them out: `config` is what a file says, `rules` how
-//! many instances start and stop, `progress` how far a rollout is, `controller` the node that decides.
+//! Rollouts of new versions, modelled on Kubernetes Deployments and Argo Rollouts.
 //!
-//! How an instance starts and ends is the server's (`server/pod.rs`). What the controller has decided is stored by the platform
-//! (`pod/endpoints.rs`).
+//! `config` has the settings, `rules` the surge and availability limits, `progress` the rollout state machine, and
+//! `controller` the node that drives it. An instance's startup and shutdown are in `server/pod.rs`. The platform stores
+//! the controller's decisions (`pod/endpoints.rs`).
 
 pub mod amount;
 pub mod config;

@@ -1,4 +1,4 @@
-//! How far the rollout of a service is, and what it does next. The platform stores it, so that no crash loses it.
+//! The state machine of a service's rollout. The platform stores its state, so no crash loses it.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::Time;
@@ -9,50 +9,50 @@ use super::rules::{Counts, Limits, canaries};
 /// A version of a service.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Revision {
-    /// Number of the rollout that brought it; 0 for what runs at the start.
+    /// Number of the rollout that introduced this version; 0 for the initial version.
     pub number: u32,
-    /// Whether it differs from the first one.
+    /// Whether this version behaves differently from the initial version.
     pub is_changed: bool,
 }
 
-/// Where a rollout is going.
+/// Direction of the current rollout.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
-    /// There is none.
+    /// No rollout is in progress.
     #[default]
     Done,
-    /// To the new version.
+    /// Rolling out the new version.
     Forward,
-    /// Back to the old one.
+    /// Rolling back to the previous version.
     Back,
 }
 
-/// How far the rollout is.
+/// State of a service's current rollout.
 #[derive(Clone, Debug, Default)]
 pub struct Progress {
-    /// The version that all instances shall get, and the one that they had.
+    /// Version that all instances should run.
     pub current: Revision,
     previous: Revision,
     phase: Phase,
-    /// How many rollouts have begun.
+    /// Number of rollouts started so far.
     pub(super) begun: u32,
-    /// The version that service discovery knows, if it is only one.
+    /// The only version that service discovery lists, in a blue-green rollout.
     serving: Option<Revision>,
-    /// The step of a canary, and since when it has what it wants.
+    /// Index of the current canary step. `reached` is the time at which the step's target was met.
     step: usize,
     reached: Option<Time>,
-    /// Since when all instances have the new version.
+    /// Time at which all instances had the new version and were available.
     complete: Option<Time>,
-    /// The instances at the last change for the better.
+    /// Instance counts when the rollout last made progress, at time `advanced`.
     latest: Counts,
     advanced: Time,
-    /// Requests to new instances since the last comparison.
+    /// Time of the last rollback evaluation. `good` and `bad` count the requests to new instances not yet evaluated.
     compared: Time,
     good: u32,
     bad: u32,
 }
 
-/// What a rollout does next.
+/// Numbers of new instances to start and old instances to stop.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Orders {
     pub(super) start: u32,
@@ -60,20 +60,20 @@ pub(super) struct Orders {
 }
 
 impl Progress {
-    /// Whether service discovery knows instances of this version.
+    /// Returns whether service discovery lists instances of `revision`.
     #[must_use]
     pub fn serves(&self, revision: Revision) -> bool {
         self.serving.is_none_or(|serving| serving == revision)
     }
 
-    /// A request to an instance of this version has ended, well or not.
+    /// Counts a request's outcome if `revision` is currently being rolled out.
     pub fn count(&mut self, revision: Revision, is_good: bool) {
         if self.phase == Phase::Forward && revision == self.current {
             *if is_good { &mut self.good } else { &mut self.bad } += 1;
         }
     }
 
-    /// What the controller does, in a word.
+    /// Returns the controller's status: "idle", "rollout" or "rollback".
     pub(super) fn word(&self) -> &'static str {
         match self.phase {
             Phase::Done => "idle",
@@ -82,7 +82,7 @@ impl Progress {
         }
     }
 
-    /// A rollout begins. One that is not over is given up, and its version is one of the old ones.
+    /// Starts a rollout. An unfinished rollout is abandoned, and its instances count as old.
     pub(super) fn begin(&mut self, is_changed: bool, strategy: &Strategy, now: Time) {
         let has_switched = self.serving == Some(self.current);
         if self.phase != Phase::Forward || has_switched {
@@ -103,7 +103,7 @@ impl Progress {
         };
     }
 
-    /// Whether the rollout has failed by now.
+    /// Returns whether the rollout has missed the rollback objective or its progress deadline.
     pub(super) fn has_failed(&mut self, rollback: &Rollback, counts: Counts, now: Time) -> bool {
         if self.phase != Phase::Forward {
             return false;
@@ -128,7 +128,7 @@ impl Progress {
         now >= self.advanced + rollback.progress_deadline
     }
 
-    /// Back to the old version.
+    /// Starts rolling back to the previous version.
     pub(super) fn roll_back(&mut self) {
         std::mem::swap(&mut self.current, &mut self.previous);
         self.phase = Phase::Back;
@@ -138,7 +138,8 @@ impl Progress {
         }
     }
 
-    /// What to do next. `leftovers` processes of other versions still run, those that are ending included.
+    /// Returns how many instances to start and stop next. `leftovers` counts the processes of other versions, including
+    /// those shutting down.
     pub(super) fn orders(
         &mut self,
         strategy: &Strategy,
@@ -185,8 +186,8 @@ impl Progress {
         Orders { start, stop }
     }
 
-    /// Whether the rollout has just ended: all instances have one version and are available. With a rollback, the requests to all of
-    /// them have been compared once more.
+    /// Finishes the rollout and returns true if all instances run the target version and are available. With
+    /// `rollback`, one more evaluation must pass first.
     pub(super) fn ends(
         &mut self,
         rollout: Option<&Rollout>,
@@ -209,7 +210,7 @@ impl Progress {
         true
     }
 
-    /// When something is due next although nothing changes.
+    /// Returns the next time at which a pause ends or a rollback check is due.
     pub(super) fn due(&self, strategy: &Strategy, rollback: Option<&Rollback>, now: Time) -> Time {
         if self.phase != Phase::Forward {
             return Time::NEVER;
@@ -238,10 +239,10 @@ mod tests {
     struct Trial {
         rollout: Rollout,
         progress: Progress,
-        /// New instances by the second at which they are available, and old ones.
+        /// The second at which each new instance becomes available. `old` counts the old instances.
         new: Vec<u64>,
         old: u32,
-        /// Whether requests to new instances succeed, and the seconds that these take to start.
+        /// Whether requests to new instances succeed. `starts_in` is their startup time in seconds.
         is_good: bool,
         starts_in: u64,
     }
@@ -255,7 +256,7 @@ mod tests {
             Trial { rollout, progress, new: Vec::new(), old: 4, is_good, starts_in: 1 }
         }
 
-        /// What it does, second by second.
+        /// Steps the rollout once per second up to `until` and returns a log of its actions.
         fn seconds(mut self, until: u64) -> String {
             let (mut told, current) = (Vec::new(), self.progress.current);
             for second in 0..=until {

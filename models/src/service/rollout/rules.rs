@@ -1,20 +1,20 @@
-//! How many instances a rollout starts and stops: the rules of Kubernetes' Deployment controller (`rolling.go`), for a share of new
-//! instances that may be less than all.
+//! Computes how many instances a rollout starts and stops. The rules are those of Kubernetes' Deployment controller
+//! (`rolling.go`), extended to canaries that replace only some instances.
 
 use sim_core::units::Ratio;
 
 use super::amount::Amount;
 
-/// Between which numbers the instances may vary.
+/// Surge and unavailability limits of a rollout, resolved to instance counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Limits {
-    /// How many there shall be.
+    /// Desired number of instances.
     pub(super) instances: u32,
     surge: u32,
     unavailable: u32,
 }
 
-/// The instances that shall run, and how many of them are available.
+/// Numbers of scheduled and of available instances, for the new and the old versions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Counts {
     pub(super) new: u32,
@@ -24,19 +24,19 @@ pub(super) struct Counts {
 }
 
 impl Limits {
-    /// Shares are rounded; where nothing is left of both, one instance may be missing.
+    /// Resolves the limits, rounding surge up and unavailability down. If both are 0, one instance may be unavailable.
     pub(super) fn new(instances: u32, surge: Amount, unavailable: Amount) -> Limits {
         let (surge, unavailable) = (surge.up(instances), unavailable.down(instances).min(instances));
         Limits { instances, surge, unavailable: if surge == 0 { unavailable.max(1) } else { unavailable } }
     }
 
-    /// How many new instances start, and how many old ones stop, where `new` of all shall be new.
+    /// Returns how many new instances to start and old instances to stop, for a target of `new` new instances.
     pub(super) fn next(self, new: u32, now: Counts) -> (u32, u32) {
         let room = self.instances.saturating_add(self.surge).saturating_sub(now.new + now.old);
         let start = new.saturating_sub(now.new).min(room);
         let least = self.instances - self.unavailable;
         let surplus = now.old.saturating_sub(self.instances - new);
-        // New instances that are not available must not lead to fewer old ones.
+        // New instances that are not yet available do not justify stopping old instances.
         let most = (now.old + now.new_available).saturating_sub(least).min(surplus);
         let broken = (now.old - now.old_available).min(most);
         let available = (now.new_available + now.old_available).saturating_sub(least);
@@ -44,7 +44,8 @@ impl Limits {
     }
 }
 
-/// How many of all instances are new in a step of a canary: the nearest number, but neither none nor all of several.
+/// Returns the number of new instances for a canary step, rounded to the nearest. A partial share gives at least one
+/// and, if possible, not all.
 pub(super) fn canaries(share: Ratio, instances: u32) -> u32 {
     match share.get() {
         0.0 => 0,
@@ -73,13 +74,13 @@ mod tests {
 
     #[test]
     fn a_rollout_goes_as_in_the_comment_of_the_controller() {
-        // Ten replicas, at most 2 unavailable and 3 more: 3 new ones start and 2 old ones stop, then 2 more start. They never
-        // become available, and an old one fails: nothing more stops.
+        // Ten replicas with a surge of 3 and at most 2 unavailable. First 3 new instances start and 2 old ones stop,
+        // then 2 more start. The new ones never become available and an old one fails, so no more are stopped.
         let rules = limits(10, "3", "2");
         assert_eq!(rules.next(10, counts((0, 0), (10, 10))), (3, 2));
         assert_eq!(rules.next(10, counts((3, 0), (8, 8))), (2, 0));
         assert_eq!(rules.next(10, counts((5, 0), (8, 7))), (0, 0));
-        // Back to the good version: 4 of the 5 bad instances stop, and there is room for the rest.
+        // On rollback, 4 of the 5 bad instances stop, which lets the missing good ones start.
         assert_eq!(rules.next(10, counts((8, 7), (5, 0))), (0, 4));
         assert_eq!(rules.next(10, counts((8, 7), (1, 0))), (2, 0));
     }

@@ -1,4 +1,4 @@
-//! Settings of autoscaling in scenario files. `scaler` decides by them.
+//! Autoscaling settings in scenario files. The `scaler` module applies them.
 
 use serde::{Deserialize, Serialize};
 use sim_core::describe::Describe;
@@ -6,8 +6,8 @@ use sim_core::random::distribution::Distribution;
 use sim_core::time::Span;
 use sim_core::units::{Rate, Ratio};
 
-/// Autoscaling: the number of a service's instances follows its load. All `max` instances are nodes of the cluster. Those that
-/// do not run take no calls, and service discovery knows only the ready ones.
+/// Autoscaling: the number of a service's instances follows its load. The cluster has nodes for all `max` instances.
+/// Stopped instances accept no calls, and service discovery lists only ready instances.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Autoscale {
@@ -33,16 +33,17 @@ pub struct Autoscale {
     /// Delay of metrics: time until a report is available for decisions. Default: 0.
     #[serde(default)]
     pub delay: Span,
-    /// Pace at which the service grows.
+    /// Stabilisation and rate limits for scaling up.
     #[serde(default)]
     pub up: Pace,
-    /// Pace at which the service shrinks.
+    /// Stabilisation and rate limits for scaling down.
     #[serde(default)]
     pub down: Pace,
-    /// Time for which a removed instance still accepts calls, which may be on their way. Default: 5 s.
+    /// Time for which a removed instance still accepts calls, since some may be in transit. Default: 5 s.
     #[serde(default = "five_seconds")]
     pub linger: Span,
-    /// Time that a removed instance then has to complete its work. It stops as soon as it has none. Default: 30 s.
+    /// Time after `linger` for a removed instance to finish its requests. It stops as soon as it is idle. Default: 30
+    /// s.
     #[serde(default = "thirty_seconds")]
     pub grace: Span,
 }
@@ -51,33 +52,35 @@ pub struct Autoscale {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum ScaleRule {
-    /// Target tracking, with the algorithm of Kubernetes' HorizontalPodAutoscaler: the ready instances times the ratio of their
-    /// mean load to the target, rounded up. Of several targets, the one that needs most instances counts.
+    /// Target tracking, as in Kubernetes' HorizontalPodAutoscaler: the desired count is ready instances × mean load /
+    /// target, rounded up. With several targets, the highest count wins.
     Target(Vec<Level>),
-    /// Steps: (level, number of instances). While the mean load is beyond a level, that many instances are added or removed
-    /// with each decision. Of several steps, the largest counts.
+    /// Step scaling, with steps as (load level, number of instances). While the mean load is beyond a level, each
+    /// decision adds or removes that many instances. If several steps apply, the largest wins.
     Steps {
-        /// Steps up, at loads above their levels.
+        /// Steps that add instances when the load is above their level.
         up: Vec<(Level, u32)>,
-        /// Steps down, at loads below their levels. They count only if no step up does. Default: none.
+        /// Steps that remove instances when the load is below their level. They apply only if no step up does. Default:
+        /// none.
         #[serde(default)]
         down: Vec<(Level, u32)>,
     },
-    /// Functions as a service: a call that finds no free worker starts an instance and waits for it. Balancers choose among the
-    /// instances with free workers. With all `max` instances busy, there is no instance for the call.
+    /// Functions as a service: a call that finds no free worker starts an instance and waits for it. Calls go to
+    /// instances with free workers. A call fails if all `max` instances are busy.
     OnDemand {
-        /// Time without work after which an instance stops, unless it is one of `min`.
+        /// Idle time after which an instance stops, as long as `min` instances remain.
         idle: Span,
     },
 }
 
-/// Load of an instance. Decisions use the mean of all instances.
+/// A load level for one instance. Decisions compare it with the mean over all instances.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Level {
-    /// Share of the processor cores in use. Work that waits for a reply uses none.
+    /// CPU utilisation. A request that waits for a downstream reply uses no CPU.
     Cpu(Ratio),
-    /// Share of busy workers. Work that waits for a reply keeps its worker busy, unless `threads` is `Released`.
+    /// Share of busy workers. A request that waits for a downstream reply keeps its worker busy, unless `threads` is
+    /// `Released`.
     Workers(Ratio),
     /// Rate of completed requests.
     Requests(Rate),
@@ -85,29 +88,29 @@ pub enum Level {
     Queue(u32),
 }
 
-/// Pace of changes in one direction.
+/// Scaling behaviour in one direction: stabilisation, cooldown, tolerance and rate limits.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Pace {
-    /// Stabilisation window: the service grows to the least, and shrinks to the greatest number that a decision in this time
-    /// wanted. Default: 0 for `up` and 300 s for `down`, as in Kubernetes.
+    /// Stabilisation window: scaling up uses the lowest recommendation in this window, and scaling down the highest.
+    /// Default: 0 for `up` and 300 s for `down`, as in Kubernetes.
     pub window: Option<Span>,
-    /// Cooldown: time after any change in which there is no change in this direction. Default: 0.
+    /// Cooldown: time after any scaling during which the service does not scale in this direction. Default: 0.
     pub cooldown: Span,
     /// Tolerance: share by which the load must differ from a target before the number changes. Default: 10%.
     pub tolerance: Ratio,
-    /// Limits on the change; the one that allows most counts. Default: for `up` 100% or 4 instances in 15 s, as in Kubernetes,
-    /// for `down` none.
+    /// Rate limits; the most permissive applies. Default: for `up`, 100% or 4 instances per 15 s, as in Kubernetes; for
+    /// `down`, none.
     pub limits: Option<Vec<PaceLimit>>,
 }
 
-/// Limit on the change of the number of instances.
+/// Limit on how fast the number of instances changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum PaceLimit {
-    /// At most this many instances within this time.
+    /// At most this many instances per period.
     Instances(u32, Span),
-    /// At most this percentage of the instances within this time, rounded up.
+    /// At most this percentage of the instances per period, rounded up.
     Percent(u32, Span),
 }
 
@@ -135,11 +138,11 @@ fn thirty_seconds() -> Span {
     Span::secs(30)
 }
 
-/// Decisions and reports are at least this far apart.
+/// Lower bound on the decision interval, the report interval and the idle time.
 const OFTEN: Span = Span::ms(1);
 
 impl Autoscale {
-    /// Autoscaling by this rule up to `max` instances, each of which takes this time to start.
+    /// Creates settings with defaults for scaling by `rule` up to `max` instances, each with startup time `start`.
     #[must_use]
     pub fn new(max: u32, start: Distribution, rule: ScaleRule) -> Autoscale {
         Autoscale {
@@ -157,7 +160,7 @@ impl Autoscale {
         }
     }
 
-    /// Whether calls start instances, so that nobody decides at intervals.
+    /// Returns whether incoming calls start instances, so that no periodic autoscaler is needed.
     #[must_use]
     pub fn is_on_demand(&self) -> bool {
         matches!(self.rule, ScaleRule::OnDemand { .. })
@@ -172,7 +175,7 @@ impl Autoscale {
             return Err(("max", format!("at least 1, and at least min ({})", self.min)));
         }
         if self.min == 0 && !self.is_on_demand() {
-            let why = "0 requires the rule OnDemand: without instances there is no load to decide by";
+            let why = "0 requires the rule OnDemand: other rules need a running instance to measure load";
             return Err(("min", why.into()));
         }
         self.start.validate().map_err(|why| ("start", why))?;
@@ -205,7 +208,7 @@ impl ScaleRule {
         for (level, instances) in steps {
             level.validate()?;
             if *instances == 0 {
-                return Err("Steps: a step changes the number by at least 1".into());
+                return Err("Steps: each step must add or remove at least 1 instance".into());
             }
         }
         Ok(())
@@ -217,7 +220,7 @@ impl Level {
         if self.get() > 0.0 { Ok(()) } else { Err(format!("{self:?}: a level above 0")) }
     }
 
-    /// The level as a number.
+    /// Returns the level as a plain number.
     #[must_use]
     pub fn get(&self) -> f64 {
         match self {

@@ -1,7 +1,8 @@
-//! The instances of an autoscaled service as the platform knows them: who shall run, who is ready, and who has room for a call.
+//! The platform's record of an autoscaled service's instances: which should run, which are ready, and which have
+//! capacity for a call.
 //!
-//! The platform stores this apart from all nodes, as Kubernetes does in its API server, so no crash loses it. It is also what
-//! service discovery answers.
+//! This state lives outside all nodes, like the Kubernetes API server, so no crash loses it. Service discovery reads
+//! it.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -13,44 +14,44 @@ use sim_core::time::{Span, Time};
 use super::config::Autoscale;
 use crate::service::paid::{Paid, Tariff};
 
-/// Where an instance is in its life.
+/// Lifecycle state of an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
-    /// It does not run.
+    /// Not running.
     Off,
-    /// It runs, and is not ready.
+    /// Running, but not yet ready.
     Starting,
-    /// It takes calls.
+    /// Accepting calls.
     Ready,
-    /// It is no longer known to callers, and ends its work.
+    /// Removed from service discovery, and finishing its work.
     Leaving,
 }
 
-/// A call on its way: caller, the caller's edge, attempt.
+/// Identifier of a call in transit: the caller, its edge index and the attempt ID.
 pub type CallName = (Peer, u16, u64);
 
-/// An instance.
+/// The platform's record of one instance.
 #[derive(Clone, Debug)]
 pub struct Member {
-    /// Whether it shall run.
+    /// Desired state: whether the instance should run.
     pub runs: bool,
-    /// Whether it does.
+    /// Observed lifecycle state.
     pub condition: Condition,
-    /// Number of the time that it is ready for, so that a report from before is recognised.
+    /// Incarnation number, incremented each time the instance becomes ready. Used to ignore stale load reports.
     pub life: u32,
-    /// Whether it has booted before: what boots again has crashed.
+    /// Whether the instance has booted before, so that another boot means a crash.
     booted: bool,
-    /// Calls inside, and calls on their way.
+    /// Number of calls being processed. `coming` lists the calls assigned but still in transit.
     inside: u32,
     coming: SortedSet<CallName>,
-    /// When it was last given a call or started, as a number that grows.
+    /// Logical time at which the instance was last started or assigned a call.
     used: u64,
 }
 
-/// The instances of one service.
+/// The platform's record of all instances of one autoscaled service.
 #[derive(Debug)]
 pub struct Fleet {
-    /// The node that decides; none where calls start instances.
+    /// The autoscaler node; `None` for on-demand scaling.
     pub scaler: Option<Peer>,
     config: Autoscale,
     workers: u32,
@@ -62,14 +63,14 @@ pub struct Fleet {
 #[derive(Debug)]
 struct State {
     members: Vec<Member>,
-    /// Changes whenever other instances are ready.
+    /// Incremented whenever the set of ready instances may have changed.
     version: u64,
     uses: u64,
     paid: Paid,
 }
 
 impl State {
-    /// Who costs something has changed.
+    /// Recounts the billed instances after a state change.
     fn settle(&mut self, config: &Autoscale, now: Time) {
         let costs = |own: &&Member| match config.is_on_demand() {
             true => own.inside > 0,
@@ -79,7 +80,7 @@ impl State {
         self.paid.settle(if config.is_on_demand() { count.max(config.min) } else { count }, now);
     }
 
-    /// How many run and take calls, or will.
+    /// Returns the number of instances that are starting or ready.
     fn running(&self) -> u32 {
         let runs = |own: &&Member| matches!(own.condition, Condition::Starting | Condition::Ready);
         self.members.iter().filter(runs).count() as u32
@@ -87,7 +88,7 @@ impl State {
 }
 
 impl Clone for Fleet {
-    /// Another run begins as this one did.
+    /// Returns the initial state, because a clone is used for a new run.
     fn clone(&self) -> Fleet {
         let new = Fleet::new(&self.config, self.workers, self.first, self.tariff.clone());
         Fleet { scaler: self.scaler, ..new }
@@ -95,7 +96,7 @@ impl Clone for Fleet {
 }
 
 impl Fleet {
-    /// The fleet of a service whose instances have this many workers and begin with `first` instances.
+    /// Creates a fleet with `first` ready instances, clamped to `min` and `max`. Each instance has `workers` workers.
     #[must_use]
     pub fn new(config: &Autoscale, workers: u32, first: u32, tariff: Tariff) -> Fleet {
         let member = |i: u32| Member {
@@ -122,37 +123,38 @@ impl Fleet {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The time that instances cost until `at`, added up.
+    /// Returns the total billed instance time up to `at`.
     #[must_use]
     pub fn paid(&self, at: Time) -> Span {
         self.state().paid.until(at)
     }
 
-    /// Whether calls start instances.
+    /// Returns whether incoming calls start instances.
     #[must_use]
     pub fn is_on_demand(&self) -> bool {
         self.config.is_on_demand()
     }
 
-    /// All instances.
+    /// Returns a copy of every instance's record.
     #[must_use]
     pub fn members(&self) -> Vec<Member> {
         self.state().members.clone()
     }
 
-    /// How many are ready.
+    /// Returns the number of ready instances.
     #[must_use]
     pub fn ready(&self) -> u32 {
         self.state().members.iter().filter(|own| own.condition == Condition::Ready).count() as u32
     }
 
-    /// How many shall run.
+    /// Returns the desired number of instances.
     #[must_use]
     pub fn wanted(&self) -> u32 {
         self.state().members.iter().filter(|own| own.runs).count() as u32
     }
 
-    /// Whether an instance shall run. Where calls start instances, one that does not is started again only if it is one of `min`.
+    /// Returns whether an instance should run. With on-demand scaling, this is true only while fewer than `min`
+    /// instances are running.
     #[must_use]
     pub fn runs(&self, instance: u32) -> bool {
         let state = self.state();
@@ -162,7 +164,7 @@ impl Fleet {
         state.members[instance as usize].runs
     }
 
-    /// The ready instances, if a caller that knows the version `known` would learn something.
+    /// Returns the ready instances if they may have changed since version `known`, and updates `known`.
     pub fn discover(&self, known: &mut u64) -> Option<Vec<u32>> {
         let state = self.state();
         if std::mem::replace(known, state.version) == state.version {
@@ -172,7 +174,8 @@ impl Fleet {
         Some(ready.map(|(place, _)| place as u32).collect_vec())
     }
 
-    /// An instance boots; whether it is ready from the start. One that booted before has crashed.
+    /// Records a boot and returns whether the instance is ready immediately. Any boot after the first follows a crash
+    /// and leaves the instance off.
     pub fn boots(&self, instance: u32, now: Time) -> bool {
         let mut state = self.state();
         let member = &mut state.members[instance as usize];
@@ -185,7 +188,7 @@ impl Fleet {
         false
     }
 
-    /// An instance is in another condition; the number of its life.
+    /// Sets an instance's lifecycle state and returns its incarnation number.
     pub fn is_now(&self, instance: u32, condition: Condition, now: Time) -> u32 {
         let mut state = self.state();
         state.version += 1;
@@ -199,12 +202,13 @@ impl Fleet {
         life
     }
 
-    /// From now on this many shall run. Those that run longest stay; those that do not run yet go first, as in Kubernetes.
+    /// Sets the desired number of instances. Scaling down stops unready instances first, then the newest, as in
+    /// Kubernetes.
     pub fn scale(&self, wanted: u32) {
         let mut state = self.state();
         let now = state.members.iter().filter(|own| own.runs).count() as u32;
         for _ in now..wanted {
-            // What ends its work starts again only where nothing else is left.
+            // Reuse an instance that is still shutting down only if no stopped instance is left.
             let rank = |own: &(usize, &Member)| (own.1.condition != Condition::Off, own.0);
             let idle = state.members.iter().enumerate().filter(|(_, own)| !own.runs).min_by_key(rank);
             let Some((place, _)) = idle else { return };
@@ -222,17 +226,17 @@ impl Fleet {
     }
 }
 
-/// Where calls start instances.
+/// Operations for on-demand scaling.
 impl Fleet {
-    /// The instance for a call: the one with a free worker that was used last, else one that starts, else one that does not run.
-    /// So as few as possible stay in use.
+    /// Assigns an instance to a call, keeping as few in use as possible. Prefers the most recently used ready instance
+    /// with a free worker, then a starting instance, then a stopped instance.
     pub fn claim(&self, call: CallName) -> Option<u32> {
         let mut state = self.state();
         let room = |own: &Member| own.inside + (own.coming.len() as u32) < self.workers;
         let rank = |own: &Member| match own.condition {
             Condition::Ready if room(own) => Some((2, own.used)),
             Condition::Starting if room(own) => Some((1, own.used)),
-            // The one that has been off for longest: the last to stop may have crashed.
+            // Prefer the least recently used stopped instance, because the last to stop may have crashed.
             Condition::Off => Some((0, u64::MAX - own.used)),
             _ => None,
         };
@@ -249,14 +253,15 @@ impl Fleet {
         Some(place as u32)
     }
 
-    /// A call has come to an instance, which is in this condition.
+    /// Records that a call reached its instance, and updates the instance's state.
     pub fn came(&self, instance: u32, call: CallName, condition: Condition) {
         let member = &mut self.state().members[instance as usize];
         member.coming.remove(&call);
         member.condition = condition;
     }
 
-    /// A caller has done with a call. If that was a failure, and the call never reached its instance, that is taken to be gone.
+    /// Records that a caller has finished a call. If the call failed without reaching its instance, marks the instance
+    /// as off.
     pub fn done(&self, instance: u32, call: CallName, is_failure: bool) {
         let member = &mut self.state().members[instance as usize];
         if member.coming.remove(&call) && is_failure {
@@ -264,21 +269,22 @@ impl Fleet {
         }
     }
 
-    /// A caller boots anew, and knows nothing of its calls.
+    /// Drops the in-transit calls of a caller that has restarted.
     pub fn forget(&self, caller: Peer) {
         for member in &mut self.state().members {
             member.coming.retain(|call| call.0 != caller);
         }
     }
 
-    /// So many calls are inside an instance.
+    /// Sets the number of calls that an instance is processing, and updates billing.
     pub fn holds(&self, instance: u32, inside: u32, now: Time) {
         let mut state = self.state();
         state.members[instance as usize].inside = inside;
         state.settle(&self.config, now);
     }
 
-    /// Whether an idle instance may stop: as many as `min` stay.
+    /// Returns whether an idle instance may stop: no call is in transit to it, and more than `min` instances are
+    /// running.
     #[must_use]
     pub fn may_stop(&self, instance: u32) -> bool {
         let state = self.state();
@@ -345,13 +351,13 @@ mod tests {
         for i in 0..3 {
             fleet.is_now(i, Condition::Ready, Time::ZERO);
         }
-        // Calls 1 and 5 have ended: the instance of the latter was used last.
+        // Calls 1 and 5 complete, so call 5's instance is the most recently used.
         for (instance, call) in [(0, 1), (2, 5)] {
             fleet.came(instance, (caller, 0, call), Condition::Ready);
             fleet.done(instance, (caller, 0, call), false);
         }
         assert_eq!((claim(8), claim(9), claim(10)), (Some(2), Some(0), None));
-        // One that never took a call is gone, and the caller's own end frees all.
+        // An instance that never received its call is off. Forgetting the caller releases all its claims.
         fleet.done(1, (caller, 0, 3), true);
         assert_eq!(fleet.members()[1].condition, Condition::Off);
         fleet.forget(caller);

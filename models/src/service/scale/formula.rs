@@ -1,33 +1,33 @@
-//! The number of instances that a rule wants, by the load of each.
+//! Computes the desired number of instances from the load of each instance.
 //!
-//! Target tracking is the algorithm of Kubernetes' HorizontalPodAutoscaler ("Algorithm details" in its documentation, and
-//! `pkg/controller/podautoscaler/replica_calculator.go`).
+//! Target tracking is the algorithm of Kubernetes' HorizontalPodAutoscaler ("Algorithm details" in its documentation,
+//! and `pkg/controller/podautoscaler/replica_calculator.go`).
 
 use sim_core::lists::CollectVec as _;
 
 use super::config::{Autoscale, Level, ScaleRule};
 
-/// What is known of an instance that was started.
+/// The autoscaler's view of a started instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seen {
-    /// It is ready, and reported this load.
+    /// The instance is ready and reported this load.
     Load(Load),
-    /// It is ready, and there is no recent report.
+    /// The instance is ready but has no recent load report.
     Missing,
-    /// It is not ready yet, or has not reported since it is.
+    /// The instance is not ready, or has not reported since it became ready.
     Unready,
 }
 
-/// The load of an instance, in whole numbers, as messages carry it.
+/// The load of an instance, encoded as integers for load reports.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Load {
-    /// Cores in use, in millionths of all.
+    /// CPU utilization in parts per million.
     pub cpu_ppm: u32,
-    /// Busy workers, in millionths of all.
+    /// Worker utilization in parts per million.
     pub workers_ppm: u32,
-    /// Requests in a thousand seconds.
+    /// Request rate in requests per 1,000 seconds.
     pub requests: u64,
-    /// Requests that wait.
+    /// Number of queued requests.
     pub queue: u32,
 }
 
@@ -42,10 +42,11 @@ impl Load {
     }
 }
 
-/// Ratios this near to each other are equal: a sum of shares is off by less.
+/// Tolerance for floating-point error when comparing or rounding load ratios.
 const ROUNDING: f64 = 1e-9;
 
-/// The number that a rule wants while there are `current`, before any limit; `None` where nothing is known.
+/// Returns the desired number of instances, before any limit is applied. Returns `None` if there are too few metrics to
+/// decide.
 #[must_use]
 pub fn wanted(config: &Autoscale, current: u32, seen: &[Seen]) -> Option<u32> {
     match &config.rule {
@@ -53,7 +54,7 @@ pub fn wanted(config: &Autoscale, current: u32, seen: &[Seen]) -> Option<u32> {
             let each: Vec<Option<u32>> =
                 levels.iter().map(|level| tracked(config, level, current, seen)).collect_vec();
             let most = each.iter().flatten().copied().max()?;
-            // A target without metrics might want more.
+            // Do not scale down while a target has no metrics: that target might need more instances.
             (most >= current || each.iter().all(Option::is_some)).then_some(most)
         }
         ScaleRule::Steps { up, down } => stepped(up, down, current, seen),
@@ -61,7 +62,7 @@ pub fn wanted(config: &Autoscale, current: u32, seen: &[Seen]) -> Option<u32> {
     }
 }
 
-/// The number of instances at which their mean load would be the target.
+/// Returns the number of instances that would bring the mean load to the target, or `None` without load reports.
 fn tracked(config: &Autoscale, level: &Level, current: u32, seen: &[Seen]) -> Option<u32> {
     let told = |own: &Seen| if let Seen::Load(load) = own { Some(load.at(level)) } else { None };
     let count = |kind: Seen| seen.iter().filter(|own| **own == kind).count();
@@ -73,11 +74,11 @@ fn tracked(config: &Autoscale, level: &Level, current: u32, seen: &[Seen]) -> Op
     let ratio = mean(level, sum, loads.len()) / target;
     let grows = ratio > 1.0;
     let (missing, unready) = match level {
-        // What an instance that starts needs of the processor says nothing of the load.
+        // The CPU use of a starting instance does not reflect the request load.
         Level::Cpu(_) => (count(Seen::Missing), if grows { count(Seen::Unready) } else { 0 }),
         _ => (count(Seen::Missing) + count(Seen::Unready), 0),
     };
-    // Without a report, an instance counts as idle before a step up, and as loaded to the target before a step down.
+    // An instance without a report counts as idle when scaling up, and as exactly at the target when scaling down.
     let assumed = if grows { 0.0 } else { missing as f64 * target };
     let counted = loads.len() + missing + unready;
     let damped = mean(level, sum + assumed, counted) / target;
@@ -86,11 +87,11 @@ fn tracked(config: &Autoscale, level: &Level, current: u32, seen: &[Seen]) -> Op
         return Some(current);
     }
     let number = libm::ceil(damped * counted as f64 - ROUNDING) as u32;
-    // More or fewer instances than the decision was for may be there: that never turns it round.
+    // `counted` may differ from `current`. That must never reverse the direction of scaling.
     Some(if grows { number.max(current) } else { number.min(current) })
 }
 
-/// The mean load. Of shares, whole percentages count.
+/// Returns the mean load. Utilization is rounded down to a whole percent.
 fn mean(level: &Level, sum: f64, instances: usize) -> f64 {
     let mean = sum / instances as f64;
     match level {
@@ -99,7 +100,7 @@ fn mean(level: &Level, sum: f64, instances: usize) -> f64 {
     }
 }
 
-/// The number after the largest step whose level the mean load is beyond.
+/// Returns the number of instances after applying the largest step whose threshold the mean load has crossed.
 fn stepped(up: &[(Level, u32)], down: &[(Level, u32)], current: u32, seen: &[Seen]) -> Option<u32> {
     let loads = seen.iter().filter_map(|own| if let Seen::Load(load) = own { Some(load) } else { None });
     let loads: Vec<&Load> = loads.collect_vec();
@@ -120,8 +121,8 @@ mod tests {
     use super::{Load, Seen, wanted};
     use crate::service::scale::config::Autoscale;
 
-    /// What is wanted of instances with these loads of the processor, in percent, and as many requests a second; `m` is missing,
-    /// `u` unready.
+    /// Checks the desired replica count. `seen` lists each instance's CPU load in percent, which is also its requests
+    /// per second. `m` means missing metrics and `u` unready.
     fn check(rule: &str, current: u32, seen: &str, expected: Option<u32>) {
         let text = format!("(max: 1000, start: Fixed(\"1s\"), rule: {rule})");
         let config: Autoscale = ron::from_str(&text).expect("autoscaling");
@@ -162,11 +163,11 @@ mod tests {
 
     #[test]
     fn instances_without_metrics_dampen() {
-        // Up: they count as idle. 3 · 100% over 4 is 75%: 1.5 times 4.
+        // When scaling up, instances without metrics count as idle: 3 · 100% / 4 = 75%, so 1.5 × 4 replicas.
         check(HALF, 4, "100 100 100 m", Some(6));
-        // Down: they count as loaded to the target. (2 · 10% + 2 · 50%) / 4 is 30%: 0.6 times 4.
+        // When scaling down, they count as on target: (2 · 10% + 2 · 50%) / 4 = 30%, so 0.6 × 4 replicas.
         check(HALF, 4, "10 10 m m", Some(3));
-        // Where that would turn the decision round, nothing changes.
+        // If counting the missing instances would reverse the direction of scaling, nothing changes.
         check(HALF, 4, "60 m m m", Some(4));
         check(HALF, 2, "m m", None);
     }

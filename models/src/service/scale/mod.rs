@@ -1,7 +1,9 @@
-//! Autoscaling: `config` is what a file says, `formula` the number of instances that follows from their load, `pace` how fast
-//! it may change, `scaler` the node that decides, `fleet` what everybody can know of the instances.
+//! Autoscaling of services.
 //!
-//! How an instance starts and stops is the server's (`server/scaled.rs`).
+//! `config` has the scenario settings. `formula` computes the desired number of instances, and `pace` limits how fast
+//! that number changes. `scaler` is the autoscaler node, and `fleet` is the instance state that all nodes share.
+//!
+//! The server module starts and stops the instances.
 
 pub mod config;
 pub mod fleet;

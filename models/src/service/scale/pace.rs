@@ -1,6 +1,7 @@
-//! How fast the number of instances follows what a rule wants: stabilisation windows, limits of change and cooldowns.
+//! Limits on how fast the number of instances changes: stabilisation windows, rate limits and cooldowns.
 //!
-//! Windows and limits are those of Kubernetes' HorizontalPodAutoscaler ("Configurable scaling behavior" in its documentation).
+//! Windows and limits follow Kubernetes' HorizontalPodAutoscaler ("Configurable scaling behavior" in its
+//! documentation).
 
 use std::collections::VecDeque;
 
@@ -8,28 +9,29 @@ use sim_core::time::{Span, Time};
 
 use super::config::{Autoscale, Pace, PaceLimit};
 
-/// What was wanted and done so far.
+/// An autoscaler's past recommendations and scaling events.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     wanted: VecDeque<(Time, u32)>,
-    /// Changes, up above 0.
+    /// Past changes in the number of instances; positive for a scale-up.
     changes: VecDeque<(Time, i64)>,
 }
 
-/// The stabilisation window of a service that shrinks.
+/// Default stabilisation window for scaling down.
 const DOWN_WINDOW: Span = Span::secs(300);
-/// Limits of a service that grows.
+/// Default rate limits for scaling up.
 const UP_LIMITS: [PaceLimit; 2] =
     [PaceLimit::Percent(100, Span::secs(15)), PaceLimit::Instances(4, Span::secs(15))];
 
 impl History {
-    /// The history of an autoscaler that begins now.
+    /// Creates the history of an autoscaler that starts with `current` instances.
     #[must_use]
     pub fn begun(now: Time, current: u32) -> History {
         History { wanted: VecDeque::from([(now, current)]), changes: VecDeque::new() }
     }
 
-    /// The number that there shall be from now on, where the rule wants `wanted`.
+    /// Returns the number of instances to run, after applying windows, cooldowns and limits to the recommendation
+    /// `wanted`.
     pub fn next(&mut self, config: &Autoscale, current: u32, wanted: u32, now: Time) -> u32 {
         let next = self.stable(config, current, wanted, now);
         let next = match next {
@@ -48,7 +50,7 @@ impl History {
         next
     }
 
-    /// The number within what was wanted in the stabilisation windows.
+    /// Records the recommendation, and stabilises it against the other recommendations in the windows.
     fn stable(&mut self, config: &Autoscale, current: u32, wanted: u32, now: Time) -> u32 {
         let (up, down) = (config.up.window.unwrap_or_default(), config.down.window.unwrap_or(DOWN_WINDOW));
         self.wanted.retain(|(at, _)| *at + up.max(down) > now);
@@ -60,12 +62,12 @@ impl History {
         current.max(least).min(most)
     }
 
-    /// Whether a cooldown lasts.
+    /// Returns whether the cooldown after the last scaling event is still running.
     fn rests(&self, pace: &Pace, now: Time) -> bool {
         self.changes.back().is_some_and(|(at, _)| *at + pace.cooldown > now)
     }
 
-    /// How many there were this long ago.
+    /// Returns the number of instances `period` ago.
     fn before(&self, current: u32, period: Span, now: Time) -> f64 {
         let changes = self.changes.iter().rev().take_while(|(at, _)| *at + period > now);
         (i64::from(current) - changes.map(|(_, change)| change).sum::<i64>()) as f64
@@ -100,7 +102,7 @@ mod tests {
     use crate::service::scale::config::Autoscale;
     use sim_core::time::Time;
 
-    /// The numbers that follow from what is wanted at these seconds.
+    /// Checks the replica counts that result from a sequence of (second, desired count).
     fn check(settings: &str, first: u32, wanted: &[(u64, u32)], expected: &[u32]) {
         let text = format!("(max: 1000, start: Fixed(\"1s\"), rule: Target([Cpu(\"50%\")]), {settings})");
         let config: Autoscale = ron::from_str(&text).unwrap_or_else(|why| panic!("{text}: {why}"));

@@ -1,7 +1,8 @@
-//! The node that decides how many instances a service has: it gathers their reports, and starts and stops them.
+//! The autoscaler node, which collects load reports and starts and stops a service's instances.
 //!
-//! Whatever it decides is stored by the platform ([`super::fleet`]), and told to instances again with each decision, so that a lost
-//! message delays it at most. A crash loses reports and stabilisation windows, as that of Kubernetes' controller does.
+//! The platform stores every decision ([`super::fleet`]). Each round resends the commands that have not taken effect,
+//! so a lost message only causes a delay. A crash loses the reports and stabilisation windows, as in Kubernetes'
+//! controller.
 
 use std::collections::VecDeque;
 
@@ -24,17 +25,17 @@ pub(in crate::service) struct Scaler {
     history: History,
 }
 
-/// What it knows of an instance.
+/// The load reports received from one instance.
 #[derive(Default)]
 struct Known {
-    /// Reports with the time from which they are available, oldest first.
+    /// Reports with the time at which each becomes visible to the autoscaler, oldest first.
     reports: VecDeque<(Time, Load)>,
-    /// The life that they are of, and since when it is known.
+    /// The incarnation of the instance that sent the reports. `since` is when the autoscaler first saw it.
     life: u32,
     since: Time,
 }
 
-/// The service that it scales, on nodes from `first` on.
+/// The service being scaled. Its instances run on consecutive nodes starting at `first`.
 #[derive(Clone, Copy)]
 pub(in crate::service) struct Scaled<'a> {
     pub(in crate::service) config: &'a Autoscale,
@@ -45,13 +46,13 @@ pub(in crate::service) struct Scaled<'a> {
 impl Scaler {
     pub(in crate::service) fn boot(of: Scaled<'_>, timers: &mut Timers, ctx: &mut Ctx<'_>) -> Scaler {
         let now = ctx.now();
-        // Its decisions and the reports of instances are not in step.
+        // Use a random offset, so that decisions are not synchronized with load reports.
         timers.at(now + of.config.every.times(ctx.rng().unit()), Wake::Decide);
         let known = (0..of.config.max).map(|_| Known { since: now, ..Known::default() }).collect_vec();
         Scaler { known, history: History::begun(now, of.fleet.wanted()) }
     }
 
-    /// An instance reports.
+    /// Stores a load report from an instance.
     pub(in crate::service) fn hear(&mut self, of: Scaled<'_>, from: Peer, life: u32, load: Load, now: Time) {
         let Some(known) = self.known.get_mut((from.index() as u32).wrapping_sub(of.first) as usize) else {
             return;
@@ -62,7 +63,7 @@ impl Scaler {
         }
     }
 
-    /// Decides, and tells the instances that it concerns.
+    /// Makes a scaling decision, and sends a command to each instance that must start or stop.
     pub(in crate::service) fn decide(&mut self, of: Scaled<'_>, timers: &mut Timers, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         timers.at(now + of.config.every, Wake::Decide);
@@ -74,7 +75,7 @@ impl Scaler {
             }
         }
         let current = seen.len() as u32;
-        // Where nothing is known, nothing changes.
+        // Without metrics, keep the current number.
         let next = wanted(of.config, current, &seen)
             .map_or(current, |wanted| self.history.next(of.config, current, wanted, now));
         if next != current {
@@ -97,7 +98,7 @@ impl Scaler {
 }
 
 impl Known {
-    /// What was reported in an earlier life says nothing.
+    /// Discards the stored reports if the instance has a newer incarnation.
     fn is_of(&mut self, life: u32, now: Time) {
         if life > self.life {
             (self.life, self.since) = (life, now);
@@ -113,7 +114,7 @@ impl Known {
         while self.reports.get(1).is_some_and(|(from, _)| *from <= now) {
             self.reports.pop_front();
         }
-        // One report may be lost or late; after that, none comes.
+        // Tolerate one lost or late report. After that, the metric counts as missing.
         let late = config.reports.times(2.0);
         match self.reports.front() {
             Some((from, load)) if *from <= now && now <= *from + late => Seen::Load(*load),

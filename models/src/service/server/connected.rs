@@ -1,6 +1,7 @@
-//! The connections to an instance that closes idle ones, as HTTP servers do after their keep-alive time.
+//! Server-side keep-alive: an instance closes idle connections, as HTTP servers do.
 //!
-//! The caller learns of it by a message. What it sent before that message came is refused: the machine answers with a reset.
+//! The instance notifies the caller with a message. Calls sent before that message arrives are refused with a
+//! connection reset.
 
 use sim_core::peer::Peer;
 use sim_core::sorted::SortedMap;
@@ -10,24 +11,24 @@ use super::{Env, Server};
 use crate::service::message::Message;
 use crate::service::timers::Wake;
 
-/// A connection by its caller and the caller's edge.
+/// Identifies a connection: (caller, the caller's edge).
 type Name = (Peer, u16);
 
-/// Those that stand.
+/// The open connections to an instance.
 #[derive(Default)]
 pub(super) struct Connections(SortedMap<Name, Open>);
 
 struct Open {
-    /// Calls inside.
+    /// Number of calls in progress on the connection.
     calls: u32,
-    /// When the last of them ended.
+    /// Time at which the last call ended.
     idle_since: Time,
-    /// Whether a timer looks after it.
+    /// Whether the idle timer is set.
     is_watched: bool,
 }
 
 impl Server {
-    /// A caller wants a connection.
+    /// Handles a caller's request to open a connection.
     pub(in crate::service) fn connect(&mut self, from: Peer, edge: u16, env: &mut Env<'_, '_>) {
         let ok = self.accepts();
         if ok && env.spec.keep_alive.is_some() {
@@ -39,7 +40,7 @@ impl Server {
         env.ctx.send(from, Message::Connected { edge, ok });
     }
 
-    /// A call comes over a connection: whether it still stands.
+    /// Counts a new call on a connection. Returns `false` if the connection has been closed.
     pub(super) fn comes_over(&mut self, name: Name, env: &mut Env<'_, '_>) -> bool {
         if env.spec.keep_alive.is_none() {
             return true;
@@ -52,7 +53,7 @@ impl Server {
         true
     }
 
-    /// A call over a connection has ended.
+    /// Records that a call on a connection has ended.
     pub(super) fn leaves(&mut self, name: Name, env: &mut Env<'_, '_>) {
         if env.spec.keep_alive.is_none() {
             return;
@@ -63,7 +64,7 @@ impl Server {
         }
     }
 
-    /// Looks after a connection that is idle.
+    /// Sets the idle timer if the connection has no calls.
     fn watch(&mut self, name: Name, env: &mut Env<'_, '_>) {
         let (Some(keep), Some(open)) = (env.spec.keep_alive, self.connections.0.get_mut(&name)) else {
             return;
@@ -73,7 +74,7 @@ impl Server {
         }
     }
 
-    /// A connection is closed if it was idle for as long as it may be.
+    /// Closes the connection if it has been idle for the keep-alive time.
     pub(in crate::service) fn idle(&mut self, name: Name, env: &mut Env<'_, '_>) {
         let (Some(keep), Some(open)) = (env.spec.keep_alive, self.connections.0.get_mut(&name)) else {
             return;
@@ -87,7 +88,7 @@ impl Server {
         self.watch(name, env);
     }
 
-    /// The process goes, and its connections with it.
+    /// Drops all connections when the process exits.
     pub(super) fn disconnect(&mut self) {
         self.connections.0.clear();
     }

@@ -1,4 +1,4 @@
-//! What comes to an instance's door: calls, which are let in or turned away, words about tied copies, and health checks.
+//! Admission at an instance: accepts or rejects calls, cancels tied requests, and answers health checks.
 
 use sim_core::peer::Peer;
 use sim_core::time::{Span, Time};
@@ -13,11 +13,11 @@ use crate::service::job::{Origin, Tester};
 use crate::service::message::{Message, Tie};
 use crate::service::timers::Wake;
 
-/// So many copies that have not come yet are remembered as called off.
+/// Maximum number of cancellations stored for tied requests that have not arrived yet.
 const OFF_MOST: usize = 64;
 
 impl Server {
-    /// A call comes to the door.
+    /// Admits or rejects an incoming call.
     pub(in crate::service) fn arrive(&mut self, origin: &Origin, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         let connection = (origin.from, origin.edge);
@@ -52,7 +52,7 @@ impl Server {
         answer(origin.from, origin.attempt, origin.edge, outcome, origin.reply_bytes, env);
     }
 
-    /// Whether no rule turns a call away at the door.
+    /// Returns whether the load-shedding rules admit the call.
     fn lets_in(&mut self, origin: &Origin, now: Time, spec: &ServiceSpec) -> bool {
         if spec.shed.is_empty() {
             return true;
@@ -69,7 +69,7 @@ impl Server {
         self.shed.admit(&arrival)
     }
 
-    /// What the store of idempotency keys says.
+    /// Looks up the call's idempotency key. Returns the outcome to reply with if the call is a duplicate.
     fn known(&mut self, origin: &Origin, now: Time) -> Option<Outcome> {
         match self.dedup.as_mut()?.begin(origin.baggage.request, now) {
             Known::New => None,
@@ -84,7 +84,7 @@ impl Server {
         let job = self.jobs.insert(origin);
         self.holds(env);
         if origin.baggage.traced {
-            // The server's part hangs below the caller's, with a number of its own.
+            // The server span is a child of the caller's span and needs a separate id.
             self.jobs.get_mut(job).baggage.span = origin.baggage.span | 2;
         }
         let name = (origin.from, origin.edge, origin.attempt);
@@ -111,19 +111,19 @@ impl Server {
         self.usage.waits(self.queue.len());
     }
 
-    /// Tells the node that has a piece of work's twin, or will get it, that this one has begun.
+    /// Announces that this job has started, so that the other copy of the tied request is cancelled.
     pub(super) fn call_off(&self, slot: u32, twin: Tie, env: &mut Env<'_, '_>) {
         let job = self.jobs.get(slot);
         let (caller, edge) = (job.from, job.edge);
         match twin {
             Tie::No => {}
-            // The caller has not sent the other yet, and need not.
+            // The caller has not sent the second copy yet, and can skip it.
             Tie::Open => env.ctx.send(caller, Message::Begun { caller, edge, attempt: job.attempt }),
             Tie::To(node, attempt) => env.ctx.send(node, Message::Begun { caller, edge, attempt }),
         }
     }
 
-    /// A piece of work has got a twin.
+    /// Ties a job to a second copy of its request. Cancels that copy if the job has already started.
     pub(in crate::service) fn tied(&mut self, name: Name, twin: Tie, env: &mut Env<'_, '_>) {
         let Some(&slot) = self.index.get(&name) else { return };
         let job = self.jobs.get_mut(slot);
@@ -133,10 +133,10 @@ impl Server {
         }
     }
 
-    /// The twin of a piece of work has begun: this one is dropped if it has not.
+    /// Cancels a job that is still queued, because the other copy of its tied request has started.
     pub(in crate::service) fn called_off(&mut self, name: Name, env: &mut Env<'_, '_>) {
         let Some(&slot) = self.index.get(&name) else {
-            // It has ended, or it has not come yet.
+            // The job has finished or has not arrived yet.
             if self.off.len() >= OFF_MOST {
                 self.off.pop_front();
             }
@@ -148,7 +148,7 @@ impl Server {
         }
     }
 
-    /// A health check comes.
+    /// Handles a health check from a caller.
     pub(in crate::service) fn probe(
         &mut self,
         came: Time,

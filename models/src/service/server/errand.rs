@@ -1,4 +1,4 @@
-//! Work that an instance gives itself: entries of caches that it computes again, and writes that it has put off.
+//! Background jobs of an instance: cache refreshes and deferred writes (write-back).
 
 use sim_core::lists::CollectVec as _;
 use sim_core::sorted::SortedMap;
@@ -8,20 +8,20 @@ use crate::service::job::{Errand, Origin, Tester};
 use crate::service::message::Baggage;
 use crate::service::timers::Wake;
 
-/// Keys whose values are only in memory, by the number of the step that writes them.
+/// Dirty keys that await write-back, indexed by (write-back step number, key).
 #[derive(Default)]
 pub(in crate::service) struct Unwritten(SortedMap<(u16, u64), Change>);
 
-/// The latest value of a key.
+/// The pending write of a dirty key.
 struct Change {
     baggage: Baggage,
-    /// How often it has changed.
+    /// Number of changes since the key became dirty.
     count: u32,
     is_being_written: bool,
 }
 
 impl Server {
-    /// Begins an errand for a key.
+    /// Queues a background job for a key.
     pub(in crate::service) fn begin_errand(
         &mut self,
         errand: Errand,
@@ -36,7 +36,7 @@ impl Server {
         self.queue.push(job, baggage.priority, now);
     }
 
-    /// An errand has ended, well or not.
+    /// Handles the end of a background job. A write-back is rescheduled if it failed or the key changed meanwhile.
     pub(super) fn errand_ends(&mut self, errand: Errand, key: u64, is_ok: bool, env: &mut Env<'_, '_>) {
         let Errand::Write(number, count) = errand else { return };
         let Some(change) = self.unwritten.0.get_mut(&(number, key)) else { return };
@@ -51,7 +51,7 @@ impl Server {
         self.put_off(number, key, env);
     }
 
-    /// A key has changed, in memory only.
+    /// Marks a key as dirty and schedules its write-back.
     pub(in crate::service) fn write_back(&mut self, number: u16, baggage: Baggage, env: &mut Env<'_, '_>) {
         if let Some(change) = self.unwritten.0.get_mut(&(number, baggage.key)) {
             (change.baggage, change.count) = (baggage, change.count + 1);
@@ -69,7 +69,7 @@ impl Server {
         }
     }
 
-    /// The value of a key is written.
+    /// Starts the write-back of a key, unless it is already running.
     pub(in crate::service) fn write(&mut self, number: u16, key: u64, env: &mut Env<'_, '_>) {
         let Some((_, entry)) = env.program.write_backs.get(usize::from(number)) else { return };
         let Some(change) = self.unwritten.0.get_mut(&(number, key)) else { return };
@@ -80,29 +80,28 @@ impl Server {
         }
     }
 
-    /// The number of keys that are only in memory.
+    /// Returns the number of dirty keys.
     pub(in crate::service) fn unwritten_keys(&self) -> u64 {
         self.unwritten.0.len() as u64
     }
 
-    /// Whether something is only in memory.
     pub(super) fn owes_writes(&self) -> bool {
         !self.unwritten.0.is_empty()
     }
 
-    /// The process is about to end: it writes what is only in memory.
+    /// Starts the write-back of all dirty keys before the process exits.
     pub(super) fn write_all(&mut self, env: &mut Env<'_, '_>) {
         let keys: Vec<(u16, u64)> = self.unwritten.0.keys().copied().collect_vec();
         keys.into_iter().for_each(|(number, key)| self.write(number, key, env));
     }
 
-    /// The process has ended, and with it what was only in its memory.
+    /// Discards the dirty keys when the process ends, and records them as lost writes.
     pub(super) fn lose_unwritten(&mut self, env: &mut Env<'_, '_>) {
         self.unwritten.0.clear();
         self.tell_lost(env);
     }
 
-    /// Marks writes that an earlier process has lost.
+    /// Records a `write lost` mark for each dirty key that the previous process left behind.
     pub(super) fn tell_lost(&mut self, env: &mut Env<'_, '_>) {
         for _ in 0..env.ledger.owes(env.ctx.me(), 0) {
             env.ctx.mark("write lost");

@@ -1,4 +1,4 @@
-//! An instance's life: pauses, and the stages of a deployment.
+//! The lifecycle of an instance: start, pauses, and the stages of a deployment.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::peer::Peer;
@@ -12,23 +12,23 @@ use crate::service::job::Tester;
 use crate::service::message::{HEADER, Message};
 use crate::service::timers::Wake;
 
-/// Where an instance is in its life.
+/// The lifecycle stage of an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Its process starts. Where calls start it, they wait for that.
+    /// The process is starting. With on-demand scaling, calls queue until it is up.
     Starting,
-    /// It takes work.
+    /// The instance accepts calls.
     Up,
-    /// It takes work, but tells health checks that it is leaving.
+    /// The instance accepts calls but fails health checks, because it is about to stop.
     Lingering,
-    /// It takes no more, and ends what is inside.
+    /// The instance refuses new calls and finishes those in progress.
     Draining,
-    /// Its process is gone.
+    /// The process is not running.
     Down,
 }
 
 impl Server {
-    /// Sets deployments, pauses and autoscaling going.
+    /// Initializes the instance at boot: joins its autoscaler or kubelet, and schedules deployments and pauses.
     pub(in crate::service) fn start(&mut self, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         self.usage = Use::begun(now);
@@ -47,7 +47,7 @@ impl Server {
         }
     }
 
-    /// What callers get when the process is killed with their calls inside.
+    /// Sends a refusal to every caller with a call or health check in progress. Used when the process is killed.
     pub(in crate::service) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
         for job in self.jobs.live().into_iter().map(|slot| self.jobs.get(slot)).filter(|job| !job.left) {
             let (edge, attempt) = (job.edge, job.attempt);
@@ -60,12 +60,12 @@ impl Server {
         }
     }
 
-    /// Whether connections are accepted.
+    /// Returns whether the instance accepts connections.
     pub(super) fn accepts(&self) -> bool {
         matches!(self.stage, Stage::Up | Stage::Lingering)
     }
 
-    /// A pause begins or ends.
+    /// Starts or ends a process pause, and schedules the next transition.
     pub(in crate::service) fn pause(&mut self, env: &mut Env<'_, '_>) {
         let Some(pauses) = &env.spec.pauses else { return };
         self.paused = !(self.paused || self.outlived_pause());
@@ -77,12 +77,12 @@ impl Server {
         }
     }
 
-    /// The process ends. What is inside goes with it.
+    /// Ends the process. Calls in progress are refused and dirty keys are lost.
     pub(super) fn end_process(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Down;
         self.disconnect();
         for slot in self.jobs.live() {
-            // One that waited for another's finding may have gone with it.
+            // A job that was coalesced with an earlier job may have finished along with it.
             if self.jobs.get(slot).live {
                 env.ctx.mark("cut off");
                 self.queue.remove(slot);
@@ -92,13 +92,13 @@ impl Server {
         self.lose_unwritten(env);
     }
 
-    /// The process takes no more work, and ends what is inside.
+    /// Stops accepting calls and starts flushing dirty keys. Calls in progress continue.
     pub(super) fn begin_draining(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Draining;
         self.write_all(env);
     }
 
-    /// A deployment goes on.
+    /// Enters the given stage of a deployment and schedules the next stage.
     pub(in crate::service) fn deploy(&mut self, stage: u8, env: &mut Env<'_, '_>) {
         let Some(deploy) = env.spec.deploy else { return };
         let now = env.ctx.now();

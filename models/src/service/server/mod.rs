@@ -1,7 +1,8 @@
-//! The serving side of an instance: its queue, its workers, and how work begins and ends.
+//! The server side of a service instance: its queue, its workers, and the start and end of each job.
 //!
-//! What comes in is [`door`]'s, the stages of its life are [`life`]'s; steps are carried out in [`super::run`]. An instance
-//! schedules its own workers, so that any queue discipline is possible; slow-downs and pauses of the engine reach it all the same.
+//! Admission is in [`door`], lifecycle stages are in [`life`], and [`super::run`] executes the steps. An instance
+//! schedules its workers itself, so that any queue discipline is possible. The engine's slowdown and pause faults still
+//! apply.
 
 mod connected;
 mod door;
@@ -43,28 +44,28 @@ use crate::policy::dedup::Dedup;
 use crate::policy::queue::{Next, Queue};
 use crate::policy::shed::Shed;
 
-/// What a server is given with each event.
+/// The context that a server receives with each event.
 pub(super) struct Env<'a, 'b> {
     pub(super) spec: &'a ServiceSpec,
     pub(super) program: &'a Program,
-    /// The effects of all instances.
+    /// Record of the side effects of all instances.
     pub(super) ledger: &'a Ledger,
     pub(super) name: &'static str,
-    /// The node's place in its service.
+    /// Index of this instance within its service.
     pub(super) instance: u32,
     /// The service's instances, if it is autoscaled.
     pub(super) fleet: Option<&'a Fleet>,
-    /// The service's ready instances, if a kubelet looks after them.
+    /// The service's ready instances, if a kubelet manages them.
     pub(super) endpoints: Option<&'a Endpoints>,
     pub(super) caller: &'a mut Caller,
     pub(super) timers: &'a mut Timers,
     pub(super) ctx: &'a mut Ctx<'b>,
 }
 
-/// What a caller, and whoever has a call's twin, knows a piece of work by: (caller, edge, attempt).
+/// Identifies a call across nodes: (caller, edge, attempt).
 type Name = (Peer, u16, u64);
 
-/// The serving side.
+/// The server-side state of a service instance.
 pub(super) struct Server {
     pub(super) jobs: Jobs,
     pub(super) queue: Queue,
@@ -74,29 +75,29 @@ pub(super) struct Server {
     pub(super) caches: Vec<Cache>,
     pub(super) flights: Vec<Coalesce>,
     unwritten: Unwritten,
-    /// Where work is that its caller may take back.
+    /// Slot of each job that can be cancelled.
     index: SortedMap<Name, u32>,
-    /// Copies that were called off before they came.
+    /// Tied requests that were cancelled before they arrived.
     off: VecDeque<Name>,
     pub(super) red: Red,
     pub(super) usage: Use,
-    /// A running average of how long a worker is held.
+    /// Moving average of the time that a job occupies a worker, in nanoseconds.
     held_ns: f64,
     stage: Stage,
     connections: Connections,
-    /// Whether it stands still: nothing but deployments reaches it then.
+    /// Whether the process is paused. Events that need the process are buffered until it resumes.
     pub(super) paused: bool,
-    /// How many times as long work takes because of the other instances.
+    /// Factor by which work slows down because of the service's other instances.
     pub(super) scale: f64,
-    /// Steps that began while a fault slowed the processor.
+    /// Steps that started while a fault was slowing the CPU.
     pub(super) slowed: Vec<(Wake, OwnWork)>,
-    /// Steps on cores that workers share.
+    /// Steps running on cores that the workers share.
     pub(super) shares: Shares,
-    /// What it keeps if it is autoscaled.
+    /// Autoscaling state, if the service is autoscaled.
     scaled: Option<Box<Scaled>>,
-    /// What its kubelet keeps, if it has one.
+    /// Kubelet state, if a kubelet manages the instance.
     pod: Option<Box<Pod>>,
-    /// Whether it runs the version that rollouts bring.
+    /// Whether the instance runs the new version of a rollout.
     pub(super) is_changed: bool,
 }
 
@@ -143,12 +144,12 @@ impl Server {
         self.pod.iter().for_each(|pod| pod.glance(glance));
     }
 
-    /// Whether workers take up work.
+    /// Returns whether workers may start jobs in the current lifecycle stage.
     fn works(&self) -> bool {
         !matches!(self.stage, Stage::Starting | Stage::Down)
     }
 
-    /// Free workers take what waits.
+    /// Assigns queued jobs to free workers.
     pub(super) fn serve(&mut self, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         while self.busy < env.spec.workers && self.works() {
@@ -163,7 +164,7 @@ impl Server {
         }
     }
 
-    /// A free worker takes up a piece of work.
+    /// Runs a job on a free worker, or drops the job if it was abandoned and the service drops such jobs.
     fn take_up(&mut self, slot: u32, now: Time, env: &mut Env<'_, '_>) {
         let job = self.jobs.get_mut(slot);
         let useless = job.left || now >= job.deadline;
@@ -190,7 +191,7 @@ impl Server {
         self.meter_busy(now);
     }
 
-    /// A worker is free while its work waits for answers.
+    /// Frees the job's worker, for example while the job waits for replies.
     pub(super) fn release(&mut self, slot: u32, now: Time) {
         let job = self.jobs.get_mut(slot);
         if std::mem::take(&mut job.worker) {
@@ -198,7 +199,7 @@ impl Server {
         }
     }
 
-    /// A piece of work is over.
+    /// Finishes a job: frees its resources, updates metrics and traces, and replies to the caller.
     pub(super) fn finish(&mut self, slot: u32, outcome: Outcome, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         self.computes(slot, false, now);
@@ -217,7 +218,7 @@ impl Server {
         }
         let copy;
         let job = if leads.is_some() {
-            // Those who follow may use its slot.
+            // Copy the job, because its coalesced followers may reuse the slot.
             copy = self.jobs.remove(slot).clone();
             self.followers(leads, key, outcome, env);
             &copy
@@ -258,7 +259,8 @@ impl Server {
                 tell(job.parent | 3, job.baggage.span, "queue", job.came, job.began);
             }
         }
-        // Who called it off does not wait for an answer; whose twin began does, for another's.
+        // A caller that cancelled expects no reply. If a tied copy caused the cancellation, the caller still expects
+        // one.
         if outcome != Outcome::TakenBack || !job.left {
             answer(job.from, job.attempt, job.edge, outcome, job.reply_bytes, env);
         }
@@ -267,7 +269,7 @@ impl Server {
         self.holds(env);
     }
 
-    /// Work is over that no call has brought.
+    /// Finishes a job that is not a call: a health check, a kubelet probe or a background job.
     fn tested(
         &mut self,
         tester: Tester,
@@ -285,7 +287,7 @@ impl Server {
         self.holds(env);
     }
 
-    /// A caller has left.
+    /// Handles a caller's cancellation of a call.
     pub(super) fn cancel(&mut self, from: Peer, edge: u16, attempt: u64, env: &mut Env<'_, '_>) {
         let Some(&slot) = self.index.get(&(from, edge, attempt)) else { return };
         let running = self.jobs.get(slot).begun;
@@ -301,7 +303,7 @@ impl Server {
         self.serve(env);
     }
 
-    /// A deadline has passed; it may have been that of earlier work in the same slot.
+    /// Times out the job if its deadline has passed. The timer may belong to an earlier job in the same slot.
     pub(super) fn overdue(&mut self, slot: u32, env: &mut Env<'_, '_>) {
         let job = self.jobs.get(slot);
         if job.live && env.ctx.now() >= job.deadline {
@@ -312,7 +314,7 @@ impl Server {
         }
     }
 
-    /// A worker is done with a step.
+    /// Continues a job after a worker has finished one of its steps.
     pub(super) fn worked(&mut self, job: u32, epoch: u32, env: &mut Env<'_, '_>) {
         if self.jobs.stands(job, epoch) {
             self.run(job, env);
@@ -320,7 +322,7 @@ impl Server {
         }
     }
 
-    /// A call has ended.
+    /// Handles the outcome of a downstream call made by a job.
     pub(super) fn called(&mut self, tag: u64, outcome: Outcome, optional: bool, env: &mut Env<'_, '_>) {
         let (slot, epoch) = (tag as u32, (tag >> 32) as u32);
         if !self.jobs.stands(slot, epoch) {
@@ -333,7 +335,7 @@ impl Server {
         if job.succeeded >= job.need {
             self.run(slot, env);
         } else if job.succeeded + job.open < job.need {
-            // A failure of a failure is a failure; only poison stays poison.
+            // Report every downstream error as `Failed`, except `Fatal`, which propagates unchanged.
             let outcome = if outcome == Outcome::Fatal { outcome } else { Outcome::Failed };
             self.finish(slot, outcome, env);
         }
@@ -341,7 +343,7 @@ impl Server {
     }
 }
 
-/// Answers a caller.
+/// Sends the outcome of a call to its caller.
 fn answer(to: Peer, attempt: u64, edge: u16, outcome: Outcome, bytes: u32, env: &mut Env<'_, '_>) {
     env.ctx.send(to, Message::Return { attempt, edge, outcome, bytes });
 }

@@ -1,6 +1,6 @@
-//! An instance under a kubelet: its probes, its restarts and its end, by the rules in [`crate::service::pod`].
+//! The kubelet of an instance: probes, restarts and termination, by the rules in [`crate::service::pod`].
 //!
-//! The kubelet is a part of the instance's machine, so its probes cross no network.
+//! The kubelet runs on the instance's machine, so its probes do not cross the network.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::recording::Glance;
@@ -22,30 +22,30 @@ use crate::service::pod::endpoints::Endpoints;
 use crate::service::pod::kubelet::{BackOff, Duty, Kind, Prober};
 use crate::service::timers::Wake;
 
-/// The time by which a kubelet extends the grace period for a `preStop` hook that is not over.
+/// Extra grace period that a kubelet grants when a `preStop` hook has not finished.
 const EXTENSION: Span = Span::secs(2);
-/// Behind the last step of any program: what begins there has nothing to do.
+/// A step index past the end of every program. A job that starts here finishes at once.
 const NOTHING: u16 = u16::MAX;
 
-/// What the kubelet keeps of an instance.
+/// The kubelet's state for one instance.
 #[derive(Default)]
 pub(super) struct Pod {
     instance: u32,
-    /// Number of the process: what was planned for an earlier one means nothing.
+    /// Incarnation number of the process. Timers set for an earlier incarnation are ignored.
     life: u32,
     restarts: u32,
     back_off: BackOff,
-    /// Startup, liveness and readiness.
+    /// State of the startup, liveness and readiness probes, in that order.
     probers: [Prober; 3],
     is_started: bool,
     is_ready: bool,
-    /// Whether the process has been told to stop, or will be.
+    /// Whether termination of the process has begun.
     is_ending: bool,
-    /// Whether the instance leaves this machine for good.
+    /// Whether the instance is being removed from this machine and will not restart.
     is_leaving: bool,
-    /// How many requests the process has ended.
+    /// Number of requests that the process has finished.
     served: u32,
-    /// Whether the process was killed in a pause that has not ended for the timers.
+    /// Whether the process was killed during a pause whose end timer is still pending.
     outlived_pause: bool,
 }
 
@@ -68,9 +68,10 @@ fn probe(spec: &ServiceSpec, kind: Kind) -> Option<&ContainerProbe> {
     }
 }
 
-/// The life of the process.
+/// Process lifecycle.
 impl Server {
-    /// The instance boots. All are ready at the start of the run; one that boots again has crashed.
+    /// Sets up the pod at boot. Instances are ready at the start of the run; a later boot follows a crash and restarts
+    /// the process.
     pub(super) fn join_kubelet(&mut self, env: &mut Env<'_, '_>) {
         let Some(endpoints) = env.endpoints else { return };
         let mut pod = Pod { instance: env.instance, ..Pod::default() };
@@ -83,7 +84,7 @@ impl Server {
         (pod.is_started, pod.is_ready) = (true, true);
         self.pod = Some(Box::new(pod));
         for kind in [Kind::Liveness, Kind::Readiness] {
-            // Each at a phase of its own.
+            // Give each probe a random phase.
             let phase = env.ctx.rng().unit();
             if let Some(config) = probe(env.spec, kind) {
                 self.plan(config.period.times(phase), Duty::Probe(kind), env);
@@ -91,14 +92,14 @@ impl Server {
         }
     }
 
-    /// Plans something about the present process.
+    /// Schedules a kubelet task for the current incarnation of the process.
     fn plan(&self, after: Span, duty: Duty, env: &mut Env<'_, '_>) {
         if let Some(pod) = &self.pod {
             env.timers.at(env.ctx.now() + after, Wake::Kubelet { life: pod.life, duty });
         }
     }
 
-    /// Something that was planned is due, unless its process has gone.
+    /// Runs a scheduled kubelet task, unless it belongs to an earlier incarnation.
     pub(in crate::service) fn on_duty(&mut self, life: u32, duty: Duty, env: &mut Env<'_, '_>) {
         if self.pod.as_ref().is_none_or(|pod| pod.life != life) {
             return;
@@ -113,7 +114,7 @@ impl Server {
                 env.ctx.mark("instance leaves");
                 self.may_exit(env);
             }
-            // It does not listen yet, so it has no work.
+            // A process that is not listening yet has no calls to drain.
             Duty::Term | Duty::Kill => self.end(env),
             Duty::Restart => self.start_process(env),
         }
@@ -131,7 +132,8 @@ impl Server {
         }
         let start = env.spec.lifecycle.as_ref().map(|lifecycle| lifecycle.start.sample(env.ctx.rng()));
         match start.unwrap_or_default() {
-            // Another version has another program, which it gets with the next event.
+            // A rollout's new version has a different program, which is only loaded at the next event. So rollouts
+            // always use a timer.
             Span::ZERO if env.spec.rollout.is_none() => self.listen(env),
             start => self.plan(start, Duty::Listen, env),
         }
@@ -141,7 +143,7 @@ impl Server {
         }
     }
 
-    /// The process accepts connections. It remembers nothing of an earlier one.
+    /// Starts accepting connections, with empty caches and fresh deduplication and shedding state.
     fn listen(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Up;
         self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect_vec();
@@ -149,7 +151,8 @@ impl Server {
         (self.dedup, self.shed) = (env.spec.dedup.map(Dedup::new), Shed::new(&env.spec.shed));
     }
 
-    /// The startup probe has succeeded, or there is none: the delays of the others begin.
+    /// Schedules the liveness and readiness probes. Called when the startup probe succeeds, or at once if there is
+    /// none.
     fn has_started(&mut self, env: &mut Env<'_, '_>) {
         self.pod.iter_mut().for_each(|pod| pod.is_started = true);
         for kind in [Kind::Liveness, Kind::Readiness] {
@@ -162,10 +165,10 @@ impl Server {
         }
     }
 
-    /// Tells service discovery whether the instance takes calls.
+    /// Publishes the instance's readiness to service discovery.
     fn be_ready(&mut self, ready: bool, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(endpoints)) = (&mut self.pod, env.endpoints) else { return };
-        // What leaves is not ready again, whatever its probe says.
+        // An instance that is being removed never becomes ready again, even if its probe succeeds.
         let ready = ready && !pod.is_leaving;
         endpoints.set_ready(env.instance, ready.then(|| env.ctx.now()));
         if std::mem::replace(&mut pod.is_ready, ready) != ready {
@@ -175,7 +178,7 @@ impl Server {
         }
     }
 
-    /// Stops the process because of a probe.
+    /// Begins graceful termination: schedules SIGTERM after the `preStop` hook and SIGKILL after the grace period.
     fn terminate(&mut self, grace: Option<Span>, env: &mut Env<'_, '_>) {
         self.pod.iter_mut().for_each(|pod| pod.is_ending = true);
         let lifecycle = env.spec.lifecycle.clone().unwrap_or_default();
@@ -187,14 +190,14 @@ impl Server {
         self.plan(grace + extension, Duty::Kill, env);
     }
 
-    /// A process that is to stop does so once it has completed its work.
+    /// Schedules the exit of a draining process if it has no jobs left.
     pub(super) fn may_exit(&mut self, env: &mut Env<'_, '_>) {
         if self.pod.is_some() && self.stage == Stage::Draining && self.jobs.inside() == 0 {
             self.plan(Span::ZERO, Duty::Kill, env);
         }
     }
 
-    /// The process ends, and what is inside with it. The kubelet starts it again.
+    /// Kills the process and its jobs. Schedules a restart with backoff, unless the instance is being removed.
     fn end(&mut self, env: &mut Env<'_, '_>) {
         let (Some(pod), now) = (&mut self.pod, env.ctx.now()) else { return };
         let (mut back_off, paused) = (pod.back_off, self.paused);
@@ -221,12 +224,12 @@ impl Server {
         self.plan(delay, Duty::Restart, env);
     }
 
-    /// Whether a pause ends for the timers whose process has gone.
+    /// Returns and clears the flag that says that the previous process was killed during a pause.
     pub(super) fn outlived_pause(&mut self) -> bool {
         self.pod.as_mut().is_some_and(|pod| std::mem::take(&mut pod.outlived_pause))
     }
 
-    /// A fault kills the process: the kubelet notices at once.
+    /// Removes the instance from service discovery when a fault kills the process. The kubelet notices without delay.
     pub(in crate::service) fn is_killed(&self, endpoints: Option<&Endpoints>) {
         if let (Some(pod), Some(endpoints)) = (&self.pod, endpoints) {
             endpoints.set_ready(pod.instance, None);
@@ -234,15 +237,15 @@ impl Server {
     }
 }
 
-/// What a controller of instances does with the machine.
+/// Interaction with the rollout controller.
 impl Server {
-    /// The controller has decided something about this machine; what holds is what the platform stored.
+    /// Starts or stops the instance to match the desired state that the controller stored on the platform.
     pub(super) fn obey(&mut self, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(endpoints)) = (&mut self.pod, env.endpoints) else { return };
         let machine = endpoints.machine(env.instance);
         match (machine.runs, self.stage) {
             (true, _) if !machine.is_taken => self.start_process(env),
-            // It waits for its next start, which will not come.
+            // The process is waiting for a restart that is not wanted any more.
             (false, Stage::Down) => self.has_left(env),
             (false, _) if !std::mem::replace(&mut pod.is_leaving, true) => {
                 let is_ending = pod.is_ending;
@@ -256,7 +259,7 @@ impl Server {
         }
     }
 
-    /// The machine has no instance any more, and remembers nothing of it.
+    /// Removes the instance from the machine and resets its pod state.
     fn has_left(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Down;
         is_now("empty", env);
@@ -273,12 +276,13 @@ impl Server {
         }
     }
 
-    /// Whether no instance is on this machine.
+    /// Returns whether this machine hosts no instance.
     pub(super) fn has_no_pod(&self) -> bool {
         self.stage == Stage::Down && self.pod.as_ref().is_some_and(|pod| pod.restarts == 0)
     }
 
-    /// A request has ended: it counts for the rollout, and may have taken the last memory.
+    /// Counts a finished request for the rollout's rollback rule. Kills the process if a memory leak has reached its
+    /// limit.
     pub(super) fn is_judged(&mut self, outcome: Outcome, took: Span, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(rollout)) = (&mut self.pod, &env.spec.rollout) else { return };
         if let (Some(endpoints), Some(rollback)) = (env.endpoints, &rollout.rollback)
@@ -296,7 +300,7 @@ impl Server {
     }
 }
 
-/// Says what a machine is, if somebody starts and stops instances.
+/// Reports the node's role, if an autoscaler or a controller manages the instances.
 pub(super) fn is_now(role: &'static str, env: &mut Env<'_, '_>) {
     if env.fleet.is_some() || env.endpoints.is_some_and(|endpoints| endpoints.controller.is_some()) {
         env.ctx.status(role, 0);
@@ -313,7 +317,7 @@ fn tell_controller(env: &mut Env<'_, '_>) {
 impl Server {
     fn probe_is_due(&mut self, kind: Kind, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(config)) = (&mut self.pod, probe(env.spec, kind)) else { return };
-        // One that has started needs no startup probe, and one that will be stopped no liveness probe.
+        // Skip the startup probe after a successful start. During termination, run only the readiness probe.
         if (kind == Kind::Startup && pod.is_started) || (kind != Kind::Readiness && pod.is_ending) {
             return;
         }
@@ -330,7 +334,7 @@ impl Server {
         self.plan(Span::ZERO, Duty::Reach(kind, round), env);
     }
 
-    /// A probe's request reaches the process.
+    /// Handles a probe request inside the process.
     fn reached(&mut self, kind: Kind, round: u32, env: &mut Env<'_, '_>) {
         let Some(config) = probe(env.spec, kind) else { return };
         let entry = match &config.check {
@@ -344,7 +348,7 @@ impl Server {
             return self.probed(kind, round, false, env);
         };
         let (now, me) = (env.ctx.now(), env.ctx.me());
-        // A request of its own, which none of a user has the number of.
+        // Build a request id that cannot collide with that of a user request.
         let request = (1 << 63) | ((me.index() as u64) << 34) | ((kind as u64) << 32) | u64::from(round);
         let origin = Origin {
             baggage: Baggage { key: request, request, ..Baggage::default() },
@@ -357,7 +361,7 @@ impl Server {
         self.serve(env);
     }
 
-    /// A probe has ended, unless it had before.
+    /// Records a probe result and acts on it. Ignores a round that already has a result.
     pub(super) fn probed(&mut self, kind: Kind, round: u32, ok: bool, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(config)) = (&mut self.pod, probe(env.spec, kind)) else { return };
         let prober = pod.prober(kind);

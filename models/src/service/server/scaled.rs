@@ -1,4 +1,4 @@
-//! The life of an instance that an autoscaler, or a call, starts and stops; and the load that it reports.
+//! The lifecycle and load reporting of an instance that is started and stopped by an autoscaler or on demand.
 
 use sim_core::lists::CollectVec as _;
 use sim_core::time::{Span, Time};
@@ -14,19 +14,19 @@ use crate::service::scale::fleet::{CallName, Condition};
 use crate::service::scale::formula::Load;
 use crate::service::timers::Wake;
 
-/// What an autoscaled instance keeps of its life.
+/// The lifecycle state and load meter of an autoscaled instance.
 #[derive(Default)]
 pub(in crate::service) struct Scaled {
-    /// Number of the latest stage: what was to end an earlier one means nothing.
+    /// Sequence number of the current stage. Timers set for an earlier stage are ignored.
     round: u32,
     life: u32,
-    /// When it last had work, and whether a timer looks after it.
+    /// Time at which the instance last had work.
     idle_since: Time,
     is_watched: bool,
     meter: Meter,
 }
 
-/// What it has used since its last report.
+/// Resource usage since the last load report.
 #[derive(Default)]
 struct Meter {
     since: Time,
@@ -34,7 +34,7 @@ struct Meter {
     cores: u32,
     computing: u32,
     busy: u32,
-    /// Cores and workers in use, times nanoseconds.
+    /// Busy cores integrated over time, in core-nanoseconds. `workers_ns` is the same for workers.
     cores_ns: f64,
     workers_ns: f64,
     requests: u64,
@@ -48,7 +48,7 @@ impl Meter {
         self.at = now;
     }
 
-    /// The load since the last report.
+    /// Returns the load since the last report and resets the meter.
     fn take(&mut self, workers: u32, queue: u32, now: Time) -> Load {
         self.advance(now);
         let passed = (now.since(self.since).0 as f64).max(1.0);
@@ -65,14 +65,15 @@ impl Meter {
 }
 
 impl Scaled {
-    /// A request has ended.
+    /// Counts a finished request.
     pub(super) fn served(&mut self) {
         self.meter.requests += 1;
     }
 }
 
 impl Server {
-    /// The instance boots. Others run from the start of the run on, and again after a crash.
+    /// Sets up an autoscaled instance at boot. It is ready at once, starts up, or stays off, depending on the fleet's
+    /// state.
     pub(super) fn join(&mut self, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet else { return };
         let cores = env.spec.cores.map_or(env.spec.workers, |cores| cores.count);
@@ -88,7 +89,7 @@ impl Server {
         }
     }
 
-    /// The process starts.
+    /// Starts the process, with a start-up time drawn from the settings.
     pub(super) fn begin(&mut self, mark: &'static str, env: &mut Env<'_, '_>) {
         let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else { return };
         self.stage = Stage::Starting;
@@ -99,7 +100,7 @@ impl Server {
         self.next_stage(takes, env);
     }
 
-    /// The present stage ends after this time.
+    /// Schedules the end of the current stage.
     fn next_stage(&mut self, after: Span, env: &mut Env<'_, '_>) {
         if let Some(scaled) = &mut self.scaled {
             scaled.round += 1;
@@ -107,7 +108,7 @@ impl Server {
         }
     }
 
-    /// A stage ends, unless another has begun since.
+    /// Advances to the next lifecycle stage, unless the timer is stale.
     pub(in crate::service) fn stage_ends(&mut self, round: u32, env: &mut Env<'_, '_>) {
         let Some(config) = &env.spec.autoscale else { return };
         if self.scaled.as_ref().is_none_or(|scaled| scaled.round != round) {
@@ -129,7 +130,7 @@ impl Server {
         }
     }
 
-    /// Whether the instance does not run because nobody needs it.
+    /// Returns whether the instance is off because it is not needed.
     pub(in crate::service) fn is_off(&self) -> bool {
         self.stage == Stage::Down && (self.scaled.is_some() || self.has_no_pod())
     }
@@ -150,7 +151,7 @@ impl Server {
         self.watch_idle(env);
     }
 
-    /// The process ends, and what is inside with it.
+    /// Stops the process and its jobs. Starts it again if the fleet wants it running.
     fn stop(&mut self, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet else { return };
         self.end_process(env);
@@ -162,7 +163,7 @@ impl Server {
         }
     }
 
-    /// Something has been decided about this instance; what holds is what the platform stored.
+    /// Starts or stops the instance to match the desired state stored on the platform.
     pub(in crate::service) fn heed(&mut self, env: &mut Env<'_, '_>) {
         let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else { return self.obey(env) };
         match (fleet.runs(env.instance), self.stage) {
@@ -179,7 +180,7 @@ impl Server {
         }
     }
 
-    /// A call comes. It starts an instance where calls do.
+    /// Registers an incoming call under on-demand scaling, and cold-starts the instance if it is down.
     pub(super) fn wake_up(&mut self, call: CallName, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet.filter(|fleet| fleet.is_on_demand()) else { return };
         if self.stage == Stage::Down {
@@ -189,7 +190,7 @@ impl Server {
         fleet.came(env.instance, call, if is_up { Condition::Ready } else { Condition::Starting });
     }
 
-    /// The work inside has changed.
+    /// Reacts to a change in the number of jobs: stops a drained instance, or restarts the idle timeout.
     pub(super) fn holds(&mut self, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet else { return self.may_exit(env) };
         let inside = self.jobs.inside();
@@ -205,7 +206,7 @@ impl Server {
         self.watch_idle(env);
     }
 
-    /// Looks after an instance without work, where those stop.
+    /// Sets the idle timer if the instance has no jobs and scales on demand.
     fn watch_idle(&mut self, env: &mut Env<'_, '_>) {
         let rule = env.spec.autoscale.as_ref().map(|config| &config.rule);
         let (Some(ScaleRule::OnDemand { idle }), Some(scaled)) = (rule, &mut self.scaled) else { return };
@@ -214,7 +215,7 @@ impl Server {
         }
     }
 
-    /// An instance may have been without work for long enough to stop.
+    /// Stops an on-demand instance if it has been idle for long enough.
     pub(in crate::service) fn unused(&mut self, env: &mut Env<'_, '_>) {
         let rule = env.spec.autoscale.as_ref().map(|config| &config.rule);
         let (Some(ScaleRule::OnDemand { idle }), Some(fleet)) = (rule, env.fleet) else { return };
@@ -244,7 +245,7 @@ impl Server {
         }
     }
 
-    /// A piece of work begins or ends a step that takes the processor.
+    /// Updates the CPU meter when a job starts or ends a step that uses the CPU.
     pub(in crate::service) fn computes(&mut self, slot: u32, does: bool, now: Time) {
         let Some(scaled) = &mut self.scaled else { return };
         let job = self.jobs.get_mut(slot);
@@ -254,7 +255,7 @@ impl Server {
         }
     }
 
-    /// So many workers are busy from now on.
+    /// Updates the meter with the current number of busy workers.
     pub(super) fn meter_busy(&mut self, now: Time) {
         if let Some(scaled) = &mut self.scaled {
             scaled.meter.advance(now);

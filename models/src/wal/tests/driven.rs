@@ -1,4 +1,5 @@
-//! The log under random histories of writes, checkpoints, marks, syncs, torn crashes and damage.
+//! Tests of the write-ahead log under random sequences of writes, checkpoints, durability markers, syncs, torn writes
+//! and corruption.
 
 use std::collections::VecDeque;
 
@@ -10,13 +11,13 @@ use sim_core::random::Rng;
 use super::{Script, Text, sync_of};
 use crate::wal::{Recovery, Ticket, Wal, frame};
 
-/// A log under a random history, and what may be found of it at the next boot.
+/// A log under random operations, with the contents that the next recovery may return.
 struct Driven {
     node: Script,
     syncs: VecDeque<SyncId>,
-    /// What was written since the log was last begun anew.
+    /// Records written since the last checkpoint.
     written: Vec<String>,
-    /// What the log held, after so much was written: the first is durable, each of the others may be found instead.
+    /// Log contents at successive positions. The first entry is durable; recovery may return it or any later one.
     held: VecDeque<(Ticket, Vec<String>)>,
 }
 
@@ -68,7 +69,7 @@ impl Driven {
         self.syncs.extend(sync_of(&self.node.timer(())));
     }
 
-    /// Boots after a crash; answers what it finds.
+    /// Boots after a crash and returns the recovery result and the recovered records.
     fn boot(&mut self) -> (Recovery, Vec<String>) {
         self.syncs = sync_of(&self.node.boot(&true)).into_iter().collect();
         let keeper = self.node.node().expect("up");
@@ -79,8 +80,8 @@ impl Driven {
     }
 }
 
-/// Random histories of writes, checkpoints, marks, syncs and torn crashes: a log is never refused, and holds everything
-/// that was durable, then perhaps some of what followed, and nothing else.
+/// After random operations and torn writes, recovery never fails. It returns every durable record, possibly some later
+/// ones, and nothing else.
 #[test]
 fn torn_crashes_at_random_lose_nothing_that_was_promised() {
     let (mut repaired, mut fresh, mut clean) = (0, 0, 0);
@@ -110,8 +111,8 @@ fn torn_crashes_at_random_lose_nothing_that_was_promised() {
     assert!(repaired > 10_000 && fresh > 1_000 && clean > 10_000, "{repaired} {fresh} {clean}");
 }
 
-/// Random histories with torn crashes, all of which is then made durable and marked; then bits flip, or a sector is lost.
-/// Whatever is hit, the log is refused or holds all that it held.
+/// Makes a random log fully durable, then flips bits or loses a sector. Recovery must either fail or return every
+/// record.
 #[test]
 fn damage_at_random_is_never_silently_wrong() {
     let (mut refused, mut whole) = (0, 0);
@@ -133,7 +134,8 @@ fn damage_at_random_is_never_silently_wrong() {
         log.mark();
         while log.sync() {}
         let held = log.written.clone();
-        // The sector that holds the mark takes with it what the mark alone says of that sector.
+        // Losing the sector with the durability marker is undetectable, because only the marker shows that this sector
+        // was durable.
         let marked = (log.wal().len() as usize - frame::HEAD) / 512 * 512;
         log.node.crash_torn(rng.bits());
         let file = 3 + rng.below(2) as u32;

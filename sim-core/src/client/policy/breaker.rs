@@ -1,11 +1,11 @@
-//! Circuit breakers: after too many failures a breaker blocks all calls for a while, then a few probes decide whether
-//! to close it.
+//! Circuit breakers. After too many failures, a breaker blocks all calls for a while, then lets a few probes decide
+//! whether to close.
 //!
 //! The states are closed, open and half-open (Nygard, "Release It!", ch. 5). A breaker that counts consecutive failures
-//! opens again at the first failed probe. A breaker that uses rates also judges the rates of its probes, with failures
-//! and slow calls separate, as Resilience4j does. Each breaker watches what is behind it: a host or a service.
-//! Replies to calls from before the last change of state do not count, so a late reply is never taken for a probe's. Only
-//! the rules of Resilience4j count them.
+//! reopens at the first failed probe. A rate-based breaker evaluates the failure rate and the slow-call rate of its
+//! probes separately, as Resilience4j does. A breaker protects one host or one service. Replies to calls sent before
+//! the last state change are ignored, so a late reply is never mistaken for a probe's. The Resilience4j variant counts
+//! them, like the library.
 
 use std::collections::VecDeque;
 
@@ -24,10 +24,10 @@ pub struct BreakerConfig {
     #[serde(alias = "opens_when")]
     #[describe(prefer_alias)]
     pub trips: Trip,
-    /// Time that the breaker stays open before it lets probes through. Above 0.
+    /// Time that the breaker stays open before it lets probes through. Must be above 0.
     pub open_for: Span,
-    /// Number of probes that pass while the breaker is half-open; at least 1. With `Consecutive`, all must succeed to
-    /// close the breaker, and the first failure opens it again. Otherwise their rates decide.
+    /// Number of probes allowed while the breaker is half-open; at least 1. With `Consecutive`, all must succeed to
+    /// close the breaker, and the first failure reopens it. Otherwise the probes' failure and slow-call rates decide.
     pub probes: u32,
 }
 
@@ -35,39 +35,39 @@ pub struct BreakerConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Trip {
-    /// This many consecutive failures.
+    /// Open after this many consecutive failures.
     Consecutive(u32),
-    /// Failure rate over the latest calls.
+    /// Open when the failure rate of the most recent calls is too high.
     Rate {
         /// Failure rate at which the breaker opens.
         share: Ratio,
-        /// Number of latest calls that count.
+        /// Number of recent calls in the sliding window.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
         #[serde(alias = "minimum_calls")]
         #[describe(prefer_alias)]
         least: u32,
     },
-    /// Failure rate or slow-call rate over the latest calls. Either opens the breaker.
+    /// Open when the failure rate or the slow-call rate of the most recent calls is too high.
     Slow {
         /// Latency above which a call is slow.
         #[serde(alias = "slow_call_threshold")]
         #[describe(prefer_alias)]
         slower: Span,
-        /// Rate at which the breaker opens, for failures and slow calls separately.
+        /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
         share: Ratio,
-        /// Number of latest calls that count.
+        /// Number of recent calls in the sliding window.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
         #[serde(alias = "minimum_calls")]
         #[describe(prefer_alias)]
         least: u32,
     },
-    /// Failure rate or slow-call rate over a time window. Either opens the breaker.
+    /// Open when the failure rate or the slow-call rate within a time window is too high.
     Within {
-        /// Length of the window. It slides in ten steps, each of which drops the oldest tenth.
+        /// Length of the sliding window. It advances in steps of a tenth of its length.
         window: Span,
-        /// Rate at which the breaker opens, for failures and slow calls separately.
+        /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
         share: Ratio,
         /// Minimum number of calls in the window. With fewer, the breaker stays closed.
         #[serde(alias = "minimum_calls")]
@@ -99,7 +99,7 @@ pub enum State {
     },
 }
 
-/// A running breaker.
+/// A circuit breaker's runtime state.
 #[derive(Clone, Debug)]
 pub struct Breaker {
     rules: Rules,
@@ -110,10 +110,10 @@ pub struct Breaker {
     since: Time,
 }
 
-/// Common form of the settings of all breakers.
+/// Normalized settings, built from a `BreakerConfig` or from `Resilience4j` settings.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
-    /// Number of consecutive failures that opens the breaker; `None` if rates do.
+    /// Number of consecutive failures that opens the breaker. `None` for a rate-based breaker.
     in_a_row: Option<u32>,
     window: Window,
     least: u32,
@@ -122,16 +122,16 @@ struct Rules {
     slower: Span,
     open_for: Span,
     probes: u32,
-    /// Whether replies to calls from before the last change of state count.
+    /// True if replies to calls sent before the last state change are counted.
     heeds_late: bool,
 }
 
 /// Length of a breaker's window.
 #[derive(Clone, Copy, Debug)]
 enum Window {
-    /// This many calls.
+    /// A number of calls.
     Calls(u32),
-    /// This many steps of this length.
+    /// A number of time buckets, and the length of each bucket.
     Steps(u64, Span),
 }
 
@@ -143,7 +143,7 @@ struct Ended {
     slow: u32,
 }
 
-/// Calls or steps in the window, each with its number, and their sum.
+/// The sliding window: numbered buckets (one per call or per time step) and their total.
 #[derive(Clone, Debug, Default)]
 struct Seen {
     parts: VecDeque<(u64, Ended)>,
@@ -223,7 +223,7 @@ impl From<Resilience4j> for Rules {
             failed: config.failureRateThreshold.get(),
             slow: config.slowCallRateThreshold.get(),
             slower: config.slowCallDurationThreshold,
-            // The library lets the first call through after the wait, not at its end.
+            // Add 1 ns: Resilience4j admits the first call strictly after the wait has elapsed.
             open_for: config.waitDurationInOpenState.saturating_add(Span(1)),
             probes: config.permittedNumberOfCallsInHalfOpenState,
             heeds_late: true,
@@ -232,16 +232,16 @@ impl From<Resilience4j> for Rules {
 }
 
 impl BreakerConfig {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.probes == 0 {
-            return Err("probes: at least 1, or it would never close again".into());
+            return Err("probes: must be at least 1, or the breaker could never close".into());
         }
         if self.open_for == Span::ZERO {
-            return Err("open_for: a length above 0".into());
+            return Err("open_for: must be above 0".into());
         }
         match self.trips {
             Trip::Within { window, least, .. } if window < Span(10) || least == 0 => {
@@ -262,13 +262,13 @@ impl BreakerConfig {
 }
 
 impl Breaker {
-    /// A closed breaker.
+    /// Creates a closed breaker.
     #[must_use]
     pub fn new(config: BreakerConfig) -> Breaker {
         Breaker::by(config.into())
     }
 
-    /// A closed breaker with the rules of Resilience4j.
+    /// Creates a closed breaker that behaves like Resilience4j's.
     #[must_use]
     pub fn resilience4j(config: Resilience4j) -> Breaker {
         Breaker::by(config.into())
@@ -278,13 +278,13 @@ impl Breaker {
         Breaker { rules, state: State::Closed, in_a_row: 0, seen: Seen::default(), since: Time::ZERO }
     }
 
-    /// Current state. An open breaker turns half-open only when a call arrives.
+    /// Returns the current state. An open breaker becomes half-open only when a call arrives.
     #[must_use]
     pub fn state(&self) -> State {
         self.state
     }
 
-    /// State that the breaker would have if a call arrived now.
+    /// Returns the state that a call arriving at `now` would find.
     #[must_use]
     pub fn state_at(&self, now: Time) -> State {
         match self.state {
@@ -293,7 +293,7 @@ impl Breaker {
         }
     }
 
-    /// Whether a call would pass now, without counting it.
+    /// Returns true if a call would be admitted at `now`. Does not change the breaker.
     #[must_use]
     pub fn would_admit(&self, now: Time) -> bool {
         match self.state_at(now) {
@@ -303,7 +303,7 @@ impl Breaker {
         }
     }
 
-    /// Whether a call passes now. Counts it as a probe if the breaker is half-open.
+    /// Returns true if the call is admitted. A half-open breaker counts the call as a probe.
     pub fn admit(&mut self, now: Time) -> bool {
         if let State::Open { until } = self.state
             && now >= until
@@ -321,8 +321,8 @@ impl Breaker {
         }
     }
 
-    /// Forgets a call admitted at `began` whose outcome will stay unknown, because its caller gave up for other
-    /// reasons.
+    /// Releases the probe slot of a call admitted at `began` that the caller abandoned, so its outcome will never be
+    /// known.
     pub fn forget(&mut self, began: Time) {
         if let State::HalfOpen { sent, .. } = &mut self.state
             && (began >= self.since || self.rules.heeds_late)
@@ -331,7 +331,7 @@ impl Breaker {
         }
     }
 
-    /// Registers the end of an admitted call that took this long.
+    /// Records the outcome and latency of an admitted call.
     pub fn ended(&mut self, ok: bool, took: Span, now: Time) {
         let rules = self.rules;
         if !rules.heeds_late && now.0.saturating_sub(took.0) < self.since.0 {
@@ -339,7 +339,7 @@ impl Breaker {
         }
         let slow = took > rules.slower;
         let opens = match &mut self.state {
-            // An answer to a call from before it opened.
+            // Ignore a late reply to a call sent before the breaker opened.
             State::Open { .. } => return,
             State::HalfOpen { ok: good, .. } => {
                 *good += u32::from(ok);
@@ -365,10 +365,11 @@ impl Breaker {
         (self.since, self.in_a_row, self.seen) = (now, 0, Seen::default());
     }
 
-    /// Whether a rate is too high; `None` with fewer than `least` calls.
+    /// Returns whether the failure rate or slow-call rate has reached its threshold, or `None` if the window has too
+    /// few calls.
     fn judge(&self, least: u32) -> Option<bool> {
         let Ended { calls, failed, slow } = self.seen.sum;
-        // A share of calls is a whole number of them, whatever its last binary digit.
+        // The epsilon absorbs floating-point error when the rate is exactly at the threshold.
         let above = |bad: u32, share: f64| bad > 0 && f64::from(bad) >= share * f64::from(calls) - 1e-9;
         (calls >= least).then(|| above(failed, self.rules.failed) || above(slow, self.rules.slow))
     }
@@ -444,7 +445,7 @@ mod tests {
         assert!(breaker.admit(at(0)) && breaker.admit(at(100)));
         breaker.ended(false, Span::ms(200), at(200));
         assert!(breaker.admit(at(1200)), "the probe");
-        // The call of 100 ms: neither its success nor its failure, nor that it was given up, is the probe's.
+        // The call admitted at 100 ms is not the probe, so its success, failure or cancellation is ignored.
         breaker.ended(true, Span::ms(1150), at(1250));
         breaker.ended(false, Span::ms(1150), at(1250));
         breaker.forget(at(100));
@@ -457,7 +458,7 @@ mod tests {
     fn a_window_in_time_forgets_what_is_older() {
         let share = Ratio::new(0.5).expect("a ratio");
         let trips = Trip::Within { window: Span::secs(10), share, least: 4, slower: None };
-        // Two failures, eleven seconds, two more: at no time four calls in ten seconds; then there are.
+        // The first two failures leave the 10 s window, so the breaker opens only after four more calls.
         check(trips, "--...........---+", "cccccccccccccccco");
         check(trips, "--...---+", "ccccccooo");
     }
@@ -466,11 +467,11 @@ mod tests {
     fn probes_are_judged_by_their_rates() {
         let half = Ratio::HALF;
         let rate = Trip::Rate { share: half, window: 4, least: 4 };
-        // One of two probes fails: half of them. With a share above that it closes.
+        // One of two probes fails. That reopens the breaker at a 50% threshold, but closes it at 60%.
         check(rate, "----..+-", "cccoooho");
         let most = Ratio::new(0.6).expect("a ratio");
         check(Trip::Rate { share: most, window: 4, least: 4 }, "----..-+", "cccooohc");
-        // One in three fails, another one is slow: neither is half.
+        // One call in three fails and one is slow, so neither rate reaches 50%.
         let slow = Trip::Slow { slower: Span::ms(500), share: half, window: 3, least: 3 };
         check(slow, "-~+", "ccc");
     }

@@ -1,5 +1,5 @@
-//! Rate limits: the token bucket, which allows bursts, and the leaky bucket, which spaces calls evenly. A leaky bucket
-//! returns the wait of a call; its owner sets the timer.
+//! Rate limiters: the token bucket, which allows bursts, and the leaky bucket, which spaces calls evenly. The leaky
+//! bucket only computes a call's delay; its caller sets the timer.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,9 +11,9 @@ use crate::units::Rate;
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct TokenBucketConfig {
-    /// Fill rate.
+    /// Rate at which tokens are added.
     pub rate: Rate,
-    /// Capacity in tokens, and so the largest burst; at least 1. The bucket starts full.
+    /// Capacity in tokens, which is the largest burst; at least 1. The bucket starts full.
     pub burst: u32,
 }
 
@@ -23,13 +23,13 @@ pub struct TokenBucketConfig {
 pub struct LeakyBucketConfig {
     /// Rate at which calls leave the bucket, evenly spaced.
     pub rate: Rate,
-    /// Maximum number of waiting calls. The bucket rejects any beyond it.
+    /// Maximum number of waiting calls. Further calls are rejected.
     #[serde(alias = "max_queued")]
     #[describe(prefer_alias)]
     pub holds: u32,
 }
 
-/// A running token bucket.
+/// A token bucket's runtime state.
 #[derive(Clone, Debug)]
 pub struct TokenBucket {
     config: TokenBucketConfig,
@@ -37,7 +37,7 @@ pub struct TokenBucket {
     at: Time,
 }
 
-/// A running leaky bucket.
+/// A leaky bucket's runtime state.
 #[derive(Clone, Debug)]
 pub struct LeakyBucket {
     config: LeakyBucketConfig,
@@ -46,28 +46,28 @@ pub struct LeakyBucket {
 }
 
 impl TokenBucketConfig {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
-        if self.burst == 0 { Err("burst: room for at least 1 token".into()) } else { Ok(()) }
+        if self.burst == 0 { Err("burst: must be at least 1".into()) } else { Ok(()) }
     }
 }
 
 impl TokenBucket {
-    /// A full bucket.
+    /// Creates a full bucket.
     #[must_use]
     pub fn new(config: TokenBucketConfig) -> TokenBucket {
         TokenBucket { config, tokens: f64::from(config.burst), at: Time::ZERO }
     }
 
-    /// Takes a token if there is one.
+    /// Takes one token. Returns false if none is available.
     pub fn take(&mut self, now: Time) -> bool {
         let filled = now.since(self.at).as_secs_f64() * self.config.rate.get();
         self.tokens = (self.tokens + filled).min(f64::from(self.config.burst));
         self.at = self.at.max(now);
-        // A nanosecond's rounding must not cost an evenly spaced caller its token.
+        // Tolerate nanosecond rounding, so a caller that sends at exactly the fill rate is never rejected.
         let enough = self.tokens >= 1.0 - 1e-6;
         if enough {
             self.tokens = (self.tokens - 1.0).max(0.0);
@@ -77,13 +77,13 @@ impl TokenBucket {
 }
 
 impl LeakyBucket {
-    /// An empty bucket.
+    /// Creates an empty bucket.
     #[must_use]
     pub fn new(config: LeakyBucketConfig) -> LeakyBucket {
         LeakyBucket { config, last: None }
     }
 
-    /// Wait of a call that arrives now; `None` if the bucket rejects it.
+    /// Returns how long a call that arrives at `now` must wait, or `None` if the bucket is full.
     pub fn take(&mut self, now: Time) -> Option<Span> {
         let step = self.config.rate.interval();
         let leaves = self.last.map_or(now, |last| last + step).max(now);

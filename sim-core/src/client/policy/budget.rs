@@ -1,9 +1,10 @@
-//! Retry budgets limit the share of retries in the load, across all calls.
+//! Retry budgets, which limit the share of retries across all calls. (`RetryConfig` limits the attempts of a single
+//! call.)
 //!
-//! Five budgets from production systems. `Tokens`: Brooker, "Fixing retries with token buckets and circuit breakers"
-//! (2022). `AwsSdk`: the retry quota of the AWS SDKs, as in botocore. `Grpc`: proposal A6, "Throttling Retry Attempts
-//! and Hedged RPCs". `FailureRate`: the breaker on retries in Brooker's comparison. `Window`: Finagle's `RetryBudget`,
-//! which Linkerd also uses. `RetryConfig` limits the attempts of a single call.
+//! The five budgets come from production systems. `Tokens`: Brooker, "Fixing retries with token buckets and circuit
+//! breakers" (2022). `AwsSdk`: the retry quota of the AWS SDKs, as in botocore. `Grpc`: proposal A6, "Throttling Retry
+//! Attempts and Hedged RPCs". `FailureRate`: the retry circuit breaker in Brooker's comparison. `Window`: Finagle's
+//! `RetryBudget`, which Linkerd also uses.
 
 use std::collections::VecDeque;
 
@@ -24,8 +25,8 @@ pub enum BudgetConfig {
         /// Capacity in tokens. The budget starts full.
         size: f64,
     },
-    /// Retry quota of the AWS SDKs' standard mode, with botocore's defaults. A retry takes its cost from the quota, and
-    /// is not sent if the quota is too low. A success returns the cost of the call's last retry.
+    /// Retry quota of the AWS SDKs' standard mode, with botocore's defaults. Each retry spends its cost from the quota,
+    /// and is not sent if too little is left. A success refunds the cost of the call's last retry.
     AwsSdk {
         /// Size of the quota, which starts full. Default: 500.
         #[serde(default = "quota")]
@@ -36,33 +37,33 @@ pub enum BudgetConfig {
         /// Cost of a retry after a timeout. Default: 10.
         #[serde(default = "timeout_retry_cost")]
         timeout_retry_cost: u32,
-        /// Amount that a success without a retry adds. Default: 1.
+        /// Amount added to the quota when a call succeeds without a retry. Default: 1.
         #[serde(default = "no_retry_increment")]
         no_retry_increment: u32,
     },
-    /// Retry throttling of gRPC: a failure takes one token, and a success returns `token_ratio`. Retries stop while at
-    /// most half of `max_tokens` is left. In the long run, that is at a failure rate of ratio / (1 + ratio).
+    /// gRPC retry throttling: a failure costs one token, and a success adds `token_ratio`. Retries stop while at most
+    /// half of `max_tokens` is left. In the long run, that happens at a failure rate of ratio / (1 + ratio).
     Grpc {
         /// Capacity in tokens. The budget starts full.
         max_tokens: f64,
-        /// Tokens that a success returns.
+        /// Tokens that a success adds.
         token_ratio: f64,
     },
-    /// Failure-rate limit: no retries while failures exceed this share of all calls so far.
+    /// Failure-rate limit: no retries while the share of failures among all calls so far exceeds `at_most`.
     FailureRate {
         /// Maximum share of failures: 0.1 for 10%.
         #[serde(alias = "max_share")]
         #[describe(prefer_alias)]
         at_most: f64,
     },
-    /// Sliding window, as in Finagle: each first attempt earns a share of a retry, and some retries per second are
-    /// free.
+    /// Sliding window, as in Finagle: each first attempt earns a fraction of a retry, on top of a fixed allowance per
+    /// second.
     Window {
         /// Length of the window. Finagle uses 10 s.
         ttl: Span,
         /// Retries earned by each first attempt. Finagle uses 0.2.
         share: f64,
-        /// Free retries per second. Finagle uses 10.
+        /// Retries per second that are always allowed. Finagle uses 10.
         #[serde(alias = "min_retries_per_second")]
         #[describe(prefer_alias)]
         floor: f64,
@@ -82,7 +83,7 @@ fn no_retry_increment() -> u32 {
     1
 }
 
-/// The last retry of a call that its budget allowed.
+/// The cause of a call's most recent retry. The AWS SDK budget uses it to compute the refund.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastRetry {
     /// No retry.
@@ -93,22 +94,22 @@ pub enum LastRetry {
     AfterTimeout,
 }
 
-/// A running budget; one for each client and destination.
+/// A retry budget's runtime state. There is one per client and destination.
 #[derive(Clone, Debug)]
 pub struct RetryBudget {
     config: BudgetConfig,
     tokens: f64,
     calls: f64,
     failures: f64,
-    /// Tenths of the time window: (number, retries earned minus retries used).
+    /// The sliding window in ten buckets: (bucket number, retries earned minus retries used).
     tenths: VecDeque<(u64, f64)>,
 }
 
 impl BudgetConfig {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         let fields = match self {
             BudgetConfig::Tokens { deposit, size } => [("deposit", *deposit), ("size", *size)],
@@ -118,7 +119,7 @@ impl BudgetConfig {
             BudgetConfig::AwsSdk { .. } => return Ok(()),
             BudgetConfig::FailureRate { at_most } => [("max_share", *at_most), ("max_share", *at_most)],
             BudgetConfig::Window { ttl, .. } if *ttl < Span(10) => {
-                return Err("ttl: a length above 0".into());
+                return Err("ttl: must be above 0".into());
             }
             BudgetConfig::Window { share, floor, .. } => [("share", *share), ("floor", *floor)],
         };
@@ -130,7 +131,7 @@ impl BudgetConfig {
 }
 
 impl RetryBudget {
-    /// A fresh budget.
+    /// Creates a budget. Token-based budgets start full.
     #[must_use]
     pub fn new(config: BudgetConfig) -> RetryBudget {
         let tokens = match config {
@@ -142,7 +143,7 @@ impl RetryBudget {
         RetryBudget { config, tokens, calls: 0.0, failures: 0.0, tenths: VecDeque::new() }
     }
 
-    /// Registers the first attempt of a call.
+    /// Records the first attempt of a call.
     pub fn first_try(&mut self, now: Time) {
         self.calls += 1.0;
         if let BudgetConfig::Window { ttl, share, .. } = self.config {
@@ -150,7 +151,7 @@ impl RetryBudget {
         }
     }
 
-    /// Adds to the window and drops expired tenths.
+    /// Drops expired buckets and adds `tokens` to the current bucket.
     fn pay(&mut self, ttl: Span, tokens: f64, now: Time) {
         let tenth = now.0 / (ttl.0 / 10).max(1);
         while self.tenths.front().is_some_and(|(old, _)| old + 10 <= tenth) {
@@ -162,12 +163,12 @@ impl RetryBudget {
         }
     }
 
-    /// Registers the end of an attempt.
+    /// Records the outcome of an attempt.
     pub fn ended(&mut self, ok: bool) {
         self.ended_after(ok, LastRetry::None);
     }
 
-    /// Registers the end of an attempt, given the last retry of its call.
+    /// Records the outcome of an attempt. `last` determines the refund of the AWS SDK budget.
     pub fn ended_after(&mut self, ok: bool, last: LastRetry) {
         self.failures += f64::from(u8::from(!ok));
         self.tokens = match self.config {
@@ -183,7 +184,7 @@ impl RetryBudget {
         };
     }
 
-    /// Cost of a retry in the quota of the AWS SDKs.
+    /// Returns the cost of a retry under the AWS SDK budget. `None` for other budgets, or if there was no retry.
     fn cost(&self, retry: LastRetry) -> Option<f64> {
         match (self.config, retry) {
             (BudgetConfig::AwsSdk { retry_cost, .. }, LastRetry::AfterFailure) => Some(f64::from(retry_cost)),
@@ -194,12 +195,12 @@ impl RetryBudget {
         }
     }
 
-    /// Whether the budget allows a retry; takes its cost.
+    /// Charges the budget for one retry. Returns false if the retry is not allowed.
     pub fn take_retry(&mut self, now: Time) -> bool {
         self.take_retry_after(false, now)
     }
 
-    /// Whether the budget allows a retry after a timeout or another failure; takes its cost.
+    /// Like `take_retry`, but the AWS SDK budget charges its timeout cost if `timed_out` is true.
     pub fn take_retry_after(&mut self, timed_out: bool, now: Time) -> bool {
         match self.config {
             BudgetConfig::AwsSdk { .. } => {
@@ -236,7 +237,7 @@ mod tests {
     use super::{BudgetConfig, LastRetry, RetryBudget};
     use crate::time::{Span, Time};
 
-    /// Failure rate up to which retries are still allowed, in a long regular pattern of outcomes.
+    /// Returns the share of retries that the budget allows at a steady rate of `failures_in_1000`.
     fn allows(config: BudgetConfig, failures_in_1000: u32) -> f64 {
         let (mut budget, mut allowed, mut asked) = (RetryBudget::new(config), 0.0, 0.0);
         for call in 0..200_000_u32 {
@@ -276,7 +277,7 @@ mod tests {
         // A thousand calls a second, half of them fail: a fifth of the calls may be retries, or ten a second.
         assert!((allows(budget(0.2, 0.0), 500) - 0.4).abs() < 0.01);
         assert!((allows(budget(0.0, 10.0), 500) - 0.02).abs() < 0.002);
-        // What was paid in is gone after ten seconds, however much it was.
+        // Deposits expire after ten seconds, however large they are.
         let mut saved = RetryBudget::new(budget(1.0, 0.0));
         (0..100).for_each(|_| saved.first_try(Time(0)));
         assert!(saved.take_retry(Time(9_000_000_000)));

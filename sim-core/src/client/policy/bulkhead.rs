@@ -15,14 +15,14 @@ pub struct BulkheadConfig {
     #[serde(rename = "concurrency", alias = "places")]
     #[describe(size)]
     pub places: u32,
-    /// Maximum number of calls that wait for a place; the bulkhead rejects any beyond it. A `Timeout` around the
-    /// bulkhead limits the wait. Default: 0.
+    /// Maximum number of calls that wait for a free slot. Further calls are rejected. A `Timeout` around the bulkhead
+    /// limits the wait. Default: 0.
     #[serde(default, alias = "max_queued")]
     #[describe(prefer_alias)]
     pub waiting: u32,
 }
 
-/// A running bulkhead. Numbers identify callers.
+/// A bulkhead's runtime state. Calls are identified by numeric ids.
 #[derive(Clone, Debug)]
 pub struct Bulkhead {
     config: BulkheadConfig,
@@ -30,40 +30,40 @@ pub struct Bulkhead {
     waiting: VecDeque<u32>,
 }
 
-/// Result of a call's arrival.
+/// The bulkhead's decision on an arriving call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entry {
-    /// The call has a place.
+    /// The call got a slot.
     Held,
-    /// The call waits.
+    /// The call is queued until a slot is free.
     Waits,
     /// The bulkhead rejects the call.
     Full,
 }
 
 impl BulkheadConfig {
-    /// This many concurrent calls; none waits.
+    /// Creates settings for the given number of concurrent calls and no queue.
     #[must_use]
     pub fn new(places: u32) -> BulkheadConfig {
         BulkheadConfig { places, waiting: 0 }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.places == 0 { Err("Bulkhead: concurrency: at least 1".into()) } else { Ok(()) }
     }
 }
 
 impl Bulkhead {
-    /// An empty bulkhead.
+    /// Creates an empty bulkhead.
     #[must_use]
     pub fn new(config: BulkheadConfig) -> Bulkhead {
         Bulkhead { config, held: 0, waiting: VecDeque::new() }
     }
-    /// Registers the arrival of a call.
+    /// Admits, queues or rejects a call.
     pub fn enter(&mut self, who: u32) -> Entry {
         if self.held < self.config.places {
             self.held += 1;
@@ -75,7 +75,7 @@ impl Bulkhead {
             Entry::Full
         }
     }
-    /// Frees the place of a call.
+    /// Releases the slot of a finished call.
     pub fn leave(&mut self) {
         self.held -= 1;
     }
@@ -83,7 +83,8 @@ impl Bulkhead {
     pub fn give_up(&mut self, who: u32) {
         self.waiting.retain(|waits| *waits != who);
     }
-    /// Gives a free place to the call that has waited longest.
+    /// Gives a free slot to the oldest waiting call and returns its id. `None` if no slot is free or no call is
+    /// waiting.
     pub fn seat(&mut self) -> Option<u32> {
         if self.held >= self.config.places {
             return None;
@@ -92,7 +93,7 @@ impl Bulkhead {
         self.held += 1;
         Some(who)
     }
-    /// Number of calls with a place, and number of waiting calls.
+    /// Returns the numbers of active calls and of waiting calls.
     #[must_use]
     pub fn load(&self) -> (u32, u32) {
         (self.held, self.waiting.len() as u32)

@@ -1,5 +1,5 @@
 //! Request coalescing ("single flight"): while a call for a key is pending, other calls for the same key wait for its
-//! reply. Numbers identify callers; the first caller for a key is its leader.
+//! reply. Callers are identified by numeric ids. The first caller for a key is the leader, which sends the call.
 
 use crate::sorted::SortedMap;
 
@@ -10,7 +10,7 @@ pub struct Coalesce {
 }
 
 impl Coalesce {
-    /// Adds a caller for a key. Returns whether it leads and must send the call.
+    /// Adds a caller for `key`. Returns true if the caller is the leader and must send the call.
     pub fn join(&mut self, key: u64, who: u32) -> bool {
         let flight = self.flights.entry(key).or_default();
         flight.push(who);
@@ -20,7 +20,7 @@ impl Coalesce {
     pub fn land(&mut self, key: u64) -> Vec<u32> {
         self.flights.remove(&key).unwrap_or_default()
     }
-    /// Removes a caller. Returns the new leader, if the leader left and others wait.
+    /// Removes a caller. If it was the leader and others are waiting, returns the new leader.
     pub fn leave(&mut self, key: u64, who: u32) -> Option<u32> {
         let flight = self.flights.get_mut(&key)?;
         let place = flight.iter().position(|aboard| *aboard == who)?;
@@ -31,7 +31,7 @@ impl Coalesce {
         }
         heir.filter(|_| place == 0)
     }
-    /// Number of keys with a pending call.
+    /// Returns the number of keys with a pending call.
     #[must_use]
     pub fn flights(&self) -> usize {
         self.flights.len()

@@ -1,8 +1,8 @@
-//! Adaptive concurrency: a limit on calls in flight that adjusts to latencies and failures. Callers use it in front of
-//! a callee, servers for admission.
+//! Adaptive concurrency limits: a limit on calls in flight that adjusts to latencies and failures. Callers use it to
+//! protect a callee, and servers use it for admission control.
 //!
-//! AIMD is TCP's rule (Chiu and Jain 1989). Vegas (Brakmo and Peterson 1995) and Gradient are those of the library
-//! concurrency-limits; see [`super::concurrency_limits`]. Calls above the limit are rejected, not queued.
+//! AIMD is TCP's algorithm (Chiu and Jain 1989). Vegas (Brakmo and Peterson 1995) and Gradient follow Netflix's
+//! concurrency-limits library; see [`super::concurrency_limits`]. Calls above the limit are rejected, not queued.
 
 use super::concurrency_limits::{Bound, ConcurrencyLimits, Gradient2, Vegas};
 use crate::describe::Describe;
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct LimitConfig {
-    /// Rule that adjusts the limit.
+    /// Algorithm that adjusts the limit.
     pub rule: Rule,
     /// Initial limit.
     pub initial: u32,
@@ -27,7 +27,7 @@ pub struct LimitConfig {
     pub most: u32,
 }
 
-/// Rule that adjusts a concurrency limit.
+/// Algorithm that adjusts a concurrency limit.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Rule {
@@ -43,18 +43,20 @@ pub enum Rule {
         #[describe(prefer_alias)]
         slower: Span,
     },
-    /// Comparison of each latency with a long-term average, as in concurrency-limits' `Gradient2Limit`.
+    /// Shrink the limit when latency rises above its long-term average, like `Gradient2Limit` in Netflix's
+    /// concurrency-limits.
     Gradient {
-        /// Ratio of a latency to the average above which the limit shrinks. The library uses 1.5.
+        /// Ratio of latency to its long-term average above which the limit shrinks. Netflix's library uses 1.5.
         tolerance: f64,
-        /// Weight of each new estimate, from 0.001 to 1. The library uses 0.2.
+        /// Weight of each new estimate of the limit, from 0.001 to 1. Netflix's library uses 0.2.
         smoothing: f64,
     },
-    /// Queue estimate from the minimum latency, as in concurrency-limits' `VegasLimit`.
+    /// Adjust the limit to the queue length, estimated from the minimum latency, like `VegasLimit` in Netflix's
+    /// concurrency-limits.
     Vegas {
-        /// Lower bound of the queue, as a multiple of log10(limit). Below it the limit grows. The library uses 3.
+        /// Estimated queue length below which the limit grows, as a multiple of log10(limit). Netflix's library uses 3.
         alpha: f64,
-        /// Upper bound of the queue, as a multiple of log10(limit). Above it the limit shrinks. The library uses 6.
+        /// Estimated queue length above which the limit shrinks, as a multiple of log10(limit). Netflix's library uses 6.
         beta: f64,
     },
 }
@@ -63,7 +65,7 @@ fn one() -> u32 {
     1
 }
 
-/// A running limit.
+/// An adaptive concurrency limit's runtime state.
 #[derive(Clone, Debug)]
 pub struct Limit {
     law: Law,
@@ -73,7 +75,7 @@ pub struct Limit {
     in_flight: u32,
 }
 
-/// State of the rule that adjusts the limit.
+/// State of the algorithm that adjusts the limit.
 #[derive(Clone, Debug)]
 enum Law {
     Aimd { back_off: f64, slower: Span },
@@ -82,20 +84,20 @@ enum Law {
 }
 
 impl LimitConfig {
-    /// A limit from 1 to `most` that starts at `initial`.
+    /// Creates settings for a limit that starts at `initial` and has a minimum of 1.
     #[must_use]
     pub fn new(rule: Rule, initial: u32, most: u32) -> LimitConfig {
         LimitConfig { rule, initial, least: one(), most }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.least == 0 || self.initial < self.least || self.most < self.initial {
             return Err(format!(
-                "min ({}), initial ({}) and max ({}) must rise, from 1 up",
+                "min ({}), initial ({}) and max ({}) must be in ascending order and at least 1",
                 self.least, self.initial, self.most
             ));
         }
@@ -119,7 +121,7 @@ impl LimitConfig {
 }
 
 impl Limit {
-    /// A limit in its initial state.
+    /// Creates a limit at its initial value.
     #[must_use]
     pub fn new(config: LimitConfig) -> Limit {
         let law = match config.rule {
@@ -135,7 +137,7 @@ impl Limit {
         let (least, most) = (f64::from(config.least), f64::from(config.most));
         Limit { law, least, most, limit: f64::from(config.initial), in_flight: 0 }
     }
-    /// A limit with the rules of the library concurrency-limits.
+    /// Creates a limit from settings in the format of Netflix's concurrency-limits library.
     #[must_use]
     pub fn of_library(config: &ConcurrencyLimits) -> Limit {
         let (law, initial, least, most) = match *config {
@@ -167,16 +169,16 @@ impl Limit {
                 (Law::Vegas(law), initialLimit, 1, maxConcurrency)
             }
         };
-        // A least above the most counts as the most, as in the library.
+        // Clamp the minimum to the maximum, as Netflix's library does.
         let (least, most) = (f64::from(least.min(most)), f64::from(most));
         Limit { law, least, most, limit: f64::from(initial), in_flight: 0 }
     }
-    /// Current limit.
+    /// Returns the current limit.
     #[must_use]
     pub fn limit(&self) -> u32 {
         self.limit as u32
     }
-    /// Number of calls in flight.
+    /// Returns the number of calls in flight.
     #[must_use]
     pub fn in_flight(&self) -> u32 {
         self.in_flight
@@ -187,11 +189,11 @@ impl Limit {
         self.in_flight += u32::from(free);
         free
     }
-    /// Removes a call in flight without evaluating it.
+    /// Releases a call's slot without using its outcome to adjust the limit.
     pub fn forget(&mut self) {
         self.in_flight -= 1;
     }
-    /// Registers the end of a call in flight: its success and its latency.
+    /// Releases a finished call's slot and adjusts the limit to its outcome and latency.
     pub fn ended(&mut self, ok: bool, took: Span) {
         self.sample(ok, took, self.in_flight);
         self.in_flight -= 1;
@@ -202,7 +204,7 @@ impl Limit {
         let ns = (took.0 as f64).max(1.0);
         let next = match &mut self.law {
             Law::Aimd { back_off, slower } if !ok || took > *slower => self.limit * *back_off,
-            // An idle limit must not grow.
+            // Do not grow the limit while less than half of it is in use.
             Law::Aimd { .. } if f64::from(in_flight) * 2.0 < self.limit => self.limit,
             Law::Aimd { .. } => self.limit + 1.0 / self.limit,
             Law::Gradient2(law) => law.next(self.limit, ns, in_flight),

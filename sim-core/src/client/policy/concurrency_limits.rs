@@ -1,22 +1,23 @@
-//! Concurrency limits of Netflix's library concurrency-limits, under its own names: `Gradient2Limit` and `VegasLimit`.
+//! Ports of `Gradient2Limit` and `VegasLimit` from Netflix's concurrency-limits library, with the library's setting
+//! names.
 //!
-//! Both follow the library's classes (version 0.5.4) step by step; the tests replay recorded runs of these classes.
-//! [`Rule::Gradient`](super::concurrency::Rule::Gradient) and [`Rule::Vegas`](super::concurrency::Rule::Vegas) are the
-//! same limits with other settings.
+//! Both follow the Java classes (version 0.5.4) step by step, and the tests replay traces recorded from those classes.
+//! [`Rule::Gradient`](super::concurrency::Rule::Gradient) and [`Rule::Vegas`](super::concurrency::Rule::Vegas) run the
+//! same algorithms with different settings.
 
 use serde::{Deserialize, Serialize};
 
 use crate::describe::Describe;
 use crate::random::Rng;
 
-/// Concurrency limit from Netflix's library concurrency-limits, with the library's names and defaults. One difference:
-/// the library uses the number of calls in flight when a call begins, Squall the number when it ends.
+/// Adaptive limit from Netflix's concurrency-limits library, with its names and defaults. One difference: the library
+/// samples the number of calls in flight when a call begins, and Squall when it ends.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 #[expect(non_snake_case, reason = "a scenario names the fields as the library does")]
 pub enum ConcurrencyLimits {
-    /// Comparison of each latency with a long-term average. Failures count as latencies like any other, so a callee
-    /// that fails fast raises the limit. An overload of more than `longWindow` calls becomes the new normal.
+    /// Shrink the limit when latency rises above its long-term average. Failed calls count as latency samples, so a
+    /// callee that fails fast raises the limit. An overload longer than `longWindow` calls becomes the new baseline.
     Gradient2Limit {
         /// Initial limit. Default: 20.
         #[serde(default = "twenty")]
@@ -36,12 +37,12 @@ pub enum ConcurrencyLimits {
         /// Number of calls in the long-term average. Default: 600.
         #[serde(default = "six_hundred")]
         longWindow: u32,
-        /// Ratio of a latency to the average above which the limit shrinks. Default: 1.5.
+        /// Ratio of latency to its long-term average above which the limit shrinks. Default: 1.5.
         #[serde(default = "half_more")]
         rttTolerance: f64,
     },
-    /// Queue estimate from the minimum latency, which the limit measures again from time to time. The library draws the
-    /// times of these measurements at random; Squall derives them from the latencies.
+    /// Adjust the limit to the queue length, estimated from the minimum latency. The minimum is measured again
+    /// periodically. The library jitters that period at random; Squall derives the jitter from the latencies.
     VegasLimit {
         /// Initial limit. Default: 20.
         #[serde(default = "twenty")]
@@ -93,10 +94,10 @@ fn half_more() -> f64 {
 }
 
 impl ConcurrencyLimits {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         let (counts, smoothing) = match self {
             ConcurrencyLimits::Gradient2Limit { rttTolerance, .. }
@@ -147,7 +148,7 @@ impl ConcurrencyLimits {
     }
 }
 
-/// A running `Gradient2Limit`.
+/// Runtime state of a `Gradient2Limit`.
 #[derive(Clone, Debug)]
 pub(super) struct Gradient2 {
     pub(super) tolerance: f64,
@@ -159,7 +160,7 @@ pub(super) struct Gradient2 {
     pub(super) sum: f64,
 }
 
-/// Number of latencies whose mean starts the long-term average.
+/// Number of initial latency samples whose plain mean seeds the long-term average.
 const FIRST: u32 = 10;
 
 impl Gradient2 {
@@ -168,7 +169,7 @@ impl Gradient2 {
         Gradient2 { tolerance, smoothing, queue, window, average: 0.0, seen: 0, sum: 0.0 }
     }
 
-    /// The limit after a call with this latency, with `in_flight` calls in flight.
+    /// Returns the new limit after a call that took `ns` nanoseconds.
     pub(super) fn next(&mut self, limit: f64, ns: f64, in_flight: u32) -> f64 {
         if self.seen < FIRST {
             self.seen += 1;
@@ -180,7 +181,7 @@ impl Gradient2 {
         }
         let average = self.average;
         if average / ns > 2.0 {
-            // After an overload the average comes down faster than by itself.
+            // Latency has dropped after an overload, so decay the long-term average faster.
             self.average *= 0.95;
         }
         if f64::from(in_flight) < limit / 2.0 {
@@ -191,12 +192,12 @@ impl Gradient2 {
     }
 }
 
-/// A bound of the queue in `VegasLimit`.
+/// A threshold (alpha or beta) on the estimated queue length in `VegasLimit`.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Bound {
-    /// This many calls.
+    /// A fixed number of calls.
     Calls(f64),
-    /// This multiple of log10(limit).
+    /// A multiple of log10(limit).
     Logarithms(f64),
 }
 
@@ -209,7 +210,7 @@ impl Bound {
     }
 }
 
-/// A running `VegasLimit`.
+/// Runtime state of a `VegasLimit`.
 #[derive(Clone, Debug)]
 pub(super) struct Vegas {
     pub(super) alpha: Bound,
@@ -217,10 +218,10 @@ pub(super) struct Vegas {
     pub(super) smoothing: f64,
     pub(super) most: f64,
     pub(super) probe_multiplier: f64,
-    /// Minimum latency since the last measurement; 0 before the first call.
+    /// Minimum latency since the last probe, in nanoseconds. 0 before the first call.
     pub(super) least_ns: f64,
     pub(super) since_probe: f64,
-    /// Random factor from 0.5 to 1.
+    /// Pseudo-random factor on the probe interval, from 0.5 to 1.
     pub(super) jitter: f64,
 }
 
@@ -238,7 +239,7 @@ impl Vegas {
         }
     }
 
-    /// The limit after a call with this outcome and latency, with `in_flight` calls in flight.
+    /// Returns the new limit after a call with outcome `ok` that took `ns` nanoseconds.
     pub(super) fn next(&mut self, limit: f64, ok: bool, ns: f64, in_flight: u32) -> f64 {
         self.since_probe += 1.0;
         if self.jitter * self.probe_multiplier * limit <= self.since_probe {

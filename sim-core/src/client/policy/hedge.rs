@@ -1,6 +1,6 @@
-//! Hedged and tied requests: a copy goes to another instance when the first request is late, and the first reply counts
-//! (Dean and Barroso, "The Tail at Scale", CACM 2013, "Within Request Short-Term Adaptations"). The balancer, or the
-//! client's routing, chooses the other instance.
+//! Hedged and tied requests: when a request is slow, a copy goes to another instance, and the first reply wins (Dean
+//! and Barroso, "The Tail at Scale", CACM 2013, "Within Request Short-Term Adaptations"). The load balancer or the
+//! client's routing picks the other instance.
 
 use super::window::Window;
 use crate::describe::Describe;
@@ -12,13 +12,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct HedgeConfig {
-    /// Delay before each further copy.
+    /// Delay before each hedged copy is sent.
     pub after: After,
     /// Maximum number of copies besides the first request, from 1 to 100. Default: 1.
     #[serde(default = "one")]
     #[describe(size)]
     pub copies: u32,
-    /// Tied requests: the copy that begins first cancels the other, which is dropped if it still waits. Requires
+    /// Use tied requests: the copy that starts executing first cancels the other, if that is still queued. Requires
     /// `copies: 1`. Default: false.
     #[serde(default)]
     pub tied: bool,
@@ -34,7 +34,7 @@ pub enum After {
     Percentile {
         /// Percentile: `95%` hedges about 5% of the calls.
         share: Ratio,
-        /// Delay until 100 latencies are known.
+        /// Delay to use until 100 latencies have been measured.
         #[serde(alias = "initial_delay")]
         #[describe(prefer_alias)]
         first: Span,
@@ -48,10 +48,10 @@ fn one() -> u32 {
 /// Maximum number of copies besides the first request.
 const COPIES_MAX: u32 = 100;
 
-/// Number of latencies in the percentile.
+/// Number of recent latencies from which the percentile is computed.
 const REMEMBERED: usize = 1000;
 
-/// Running hedges.
+/// A hedging policy's runtime state.
 #[derive(Clone, Debug)]
 pub struct Hedge {
     config: HedgeConfig,
@@ -59,16 +59,16 @@ pub struct Hedge {
 }
 
 impl HedgeConfig {
-    /// One further copy after this delay, which is not tied.
+    /// Creates settings for one untied copy, sent after the given delay.
     #[must_use]
     pub fn new(after: After) -> HedgeConfig {
         HedgeConfig { after, copies: one(), tied: false }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self.copies {
             0 => Err("Hedge: copies: at least 1".into()),
@@ -76,7 +76,7 @@ impl HedgeConfig {
                 Err(format!("Hedge: copies: at most {COPIES_MAX} besides the first, found {copies}"))
             }
             copies if self.tied && copies > 1 => Err(format!(
-                "Hedge: copies: two are tied to each other, so 1 besides the first, found {copies}"
+                "Hedge: copies: must be 1 when `tied` is true, found {copies}"
             )),
             _ => Ok(()),
         }
@@ -84,12 +84,12 @@ impl HedgeConfig {
 }
 
 impl Hedge {
-    /// Hedges in their initial state.
+    /// Creates a hedging policy with no latency samples.
     #[must_use]
     pub fn new(config: HedgeConfig) -> Hedge {
         Hedge { config, window: Window::new(REMEMBERED) }
     }
-    /// Delay before the next copy of a call that has sent `sent`; `None` after the last.
+    /// Returns the delay before the next copy, given that `sent` requests have gone out. `None` if no copies are left.
     #[must_use]
     pub fn delay(&self, sent: u32) -> Option<Span> {
         if sent > self.config.copies {
@@ -100,12 +100,12 @@ impl Hedge {
             After::Percentile { share, first } => self.window.quantile(share.get()).unwrap_or(first),
         })
     }
-    /// Whether the copies are tied, so that the first to begin cancels the other.
+    /// Returns true for tied requests, where the first copy to start cancels the other.
     #[must_use]
     pub fn tied(&self) -> bool {
         self.config.tied
     }
-    /// Registers the latency of a call.
+    /// Records the latency of a call.
     pub fn took(&mut self, span: Span) {
         if matches!(self.config.after, After::Percentile { .. }) {
             self.window.add(span);

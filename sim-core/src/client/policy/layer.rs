@@ -1,7 +1,7 @@
-//! Resilience policies of a caller as scenario files list them: layers in the order written, outermost first.
+//! Configuration of a caller's resilience policies, as a list of layers with the outermost first.
 //!
-//! Calls between services and clients of any model use the same lists. Validation rejects layers that have no meaning
-//! for a client, with the reason. [`Stack`](super::Stack) runs the layers.
+//! Clients and service-to-service calls use the same lists. Validation rejects layers that make no sense for a client.
+//! [`Stack`](super::Stack) runs the layers.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,17 +17,17 @@ use super::throttle::ThrottleConfig;
 use crate::describe::Describe;
 use crate::time::Span;
 
-/// One resilience policy of a caller; lists start with the outermost. A `Timeout` before a `Retry` limits the whole
-/// call, one after it each attempt. A `Breaker` before a `Retry` counts calls, one after it attempts.
+/// A caller's resilience policy. Policies are listed outermost first. A `Timeout` before a `Retry` limits the whole
+/// call; after it, each attempt. A `Breaker` before a `Retry` counts calls; after it, attempts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Layer {
     /// Time limit for everything inside this layer.
     Timeout(Span),
-    /// Deadline propagation: requests tell the callee the time that is left. The deadline is the tightest of all
-    /// surrounding timeouts and the caller's own deadline, less `margin`. The caller sends nothing once no time is
-    /// left. Without this layer, a service still passes on a deadline that it received, tightened by every `Timeout`
-    /// (as gRPC does from a server's context).
+    /// Deadline propagation: each request carries its deadline to the callee. The deadline is the earliest of the
+    /// enclosing timeouts and the caller's own deadline, minus `margin`. No request is sent after the deadline. Without
+    /// this layer, a service still forwards a deadline that it received, shortened by each `Timeout` (as gRPC does from
+    /// a server's context).
     Deadline {
         /// Time reserved for the reply.
         margin: Span,
@@ -45,7 +45,7 @@ pub enum Layer {
     Breaker(BreakerConfig),
     /// Circuit breaker with the rules, names and defaults of the library Resilience4j.
     Resilience4j(Resilience4j),
-    /// Adaptive throttling: the caller rejects calls itself, with the probability that the callee would reject them.
+    /// Adaptive throttling: the caller rejects calls locally, with the probability that the callee would reject them.
     Throttle(ThrottleConfig),
     /// Bulkhead: a limit on concurrent calls, with an optional queue. Also models a connection pool.
     Bulkhead(BulkheadConfig),
@@ -65,13 +65,13 @@ pub enum Layer {
 }
 
 impl Layer {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
-            Layer::Timeout(span) if *span == Span::ZERO => Err("Timeout: a length above 0".into()),
+            Layer::Timeout(span) if *span == Span::ZERO => Err("Timeout: must be above 0".into()),
             Layer::Timeout(_) | Layer::Deadline { .. } | Layer::Coalesce | Layer::Fallback => Ok(()),
             Layer::Retry(config) => config.validate(),
             Layer::Hedge(config) => config.validate(),
@@ -92,10 +92,10 @@ impl Layer {
 /// Maximum number of layers in a list.
 const LAYERS_MAX: usize = 100;
 
-/// Checks that layers make sense for clients, which issue one operation at a time or several.
+/// Validates policy layers for use by clients. `one_at_a_time` is true for closed-loop clients.
 ///
 /// # Errors
-/// The number of the first invalid layer, and why it is invalid.
+/// Returns the index of the first invalid layer and the reason.
 pub fn validate_for_clients(layers: &[Layer], one_at_a_time: bool) -> Result<(), (usize, String)> {
     if layers.len() > LAYERS_MAX {
         return Err((LAYERS_MAX, format!("at most {LAYERS_MAX} layers, found {}", layers.len())));
@@ -105,19 +105,19 @@ pub fn validate_for_clients(layers: &[Layer], one_at_a_time: bool) -> Result<(),
         let before = &layers[..i];
         let why = match layer {
             Layer::Fallback => {
-                "Fallback: an answer that a client made up itself would be judged as the system's; calls between services can have it"
+                "Fallback: not allowed for clients, because a fallback value would be judged as the system's reply; use it on calls between services"
             }
             Layer::Hedge(hedge) if hedge.tied => {
-                "Hedge: tied: only services tell each other that they have begun; leave `tied` out"
+                "Hedge: tied: supported only for calls between services; remove `tied`"
             }
             Layer::Hedge(_) if before.iter().any(|layer| matches!(layer, Layer::Hedge(_))) => {
                 "Hedge: one is enough; use `copies` for more"
             }
             Layer::Coalesce if one_at_a_time => {
-                "Coalesce: clients in a closed loop have one operation under way at a time, so there is nothing to share; use an open loop"
+                "Coalesce: clients in a closed loop have one operation in flight at a time, so there is nothing to share; use an open loop"
             }
             Layer::Deadline { .. } if !before.iter().any(|layer| matches!(layer, Layer::Timeout(_))) => {
-                "Deadline: it passes on the time that a Timeout before it leaves, and there is none before it"
+                "Deadline: requires a Timeout earlier in the list, but there is none before it"
             }
             _ => continue,
         };

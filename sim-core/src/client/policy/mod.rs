@@ -1,9 +1,9 @@
-//! Resilience policies of callers: small state machines, one file each. They receive events and decide whether a call
-//! may proceed, without knowledge of the caller.
+//! Caller-side resilience policies, one per file. Each is a small state machine that receives events and decides
+//! whether a call may proceed.
 //!
-//! [`Layer`]s form a list, outermost first, that a [`Stack`] runs. The engine's clients and the calls between a model's
-//! nodes use the same stacks. [`Guard`]s are the short form, next to a client's plain timeout and attempts. The caller
-//! that runs a policy owns the waiting and the timers. Policies of servers are in the crate `models`.
+//! A [`Stack`] runs a list of [`Layer`]s, outermost first. Clients and calls between a model's nodes use the same
+//! stacks. [`Guard`]s are a shorter syntax for clients that use the plain `retry` settings. Policies do not wait or set
+//! timers; their caller does. Server-side policies are in the `models` crate.
 
 pub mod breaker;
 pub mod bucket;
@@ -49,7 +49,8 @@ pub enum Guard {
     RetryBudget(BudgetConfig),
     /// Circuit breaker: blocks attempts while too many fail.
     Breaker(BreakerConfig),
-    /// Adaptive throttling: the client rejects attempts itself, with the probability that the system would reject them.
+    /// Adaptive throttling: the client rejects attempts locally, with the probability that the system would reject
+    /// them.
     Throttle(ThrottleConfig),
     /// Rate limit: rejects attempts above a rate.
     RateLimit(TokenBucketConfig),
@@ -62,7 +63,7 @@ pub enum Guard {
     /// cancelled; gRPC has one deadline and cancels them. `copies` excludes the first request; gRPC's `maxAttempts`
     /// includes it, and is at most 5 by default. gRPC does not combine hedging with retries.
     Hedge(HedgeConfig),
-    /// Time limit for an operation with all its attempts. Requests tell the nodes the deadline.
+    /// Time limit for an operation, including all its attempts. Requests carry the deadline to the nodes.
     Deadline(Span),
     /// Limit on the concurrent operations of a client, at least 1. Operations beyond it fail at once.
     #[describe(size)]
@@ -70,10 +71,10 @@ pub enum Guard {
 }
 
 impl Guard {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
             Guard::RetryBudget(BudgetConfig::AwsSdk { .. }) => {
@@ -84,16 +85,16 @@ impl Guard {
             Guard::Breaker(config) => config.validate(),
             Guard::Throttle(config) => config.validate(),
             Guard::RateLimit(config) => config.validate(),
-            Guard::Hedge(config) if config.tied => Err("Hedge: tied: only services tell each other".into()),
+            Guard::Hedge(config) if config.tied => Err("Hedge: tied: supported only for calls between services".into()),
             Guard::Hedge(config) => config.validate(),
-            Guard::Deadline(Span::ZERO) => Err("Deadline: a length above 0".into()),
-            Guard::Bulkhead(0) => Err("Bulkhead: a place for at least 1".into()),
+            Guard::Deadline(Span::ZERO) => Err("Deadline: must be above 0".into()),
+            Guard::Bulkhead(0) => Err("Bulkhead: must be at least 1".into()),
             Guard::Deadline(_) | Guard::Bulkhead(_) => Ok(()),
         }
     }
 }
 
-/// Running guards of one client.
+/// Runtime state of one client's guards.
 #[derive(Clone, Debug)]
 pub struct Guards {
     list: Vec<Running>,
@@ -111,7 +112,7 @@ enum Running {
 }
 
 impl Guards {
-    /// Guards in their initial state.
+    /// Creates the runtime state for `guards`.
     #[must_use]
     pub fn new(guards: &[Guard]) -> Guards {
         let start = |guard: &Guard| match guard {
@@ -126,14 +127,14 @@ impl Guards {
         Guards { list: guards.iter().map(start).collect() }
     }
 
-    /// Whether the list is empty.
+    /// Returns true if there are no guards.
     #[must_use]
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.list.is_empty()
     }
 
-    /// Time limit for an operation.
+    /// Returns the time limit for an operation, if there is a `Deadline` guard.
     #[must_use]
     #[inline]
     pub fn deadline(&self) -> Option<Span> {
@@ -143,7 +144,7 @@ impl Guards {
         })
     }
 
-    /// Delay before the next copy of an attempt that has sent `sent`.
+    /// Returns the delay before the next hedged copy, given that `sent` requests have gone out.
     #[must_use]
     #[inline]
     pub fn copy_after(&self, sent: u32) -> Option<Span> {
@@ -153,7 +154,7 @@ impl Guards {
         })
     }
 
-    /// Whether a hedged copy may go out.
+    /// Charges the retry budgets for a hedged copy. Returns false if the copy is not allowed.
     pub fn admit_copy(&mut self, now: Time) -> bool {
         self.list.iter_mut().all(|guard| match guard {
             Running::Budget(budget) => budget.take_retry(now),
@@ -161,7 +162,7 @@ impl Guards {
         })
     }
 
-    /// Registers the latency of an attempt, copies included.
+    /// Records the latency of an attempt, including its hedged copies.
     #[inline]
     pub fn took(&mut self, span: Span) {
         for guard in &mut self.list {
@@ -171,8 +172,8 @@ impl Guards {
         }
     }
 
-    /// Whether an attempt may go out. `first` marks the first attempt of an operation, and `under_way` is the number of
-    /// the client's pending operations. Always uses one draw for each throttle.
+    /// Returns true if every guard admits the attempt. `first` marks an operation's first attempt, and `under_way` is
+    /// the client's number of pending operations. Always consumes one random draw per throttle.
     pub fn admit(&mut self, first: bool, under_way: u32, now: Time, rng: &mut Rng) -> bool {
         let mut admitted = true;
         let mut passed = 0;
@@ -196,7 +197,7 @@ impl Guards {
             passed += usize::from(admitted);
         }
         if !admitted {
-            // A breaker that let this attempt through hears no more of it.
+            // A later guard rejected the attempt, so release the probe slots of the breakers that admitted it.
             for guard in &mut self.list[..passed] {
                 if let Running::Breaker(breaker) = guard {
                     breaker.forget(now);
@@ -206,7 +207,7 @@ impl Guards {
         admitted
     }
 
-    /// Registers the outcome and the latency of an admitted attempt.
+    /// Records the outcome and latency of an admitted attempt.
     #[inline]
     pub fn ended(&mut self, ok: bool, took: Span, now: Time) {
         for guard in &mut self.list {

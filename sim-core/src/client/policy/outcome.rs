@@ -9,9 +9,9 @@ pub enum Outcome {
     Degraded,
     /// The callee failed; a retry may succeed.
     Failed,
-    /// The callee failed and no retry will help: the message is poison.
+    /// The callee failed, and a retry cannot succeed (a poison message).
     Fatal,
-    /// The callee rejected the call: overloaded, draining or too late.
+    /// The callee rejected the call because it is overloaded or draining, or the deadline has passed.
     Rejected,
     /// Connection refused.
     Refused,
@@ -19,16 +19,16 @@ pub enum Outcome {
     Timeout,
     /// An open breaker blocked the call.
     ShortCircuit,
-    /// A limit of the caller rejected the call: a rate limit, a bulkhead or a throttle.
+    /// A caller-side rate limit, bulkhead or throttle rejected the call.
     Limited,
     /// No instance was available.
     NoInstance,
-    /// Cancelled before completion: the caller left, or the tied copy began first.
+    /// Cancelled before completion, because the caller gave up or the other tied request started first.
     TakenBack,
 }
 
 impl Outcome {
-    /// All outcomes, in the order of their numbers.
+    /// All outcomes, in discriminant order.
     pub const ALL: [Outcome; 11] = [
         Outcome::Ok,
         Outcome::Degraded,
@@ -43,31 +43,31 @@ impl Outcome {
         Outcome::TakenBack,
     ];
 
-    /// Whether the caller received a usable reply.
+    /// Returns true if the caller received a usable reply.
     #[inline]
     #[must_use]
     pub fn is_ok(self) -> bool {
         matches!(self, Outcome::Ok | Outcome::Degraded)
     }
-    /// Whether a retry could succeed.
+    /// Returns true if a retry could succeed.
     #[inline]
     #[must_use]
     pub fn is_retryable(self) -> bool {
         !matches!(self, Outcome::Ok | Outcome::Degraded | Outcome::Fatal | Outcome::TakenBack)
     }
-    /// Whether the caller sent no request at all.
+    /// Returns true if the call failed at the caller, without a request being sent.
     #[inline]
     #[must_use]
     pub fn is_local(self) -> bool {
         matches!(self, Outcome::ShortCircuit | Outcome::Limited | Outcome::NoInstance)
     }
-    /// Whether the outcome reveals nothing about the callee.
+    /// Returns true if the outcome says nothing about the callee's health.
     #[inline]
     #[must_use]
     pub fn is_neutral(self) -> bool {
         self.is_local() || self == Outcome::TakenBack
     }
-    /// Name of the outcome in marks and metrics.
+    /// Returns the outcome's name as used in marks and metrics.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {

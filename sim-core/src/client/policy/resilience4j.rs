@@ -1,4 +1,5 @@
-//! Settings of Resilience4j's circuit breaker, under its own names. [`Breaker`](super::breaker::Breaker) runs it.
+//! Settings of Resilience4j's circuit breaker, with the library's names. [`Breaker`](super::breaker::Breaker)
+//! implements it.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,9 +7,9 @@ use crate::describe::Describe;
 use crate::time::Span;
 use crate::units::Ratio;
 
-/// Circuit breaker of Resilience4j, with the library's names and defaults. Rates are shares: write 50% for the
-/// library's 50. As in the library, a reply to a call from before the breaker opened counts if it arrives while the
-/// breaker is half-open.
+/// Resilience4j's circuit breaker, with the library's names and defaults. Write rates as percentages: 50% for the
+/// library's 50. As in the library, a late reply to a call from before the breaker opened counts if it arrives while
+/// the breaker is half-open.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[expect(non_snake_case, reason = "a scenario names the fields as the library does")]
@@ -36,10 +37,10 @@ pub struct Resilience4j {
 #[serde(deny_unknown_fields)]
 #[expect(non_camel_case_types, reason = "a scenario names them as the library does")]
 pub enum SlidingWindowType {
-    /// The latest calls.
+    /// The last `slidingWindowSize` calls.
     #[default]
     COUNT_BASED,
-    /// The calls of the latest seconds.
+    /// The calls of the last `slidingWindowSize` seconds.
     TIME_BASED,
 }
 
@@ -59,10 +60,10 @@ impl Default for Resilience4j {
 }
 
 impl Resilience4j {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         for (name, share) in [
             ("failureRateThreshold", self.failureRateThreshold),

@@ -1,5 +1,5 @@
-//! Retries: maximum attempts, backoff and budget. [`Backoff`] is the engine's own, and [`Outcome`](super::Outcome)
-//! defines which failures a retry can mend.
+//! Settings of the retry layer: maximum attempts, backoff and budget. It shares [`Backoff`] with the plain client retry
+//! settings. [`Outcome`](super::Outcome) defines which failures are retryable.
 
 use crate::client::policy::budget::BudgetConfig;
 use crate::client::retry::Backoff;
@@ -21,22 +21,22 @@ pub struct RetryConfig {
     pub budget: Option<BudgetConfig>,
 }
 
-/// Maximum number of attempts.
+/// Upper limit on the `attempts` setting.
 const ATTEMPTS_MAX: u32 = 1_000_000;
-/// Maximum number of attempts without a wait between them.
+/// Upper limit on the `attempts` setting when there is no backoff.
 const AT_ONCE_MAX: u32 = 10_000;
 
 impl RetryConfig {
-    /// At most this many attempts, without a wait or a budget.
+    /// Creates settings for at most `attempts` attempts, with no backoff and no budget.
     #[must_use]
     pub fn new(attempts: u32) -> RetryConfig {
         RetryConfig { attempts, backoff: Backoff::None, budget: None }
     }
 
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if self.attempts == 0 {
             return Err("Retry: attempts: a call is attempted at least once".into());

@@ -1,10 +1,11 @@
-//! Composition of policies. A call passes through the layers in the order written; each can hold, repeat, duplicate or
-//! reject it. Its outcome passes back out through the same layers.
+//! The policy stack, which composes layers like middleware. A call passes through the layers in order, and each layer
+//! can delay, retry, duplicate or reject it. The outcome passes back out through the same layers.
 //!
-//! A stack is a pure state machine: it receives calls, outcomes of attempts and wake-ups, and returns [`Act`]s. When a
-//! layer gives up a call (a timeout, or a hedge that lost), the stack cancels everything inside that layer. The inner
-//! layers do not count that: a breaker inside a timeout sees a cancellation, not a failure. Put the breaker before the
-//! timeout to count timeouts. The owner of the stack chooses the destination of each attempt and runs the timers.
+//! A stack is a pure state machine: it receives calls, attempt outcomes and wake-ups, and returns [`Act`]s. The stack's
+//! owner picks the destination of each attempt and runs the timers.
+//!
+//! When a layer gives up on a call (a timeout, or a hedge that lost), the stack cancels everything inside that layer.
+//! Inner layers see a cancellation, not a failure. To make a breaker count timeouts, put it before the timeout.
 
 use crate::random::Rng;
 use crate::time::Time;
@@ -16,23 +17,23 @@ use super::stack_frames::{Frame, Frames, NONE, Token};
 use super::stack_layers::{Running, passes_in, turned};
 use super::{Layer, Outcome};
 
-/// Running layers and the calls inside them.
+/// The runtime state of a list of policy layers, and the calls in progress in them.
 #[derive(Clone, Debug)]
 pub struct Stack {
     layers: Vec<Running>,
     frames: Frames,
-    /// Frames that ended by themselves, with their outcomes.
+    /// Deferred completions: frames that a layer ended locally, such as by a timeout or rejection, with their outcomes.
     over: Vec<(Token, Outcome)>,
-    /// Frames that can proceed inwards.
+    /// Frames that were waiting and can now enter the next layer.
     going: Vec<Token>,
-    /// Whether a bulkhead has a free place.
+    /// True if a bulkhead slot was released and may go to a waiting call.
     vacancy: bool,
-    /// Index of the layer with tied copies, if there is one.
+    /// Index of the hedge layer that uses tied requests, if any.
     tied: Option<u8>,
 }
 
 impl Stack {
-    /// A stack of these layers, outermost first. Without layers, each call is one attempt.
+    /// Creates a stack from `layers`, outermost first. Without layers, each call is a single attempt.
     #[must_use]
     pub fn new(layers: &[Layer]) -> Stack {
         let ties = |layer: &Layer| matches!(layer, Layer::Hedge(hedge) if hedge.tied);
@@ -42,21 +43,22 @@ impl Stack {
         Stack { layers, frames, over, going, vacancy: false, tied }
     }
 
-    /// Whether there are no layers, so that each call is one attempt.
+    /// Returns true if there are no layers, so each call is a single attempt.
     #[inline]
     #[must_use]
     pub fn is_plain(&self) -> bool {
         self.layers.is_empty()
     }
 
-    /// Ends the only attempt of a call without layers. Returns the call's tag if the caller still waits.
+    /// Completes a call on a stack without layers. Returns the call's tag, or `None` if the caller is no longer
+    /// waiting.
     #[inline]
     pub fn close(&mut self, attempt: Token) -> Option<u64> {
         let frame = self.frames.find(attempt)?;
         Some(self.frames.close(frame))
     }
 
-    /// Starts a call. The token is for [`Stack::abandon`].
+    /// Starts a call. Returns a token that [`Stack::abandon`] accepts.
     #[inline]
     pub fn begin(&mut self, call: Call, now: Time, rng: &mut Rng, acts: &mut Acts) -> Token {
         if self.layers.is_empty() && call.deadline == Time::NEVER {
@@ -73,7 +75,7 @@ impl Stack {
         let frame = self.frames.root(call.tag, call.key, call.deadline, now);
         let token = self.frames.token(frame);
         if call.deadline <= now {
-            // Nobody would have its answer: nothing is sent.
+            // The deadline has already passed, so send nothing.
             self.over.push((token, Outcome::Timeout));
         } else {
             if call.deadline < Time::NEVER {
@@ -85,7 +87,7 @@ impl Stack {
         token
     }
 
-    /// Registers the outcome of an attempt; `false` if no call waits for it.
+    /// Reports the outcome of an attempt. Returns false if no call is waiting for the attempt.
     pub fn ended(
         &mut self,
         attempt: Token,
@@ -104,14 +106,14 @@ impl Stack {
         true
     }
 
-    /// Cancels a call that its caller no longer needs. The call has no outcome.
+    /// Cancels a call that its caller no longer needs. No outcome is reported for the call.
     pub fn abandon(&mut self, call: Token, now: Time, rng: &mut Rng, acts: &mut Acts) {
         let Some(frame) = self.frames.find(call) else { return };
         self.tear_down(frame, Why::Left, acts);
         self.settle(now, rng, acts);
     }
 
-    /// Handles a wake-up that the stack requested. Ignores one that is obsolete.
+    /// Handles a wake-up that the stack requested. Stale tokens are ignored.
     pub fn wake(&mut self, token: Token, now: Time, rng: &mut Rng, acts: &mut Acts) {
         let Some(frame) = self.frames.find(token) else { return };
         let state = *self.frames.get(frame);
@@ -127,7 +129,7 @@ impl Stack {
                 self.over.push((token, Outcome::Timeout));
             }
             Running::Retry(..) | Running::LeakyBucket(_) => self.inward(frame, now, rng, acts),
-            // The first of two tied copies has begun: another would be called off.
+            // The first tied request has started executing, so a second one would only be cancelled.
             Running::Hedge(_) if self.frames.get(frame).held => {}
             Running::Hedge(hedge) => {
                 let next = hedge.delay(self.frames.get(frame).tries + 1);
@@ -140,7 +142,7 @@ impl Stack {
         self.settle(now, rng, acts);
     }
 
-    /// Registers that one of two tied copies has begun, so that no other copy goes out.
+    /// Records that a tied request has started executing, so its copy need not be sent.
     pub fn begun(&mut self, attempt: Token) {
         if let (Some(layer), Some(frame)) = (self.tied, self.frames.find(attempt)) {
             let hedge = self.frames.ancestor(frame, layer);
@@ -148,25 +150,25 @@ impl Stack {
         }
     }
 
-    /// Tag of the call that a token belongs to, while the token is live.
+    /// Returns the tag of the call that `token` belongs to, or `None` if the token is stale.
     #[must_use]
     pub fn tag(&self, token: Token) -> Option<u64> {
         self.frames.find(token).map(|frame| self.frames.get(frame).tag)
     }
 
-    /// Whether a token is live, so that its wake-up still matters.
+    /// Returns true if `token` refers to a call or attempt that is still in progress.
     #[must_use]
     pub fn is_live(&self, token: Token) -> bool {
         self.frames.find(token).is_some()
     }
 
-    /// Number of live frames; 0 when no call is pending.
+    /// Returns the number of live frames, which is 0 when no call is pending.
     #[must_use]
     pub fn live(&self) -> usize {
         self.frames.live()
     }
 
-    /// State of the first breaker if a call arrived now; `None` without a breaker.
+    /// Returns the state in which a call arriving at `now` would find the first breaker. `None` if there is no breaker.
     #[must_use]
     pub fn breaker(&self, now: Time) -> Option<BreakerState> {
         self.layers.iter().find_map(|layer| match layer {
@@ -175,7 +177,7 @@ impl Stack {
         })
     }
 
-    /// Whether the first retry budget would allow a retry now; `None` without one.
+    /// Returns whether the first retry budget would allow a retry at `now`. `None` if there is no budget.
     #[must_use]
     pub fn may_retry(&self, now: Time) -> Option<bool> {
         self.layers.iter().find_map(|layer| match layer {
@@ -184,7 +186,7 @@ impl Stack {
         })
     }
 
-    /// Calls with a place in the first bulkhead, and calls that wait for one.
+    /// Returns the numbers of active and of waiting calls in the first bulkhead, if any.
     #[must_use]
     pub fn bulkhead(&self) -> Option<(u32, u32)> {
         self.layers.iter().find_map(|layer| match layer {
@@ -193,14 +195,14 @@ impl Stack {
         })
     }
 
-    /// Starts an attempt inside a frame's layer.
+    /// Creates a child of `frame` and passes it to the next layer.
     fn inward(&mut self, frame: u32, now: Time, rng: &mut Rng, acts: &mut Acts) {
         self.frames.get_mut(frame).tries += 1;
         let child = self.frames.child(frame, now);
         self.enter(child, now, rng, acts);
     }
 
-    /// Moves a frame into its layer.
+    /// Applies a frame's layer to the incoming call. Past the last layer, sends the attempt.
     fn enter(&mut self, frame: u32, now: Time, rng: &mut Rng, acts: &mut Acts) {
         let token = self.frames.token(frame);
         let state = *self.frames.get(frame);
@@ -241,7 +243,7 @@ impl Stack {
         }
     }
 
-    /// The copy that an attempt is tied to.
+    /// Finds the other request that an attempt is tied to.
     fn twin(&self, attempt: u32) -> Twin {
         let Some(layer) = self.tied else { return Twin::None };
         let hedge = self.frames.ancestor(attempt, layer);
@@ -249,7 +251,7 @@ impl Stack {
         other.map_or(Twin::Awaited, |other| Twin::Of(self.frames.token(other)))
     }
 
-    /// Processes deferred outcomes and calls that can proceed, until none is left.
+    /// Processes deferred completions and unblocked calls until none are left.
     fn settle(&mut self, now: Time, rng: &mut Rng, acts: &mut Acts) {
         loop {
             if let Some((token, outcome)) = self.over.pop() {
@@ -275,7 +277,7 @@ impl Stack {
         }
     }
 
-    /// Ends a frame and passes its outcome outwards, as far as the layers allow.
+    /// Ends a frame and propagates its outcome outward, until a layer keeps the call open or the call completes.
     fn finish(&mut self, mut frame: u32, mut outcome: Outcome, now: Time, rng: &mut Rng, acts: &mut Acts) {
         loop {
             let ended = self.frames.remove(frame);
@@ -291,8 +293,8 @@ impl Stack {
         }
     }
 
-    /// Handles the outcome of an attempt inside a frame's layer. Returns the layer's own outcome, or `None` if the
-    /// layer continues.
+    /// Applies a frame's layer to the outcome of an inner attempt. Returns the outcome to pass outward, or `None` if
+    /// the layer keeps the call open.
     fn passes_out(
         &mut self,
         frame: u32,
@@ -303,7 +305,7 @@ impl Stack {
     ) -> Option<Outcome> {
         let state = *self.frames.get(frame);
         let took = now.since(state.began);
-        // What the callee did not refuse, lose or keep waiting.
+        // Rejections, timeouts and refused connections are the signs of overload.
         let served = !matches!(outcome, Outcome::Rejected | Outcome::Timeout | Outcome::Refused);
         match &mut self.layers[state.layer as usize] {
             Running::Timeout(_) | Running::Deadline(_) => {}
@@ -317,7 +319,7 @@ impl Stack {
                 let why = if hedge.tied() { Why::Tied } else { Why::Lost };
                 self.drop_inside(frame, why, acts);
                 if outcome == Outcome::TakenBack {
-                    // The copy that called this one off has failed since.
+                    // The tied request that cancelled this attempt has since failed.
                     return Some(Outcome::Failed);
                 }
             }
@@ -361,7 +363,8 @@ impl Stack {
         let Running::Retry(config, budget) = &mut self.layers[state.layer as usize] else {
             return Some(outcome);
         };
-        // A callee that says no for good is neither well nor overloaded (gRPC's A6 counts retryable failures only).
+        // A fatal error says nothing about overload, so the budget ignores it (gRPC's A6 counts only retryable
+        // failures).
         if let Some(budget) = budget
             && !outcome.is_neutral()
             && outcome != Outcome::Fatal
@@ -377,7 +380,7 @@ impl Stack {
             return Some(outcome);
         }
         let wait = config.backoff.wait(state.tries, state.wait, rng);
-        // A retry that could not be answered in time is not worth its load.
+        // Skip a retry that would start at or after the deadline.
         if now + wait >= state.deadline {
             return Some(outcome);
         }
@@ -405,7 +408,7 @@ impl Stack {
         self.frames.remove(root);
     }
 
-    /// Cancels everything inside a frame.
+    /// Cancels all descendants of `frame`.
     fn drop_inside(&mut self, frame: u32, why: Why, acts: &mut Acts) {
         let mut gone: Vec<(Token, u32, Frame)> = Vec::new();
         self.frames.prune(frame, |token, index, frame| {

@@ -1,4 +1,4 @@
-//! Interface of a policy stack: calls go in, actions come out.
+//! The inputs and outputs of a policy stack: the calls that it accepts and the actions that it requests.
 
 use std::collections::VecDeque;
 
@@ -7,24 +7,24 @@ use crate::time::Time;
 use super::Outcome;
 use super::stack_frames::Token;
 
-/// A call, as its caller submits it.
+/// A call submitted to a policy stack.
 #[derive(Clone, Copy, Debug)]
 pub struct Call {
-    /// The caller's name for the call; returned with its outcome.
+    /// An id chosen by the caller, returned with the call's outcome.
     pub tag: u64,
     /// Key of the request. Calls with equal keys can coalesce.
     pub key: u64,
-    /// Deadline of the caller itself; [`Time::NEVER`] if it has none. Every attempt passes it on to the callee. The
-    /// call ends with it, as if a `Timeout` surrounded all layers.
+    /// The caller's own deadline, or [`Time::NEVER`]. Every attempt propagates it to the callee. The call times out at
+    /// the deadline, as if a `Timeout` enclosed all layers.
     pub deadline: Time,
 }
 
-/// An action that a stack requests of its owner.
+/// An action that a policy stack requires its owner to perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
     /// Send an attempt, and report its outcome to [`Stack::ended`](super::Stack::ended).
     Send {
-        /// The attempt.
+        /// Token that identifies the attempt.
         attempt: Token,
         /// Tag of the call.
         tag: u64,
@@ -35,9 +35,9 @@ pub enum Act {
         /// The tied copy, if there is one.
         twin: Twin,
     },
-    /// Cancel an attempt that no call waits for.
+    /// Cancel an attempt whose result is no longer needed.
     Cancel {
-        /// The attempt.
+        /// Token of the attempt to cancel.
         attempt: Token,
         /// Reason for the cancellation.
         why: Why,
@@ -46,7 +46,7 @@ pub enum Act {
     Wake {
         /// Time of the wake-up.
         at: Time,
-        /// Token to pass.
+        /// Token to pass to `wake`.
         token: Token,
     },
     /// Complete a call.
@@ -56,44 +56,44 @@ pub enum Act {
         /// Outcome of the call.
         outcome: Outcome,
     },
-    /// Record a mark.
+    /// Record a named event (a mark), such as "hedged".
     Mark(&'static str),
 }
 
-/// Relation of an attempt to a tied copy. The copy that begins first cancels the other.
+/// An attempt's role in a pair of tied requests, where the first to start executing cancels the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Twin {
     /// Not tied.
     None,
-    /// Tied; the other copy is not in flight.
+    /// Tied, but the other request is not in flight.
     Awaited,
-    /// Tied to this copy.
+    /// Tied to the attempt with this token.
     Of(Token),
 }
 
 /// Reason for cancelling an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Why {
-    /// Timeout: as far as the caller can tell, the callee failed.
+    /// The attempt timed out, so the caller regards the callee as failed.
     Late,
-    /// Another copy received the reply.
+    /// Another hedged request got its reply first.
     Lost,
-    /// The tied copy received the reply; the callee should cancel this one.
+    /// The other tied request got its reply first. The callee should cancel this request.
     Tied,
     /// The caller no longer needs the call.
     Left,
 }
 
-/// Actions that stacks request, in order, each with the number of its stack.
+/// A FIFO queue of the actions that policy stacks request, each labeled with the id of its stack.
 #[derive(Clone, Debug, Default)]
 pub struct Acts {
-    /// Number of the stack that is active now.
+    /// Id of the stack being called. New actions are labeled with it.
     pub stack: u16,
     list: VecDeque<(u16, Act)>,
 }
 
 impl Acts {
-    /// Takes the next action.
+    /// Pops the oldest action, with the id of its stack.
     #[inline]
     pub fn take(&mut self) -> Option<(u16, Act)> {
         self.list.pop_front()

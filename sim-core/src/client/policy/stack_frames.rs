@@ -2,21 +2,21 @@
 
 use crate::time::{Span, Time};
 
-/// Index that stands for no frame.
+/// Sentinel index that means "no frame".
 pub(super) const NONE: u32 = u32::MAX;
 
-/// Name of a frame while it is live. Names are never reused.
+/// A handle to a frame: its slab index and generation. Tokens are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(u64);
 
 impl Token {
-    /// Number that represents the token in messages.
+    /// Returns the token as an integer, for use in messages.
     #[must_use]
     #[inline]
     pub fn raw(self) -> u64 {
         self.0
     }
-    /// The token with this number.
+    /// Rebuilds a token from the result of `raw`.
     #[must_use]
     #[inline]
     pub fn from_raw(raw: u64) -> Token {
@@ -25,7 +25,7 @@ impl Token {
     fn new(index: u32, generation: u32) -> Token {
         Token((u64::from(generation) << 32) | u64::from(index))
     }
-    /// A small number, unique among the live tokens of a stack.
+    /// Returns the slab index, a small number that is unique among a stack's live tokens.
     #[must_use]
     #[inline]
     pub fn index(self) -> u32 {
@@ -41,7 +41,8 @@ impl Token {
 pub(super) struct Frame {
     generation: u32,
     live: bool,
-    /// Whether the frame holds a place in its layer. In a `Retry`, whether the last retry followed a timeout.
+    /// A flag whose meaning depends on the layer. Usually: the frame occupies a slot. In `Retry`: the last retry
+    /// followed a timeout. In `Hedge`: a tied request has started.
     pub(super) held: bool,
     pub(super) layer: u8,
     pub(super) parent: u32,
@@ -51,18 +52,18 @@ pub(super) struct Frame {
     pub(super) tag: u64,
     pub(super) key: u64,
     pub(super) began: Time,
-    /// Time at which the call fails at the latest.
+    /// Time at which the call times out, given the enclosing layers.
     pub(super) deadline: Time,
-    /// Deadline that the callee receives.
+    /// Deadline that is propagated to the callee.
     pub(super) told: Time,
     /// Number of attempts that this layer has started.
     pub(super) tries: u32,
-    /// Number of attempts sent; only in the root frame.
+    /// Number of attempts sent for the whole call. Valid only in the root frame.
     pub(super) sent: u32,
     pub(super) wait: Span,
 }
 
-/// All frames, in a slab.
+/// A slab of frames with a free list.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Frames {
     list: Vec<Frame>,
@@ -70,7 +71,7 @@ pub(super) struct Frames {
 }
 
 impl Frames {
-    /// A frame for a new call.
+    /// Allocates the root frame of a new call and returns its index.
     pub(super) fn root(&mut self, tag: u64, key: u64, deadline: Time, now: Time) -> u32 {
         let frame = Frame {
             generation: 0,
@@ -95,8 +96,8 @@ impl Frames {
         index
     }
 
-    /// A token for a new call without layers. Only the tag of its frame is valid: the other fields can be those of an
-    /// earlier call, with a deadline of its own.
+    /// Allocates a frame for a call on a stack without layers. Only the frame's tag is valid; other fields, including
+    /// the deadline, may be left over from an earlier call.
     #[inline]
     pub(super) fn plain(&mut self, tag: u64, now: Time) -> Token {
         let index = match self.free.pop() {
@@ -115,7 +116,7 @@ impl Frames {
         self.list[index as usize].tag
     }
 
-    /// A frame one layer further in.
+    /// Allocates a child of `parent` for the next layer and returns its index.
     pub(super) fn child(&mut self, parent: u32, now: Time) -> u32 {
         let outer = self.list[parent as usize];
         let frame = Frame {
@@ -177,7 +178,7 @@ impl Frames {
         self.free.push(index);
     }
 
-    /// Frees all frames below a frame. Passes each to `seen`, with the token and index that it had.
+    /// Frees all descendants of a frame, calling `seen` with each one's token, index and state.
     pub(super) fn prune(&mut self, index: u32, mut seen: impl FnMut(Token, u32, &Frame)) {
         let mut at = std::mem::replace(&mut self.list[index as usize].first, NONE);
         while at != NONE {
@@ -192,7 +193,7 @@ impl Frames {
         }
     }
 
-    /// The enclosing frame that belongs to this layer.
+    /// Returns the frame's ancestor in `layer`.
     pub(super) fn ancestor(&self, mut index: u32, layer: u8) -> u32 {
         while self.list[index as usize].layer > layer {
             index = self.list[index as usize].parent;
@@ -200,7 +201,7 @@ impl Frames {
         index
     }
 
-    /// A frame of the innermost layer below another frame, other than `except`.
+    /// Finds a descendant of frame `index` in `layer`, the innermost layer, other than `except`.
     pub(super) fn other_leaf(&self, index: u32, layer: u8, except: u32) -> Option<u32> {
         let frame = &self.list[index as usize];
         if frame.layer == layer {
@@ -224,7 +225,7 @@ impl Frames {
         Token::new(index, self.list[index as usize].generation)
     }
 
-    /// Index of the frame with this token, if it is live.
+    /// Returns the index of the token's frame, or `None` if the token is stale.
     #[inline]
     pub(super) fn find(&self, token: Token) -> Option<u32> {
         let frame = self.list.get(token.index() as usize)?;
@@ -239,7 +240,7 @@ impl Frames {
         &mut self.list[index as usize]
     }
 
-    /// Number of live frames.
+    /// Returns the number of live frames.
     pub(super) fn live(&self) -> usize {
         self.list.len() - self.free.len()
     }

@@ -1,4 +1,4 @@
-//! The layers of a [`Stack`](super::Stack): their running state, and the admission of calls.
+//! The runtime state of each kind of layer in a [`Stack`](super::Stack), and how each admits a call.
 
 use super::breaker::{Breaker, State as BreakerState};
 use super::bucket::{LeakyBucket, TokenBucket};
@@ -15,7 +15,7 @@ use super::{Layer, Outcome};
 use crate::random::Rng;
 use crate::time::{Span, Time};
 
-/// A running layer.
+/// The runtime state of one policy layer.
 #[derive(Clone, Debug)]
 pub(super) enum Running {
     Timeout(Span),
@@ -53,8 +53,8 @@ impl Running {
     }
 }
 
-/// Whether a call passes inwards through a layer (`false` if it waits there), and whether it holds a place in the
-/// layer.
+/// Offers a call to a layer. Returns the decision (`Ok(true)` to proceed, `Ok(false)` to wait, `Err` to reject) and
+/// whether the call now occupies a slot in the layer.
 pub(super) fn passes_in(
     layer: &mut Running,
     frame: u32,
@@ -124,7 +124,7 @@ pub(super) fn passes_in(
     (passes, held)
 }
 
-/// The mark for a breaker's change of state.
+/// Returns the mark to record if a breaker opened or closed.
 pub(super) fn turned(before: BreakerState, after: BreakerState) -> Option<&'static str> {
     match (before, after) {
         (BreakerState::Open { .. }, BreakerState::Open { .. }) => None,

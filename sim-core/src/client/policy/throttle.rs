@@ -1,7 +1,8 @@
-//! Adaptive throttling: a client whose requests are rejected sends fewer ("Site Reliability Engineering", ch. 21).
+//! Adaptive throttling: a client sends fewer requests when the server rejects many ("Site Reliability Engineering", ch.
+//! 21).
 //!
-//! The client rejects a request itself with probability max(0, (requests − K·accepts) / (requests + 1)), with both
-//! counts over a sliding window. It needs no information from the server other than the replies.
+//! The client rejects a request locally with probability max(0, (requests − K·accepts) / (requests + 1)). Both counts
+//! cover a sliding window. The client needs nothing from the server but its replies.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,10 +20,10 @@ pub struct ThrottleConfig {
     pub window: Span,
 }
 
-/// Number of steps in which the window slides.
+/// Number of buckets in the sliding window.
 const SLOTS: usize = 12;
 
-/// A running throttle.
+/// An adaptive throttle's runtime state.
 #[derive(Clone, Debug)]
 pub struct Throttle {
     config: ThrottleConfig,
@@ -34,36 +35,37 @@ pub struct Throttle {
 }
 
 impl ThrottleConfig {
-    /// Checks every field.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         if !(self.k.is_finite() && self.k >= 1.0) {
             return Err(format!("k: a finite number, 1 or more, found {}", self.k));
         }
         if self.window.0 < SLOTS as u64 {
-            return Err("window: a length above 0".into());
+            return Err("window: must be above 0".into());
         }
         Ok(())
     }
 }
 
 impl Throttle {
-    /// A throttle in its initial state.
+    /// Creates a throttle with an empty window.
     #[must_use]
     pub fn new(config: ThrottleConfig) -> Throttle {
         Throttle { config, slots: [(0, 0); SLOTS], newest: 0, requests: 0, accepts: 0 }
     }
 
-    /// Probability that the client rejects the next request.
+    /// Returns the probability that the next request is rejected locally.
     #[must_use]
     pub fn rejects(&self) -> f64 {
         let (requests, accepts) = (self.requests as f64, self.accepts as f64);
         ((requests - self.config.k * accepts) / (requests + 1.0)).max(0.0)
     }
 
-    /// Whether a request may go out; `draw` is uniform in 0..1. Rejected requests count too, as in the book.
+    /// Returns true if a request may be sent. `draw` is uniform in 0..1. Locally rejected requests count as requests
+    /// too, as in the SRE book.
     pub fn admit(&mut self, now: Time, draw: f64) -> bool {
         self.advance(now);
         let passes = draw >= self.rejects();
@@ -72,7 +74,7 @@ impl Throttle {
         passes
     }
 
-    /// Registers whether the server accepted a request.
+    /// Records whether the server accepted a request.
     pub fn ended(&mut self, accepted: bool, now: Time) {
         self.advance(now);
         if accepted {
@@ -107,7 +109,7 @@ mod tests {
         let (mut throttle, mut rng) = (Throttle::new(config), Rng::from_key(3));
         let (mut sent, mut offered) = (0_u32, 0_u32);
         let mut room = 0.0_f64;
-        // 1,000 requests a second against a server that accepts 100, evenly or in bursts.
+        // Send 1,000 requests per second to a server that accepts 100 per second, with bursts of up to 100.
         for i in 0..600_000_u64 {
             let now = Time(i * 1_000_000);
             room = (room + 0.1).min(100.0);

@@ -1,8 +1,9 @@
-//! Quantiles of the latest measurements, from a ring buffer that is sorted after every tenth of its length.
+//! Quantiles of recent latencies, kept in a ring buffer. A sorted copy is refreshed each time a tenth of the buffer has
+//! been replaced.
 
 use crate::time::Span;
 
-/// The latest durations.
+/// A sliding window of the most recent durations.
 #[derive(Clone, Debug)]
 pub struct Window {
     ring: Vec<Span>,
@@ -13,13 +14,13 @@ pub struct Window {
 }
 
 impl Window {
-    /// A window of this length, at least 10.
+    /// Creates a window for `room` samples, or for 10 if `room` is smaller.
     #[must_use]
     pub fn new(room: usize) -> Window {
         Window { ring: Vec::new(), next: 0, room: room.max(10), sorted: Vec::new(), fresh: 0 }
     }
 
-    /// Adds a duration in place of the oldest.
+    /// Adds a sample, replacing the oldest if the window is full.
     pub fn add(&mut self, span: Span) {
         if self.ring.len() < self.room {
             self.ring.push(span);
@@ -35,7 +36,7 @@ impl Window {
         }
     }
 
-    /// The quantile; `None` until a tenth of the window is filled.
+    /// Returns the quantile `share` (0 to 1), or `None` until a tenth of the window is filled.
     #[must_use]
     pub fn quantile(&self, share: f64) -> Option<Span> {
         let last = self.sorted.len().checked_sub(1)?;

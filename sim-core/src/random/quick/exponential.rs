@@ -1,35 +1,36 @@
-//! Exponential lengths: the logarithm of a number's leading bits from a table, that of the rest by a short polynomial.
+//! Fast sampling of exponential durations. The logarithm comes from a table for the leading mantissa bits, plus a short
+//! polynomial for the remainder.
 
 use std::sync::OnceLock;
 
 use super::nearest;
 use crate::time::Span;
 
-/// Bits of the mantissa that the table is by.
+/// Number of leading mantissa bits that index the table.
 const PART_BITS: u32 = 7;
 const PARTS: usize = 1 << PART_BITS;
 
-/// More than the quick logarithm and the exact one ever differ: either is off by a few units in the last place of 40, the
+/// Upper bound on the difference between the fast and the exact logarithm. Each is off by a few ulps of 40, and the
 /// polynomial by (2⁻⁸)⁶/6.
 const ERROR: f64 = 4e-14;
-/// More than the roundings of the product are, as a share of it.
+/// Upper bound on the relative rounding error of the final product.
 const ROUNDING: f64 = 5e-16;
 
-/// A part of the numbers from 1 to 2.
+/// A table entry for one subinterval of [1, 2).
 #[derive(Clone, Copy)]
 struct Part {
-    /// One over its middle.
+    /// Reciprocal of the subinterval's midpoint.
     inverse: f64,
-    /// The logarithm of one over that.
+    /// Natural logarithm of the midpoint, computed as −ln(`inverse`).
     logarithm: f64,
 }
 
 static PARTS_OF_ONE: OnceLock<[Part; PARTS]> = OnceLock::new();
 
-/// `mean` times minus the natural logarithm of `p`, a number above 0 and up to 1, to the nearest nanosecond.
+/// Returns `mean` × −ln(`p`), rounded to the nearest nanosecond, for 0 < `p` ≤ 1.
 #[inline(never)]
 pub(in crate::random) fn exponential(mean: Span, p: f64) -> Span {
-    // Numbers with a sign take fewer instructions.
+    // Converting i64 to f64 takes fewer instructions than converting u64.
     let Ok(signed) = i64::try_from(mean.0) else { return exact(mean, p) };
     let mean_ns = signed as f64;
     let value = -mean_ns * logarithm(PARTS_OF_ONE.get_or_init(parts), p);
@@ -52,7 +53,7 @@ fn logarithm(parts: &[Part; PARTS], p: f64) -> f64 {
     let rest = f64::from_bits(bits & (u64::MAX >> 12) | 1.0f64.to_bits()) * inverse - 1.0;
     let square = rest * rest;
     let of_rest = rest + square * ((rest * (1.0 / 3.0) - 0.5) + square * (rest * (1.0 / 5.0) - 0.25));
-    // What is known first is added first.
+    // Add the terms that are ready first, to shorten the dependency chain.
     (exponent as f64 * std::f64::consts::LN_2 + logarithm) + of_rest
 }
 
@@ -72,7 +73,7 @@ mod tests {
     use proptest::prelude::{any, prop_oneof};
 
     proptest::proptest! {
-        /// The twin is the exact functions.
+        /// Compares the fast sampler with the exact computation.
         #[test]
         fn every_value_is_that_of_the_exact_functions(
             mean in prop_oneof![0u64..10, 0u64..100_000_000_000, 0u64..100_000_000_000_000, any::<u64>()],

@@ -1,8 +1,8 @@
-//! Log-normal lengths, to ten digits first.
+//! Fast sampling of log-normal durations, with an approximation accurate to about ten digits.
 //!
-//! The quantile of the normal distribution is a polynomial of degree five on each of eight parts of each binade of the tail's
-//! share, fitted to [`normal::quantile`] at the roots of Chebyshev's polynomial; the exponential is 2^(i/32) and a polynomial
-//! of degree four. Not covered: tails of less than 2⁻²¹, which the exact functions have to themselves.
+//! Each binade (power-of-two range) of the tail probability is split into eight intervals. On each, a degree-five
+//! polynomial interpolates [`normal::quantile`] at the Chebyshev nodes. The exponential is a table of 2^(i/32) times a
+//! degree-four polynomial. Tail probabilities below 2⁻²¹ use the exact functions.
 
 use std::sync::OnceLock;
 
@@ -10,34 +10,34 @@ use super::{ROUND, nearest};
 use crate::random::normal;
 use crate::time::Span;
 
-/// Parts of a binade, as bits of the mantissa.
+/// Number of leading mantissa bits that select an interval within a binade (a power-of-two range).
 pub(super) const PART_BITS: u32 = 3;
-/// The coefficients of a part.
+/// Number of polynomial coefficients per interval.
 pub(super) const TERMS: usize = 6;
-/// The binades from 2⁻²¹ to 1/2.
+/// Number of binades (power-of-two ranges) that the table covers, from 2⁻²¹ to 1/2.
 const BINADES: usize = 20;
-/// The top bits of 2⁻²¹.
+/// The exponent and leading mantissa bits of 2⁻²¹, the start of the table.
 const FIRST: u64 = (1023 - 21) << PART_BITS;
-/// How many parts there are.
+/// Number of intervals in the table.
 const PARTS: usize = BINADES << PART_BITS;
 
-/// More than the fitted quantile is ever off: the worst of a dense grid is 9.2e-11.
+/// Upper bound on the error of the fitted quantile. The worst error on a dense grid is 9.2e-11.
 const QUANTILE_ERROR: f64 = 4e-10;
-/// More than the exponential is off, as a share: the term that is left out is below 1.3e-12.
+/// Upper bound on the relative error of the exponential. The first omitted term is below 1.3e-12.
 const EXPONENTIAL_ERROR: f64 = 4e-12;
 
-/// Steps of the exponential's table in a factor of two.
+/// Number of entries in the exponential's table per factor of two.
 const STEPS: usize = 32;
 
 struct Tables {
     quantiles: [[f64; TERMS]; PARTS],
-    /// The bits of 2^(i/32).
+    /// The f64 bit patterns of 2^(i/32).
     powers: [u64; STEPS],
 }
 
 static TABLES: OnceLock<Tables> = OnceLock::new();
 
-/// `median` times the exponential of `sigma` times the normal quantile of `p`, to the nearest nanosecond.
+/// Returns `median` × exp(`sigma` × z), rounded to the nearest nanosecond, where z is the normal quantile of `p`.
 #[inline]
 pub(in crate::random) fn log_normal(median: Span, sigma: f64, p: f64) -> Span {
     match quickly(TABLES.get_or_init(tables), median.0 as f64, sigma, p) {
@@ -51,7 +51,7 @@ fn exact(median: Span, sigma: f64, p: f64) -> Span {
     median.times(libm::exp(sigma * normal::quantile(p)))
 }
 
-/// The nanosecond, if the quick functions can tell it.
+/// Returns the result in nanoseconds, or `None` if the approximation cannot guarantee the exact rounding.
 #[inline]
 fn quickly(tables: &Tables, median: f64, sigma: f64, p: f64) -> Option<u64> {
     let tail = p.min(1.0 - p);
@@ -73,7 +73,7 @@ fn quickly(tables: &Tables, median: f64, sigma: f64, p: f64) -> Option<u64> {
     nearest(value, error)
 }
 
-/// The value of a polynomial, its terms in pairs so that few of the steps wait for each other.
+/// Evaluates a polynomial with its terms in pairs, which shortens the dependency chain.
 #[inline]
 pub(super) fn polynomial(terms: &[f64; TERMS], x: f64) -> f64 {
     let [a, b, c, d, e, f] = *terms;
@@ -81,7 +81,7 @@ pub(super) fn polynomial(terms: &[f64; TERMS], x: f64) -> f64 {
     (a + b * x) + square * ((c + d * x) + square * (e + f * x))
 }
 
-/// The middle of a part whose first point is 1.
+/// Midpoint of the interval that starts at 1.
 const MIDDLE: f64 = 1.0 + WIDTH / 2.0;
 pub(super) const WIDTH: f64 = 1.0 / (1 << PART_BITS) as f64;
 
@@ -98,7 +98,7 @@ fn tables() -> Tables {
     Tables { quantiles, powers }
 }
 
-/// Where functions are fitted: the roots of Chebyshev's polynomial over a part, counted from its middle.
+/// The Chebyshev interpolation nodes of an interval, as offsets from its midpoint.
 pub(super) struct Nodes([f64; TERMS]);
 
 impl Nodes {
@@ -111,16 +111,16 @@ impl Nodes {
         Nodes(nodes)
     }
 
-    /// The numbers at the nodes of the part whose numbers have these top bits.
+    /// Returns the nodes' positions in the interval whose exponent and leading mantissa bits are `top`.
     pub(super) fn of_part(&self, top: u64) -> [f64; TERMS] {
         let first = f64::from_bits(top << (52 - PART_BITS));
         let binade = f64::from_bits(first.to_bits() >> 52 << 52);
         self.0.map(|within| first + binade * (within + WIDTH / 2.0))
     }
 
-    /// The polynomial through these values at the nodes, from the constant term up.
+    /// Returns the coefficients of the polynomial through `values` at the nodes, constant term first.
     pub(super) fn fit(&self, values: [f64; TERMS]) -> [f64; TERMS] {
-        // Newton's divided differences, then multiplied out.
+        // Compute Newton's divided differences, then expand them into coefficients.
         let (nodes, mut differences) = (&self.0, values);
         for order in 1..TERMS {
             for i in (order..TERMS).rev() {
@@ -147,7 +147,7 @@ mod tests {
     use proptest::prelude::{any, prop_oneof};
 
     proptest::proptest! {
-        /// The twin is the exact functions.
+        /// Compares the fast sampler with the exact computation.
         #[test]
         fn every_value_is_that_of_the_exact_functions(
             median in prop_oneof![0u64..10, 0u64..10_000_000, any::<u64>()],
@@ -173,7 +173,8 @@ mod tests {
         }
     }
 
-    /// The error of the quantile shows where the median is so large that a nanosecond is a small part of it.
+    /// Checks the error bound of the fitted quantile. This error matters only for medians so large that it exceeds a
+    /// nanosecond.
     #[test]
     fn the_fitted_quantile_is_as_near_as_is_said() {
         let tables = TABLES.get_or_init(tables);

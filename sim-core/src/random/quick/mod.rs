@@ -1,8 +1,9 @@
-//! Lengths of time in whole nanoseconds, quickly: approximate functions mostly tell the nanosecond, and where they do not
-//! the exact ones decide. So every value is that of the exact functions, on every platform.
+//! Fast samplers for durations in whole nanoseconds. They use approximations with known error bounds, and fall back to
+//! the exact functions when the rounding is uncertain. Results therefore always equal those of the exact functions, on
+//! every platform.
 //!
-//! A file a distribution: [`log_normal`], [`exponential`]; and [`table`] for one log-normal that is drawn from again and again.
-//! The twin of each is the exact functions.
+//! [`log_normal`] and [`exponential`] each implement one distribution. [`table`] precomputes a log-normal distribution
+//! that is sampled very often. The tests compare each with the exact functions.
 
 mod exponential;
 mod log_normal;
@@ -12,10 +13,10 @@ pub(super) use self::exponential::exponential;
 pub(super) use self::log_normal::log_normal;
 pub(crate) use self::table::LogNormalTable;
 
-/// Adding it leaves the nearest whole number in the last bits.
+/// 1.5 × 2⁵². Adding it to an f64 leaves the nearest integer in the low mantissa bits.
 const ROUND: f64 = 6_755_399_441_055_744.0;
 
-/// The whole number nearest to what differs from `value` by less than `error`, if that much tells which it is.
+/// Rounds `value` to the nearest integer, or returns `None` if an error of up to `error` could change the result.
 #[inline]
 fn nearest(value: f64, error: f64) -> Option<u64> {
     if value >= 1e15 {

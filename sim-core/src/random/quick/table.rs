@@ -1,9 +1,10 @@
-//! A log-normal distribution's own table: its length as a polynomial of the draw, to nine digits first.
+//! A precomputed table for one log-normal distribution, which maps a draw directly to a duration, accurate to about
+//! nine digits.
 //!
-//! One step instead of two: where [`super::log_normal`] computes a quantile and then an exponential, the steps of which wait for
-//! each other, this is one polynomial of degree five on each of eight parts of each binade of both tails, through the values
-//! at the roots of Chebyshev's polynomial. For a distribution that is drawn from again and again; making it takes 15 µs, as long as some
-//! six hundred draws. Not covered: tails of less than 2⁻¹¹ and wide distributions, left to [`super::log_normal`].
+//! [`super::log_normal`] computes a quantile and then an exponential. This table needs only one degree-five polynomial,
+//! interpolated at the Chebyshev nodes on eight intervals per binade of each tail. Building it takes 15 µs, as long as
+//! about 600 draws, so it suits distributions that are sampled very often. Tail probabilities below 2⁻¹¹ and wide
+//! distributions fall back to [`super::log_normal`].
 
 use std::sync::OnceLock;
 
@@ -12,33 +13,33 @@ use super::nearest;
 use crate::random::{Rng, normal};
 use crate::time::Span;
 
-/// The binades of a tail, from 2⁻¹¹ to 1/2.
+/// Number of binades (power-of-two ranges) per tail, from 2⁻¹¹ to 1/2.
 const BINADES: usize = 10;
-/// The parts of a tail.
+/// Number of intervals per tail.
 const PARTS: usize = BINADES << PART_BITS;
-/// Draws are of so many bits.
+/// Number of random bits in a draw.
 const DRAW_BITS: u32 = 53;
-/// The top bits of the first draw of a tail, as a number: 2⁻¹¹ of all.
+/// The exponent and leading mantissa bits of the smallest draw that the table covers, at tail probability 2⁻¹¹.
 const FIRST: u64 = (1023 + (DRAW_BITS as u64 - 11)) << PART_BITS;
-/// The widest that a table is made for.
+/// Largest `sigma` for which a table is built.
 const SIGMA_MAX: f64 = 2.0;
 
-/// The lengths of one log-normal distribution.
+/// A fast sampler for one log-normal distribution.
 #[derive(Debug)]
 pub(crate) struct LogNormalTable {
     median: Span,
     sigma: f64,
-    /// More than a value is ever off, as a share of it.
+    /// Upper bound on the relative error of a table value.
     error: f64,
-    /// The lower tail's parts, then the upper's.
+    /// Polynomial coefficients per interval: the lower tail, then the upper tail.
     parts: Box<[[f64; TERMS]; 2 * PARTS]>,
 }
 
-/// The quantiles of the lower tail at the nodes of its parts.
+/// Normal quantiles at the interpolation nodes of each interval of the lower tail.
 static QUANTILES: OnceLock<[[f64; TERMS]; PARTS]> = OnceLock::new();
 
 impl LogNormalTable {
-    /// A table, if the distribution is narrow enough for one.
+    /// Builds the table. Returns `None` if `sigma` is above `SIGMA_MAX`.
     pub(crate) fn new(median: Span, sigma: f64) -> Option<LogNormalTable> {
         if !(0.0..=SIGMA_MAX).contains(&sigma) {
             return None;
@@ -53,7 +54,7 @@ impl LogNormalTable {
         Some(LogNormalTable { median, sigma, error: error(sigma), parts })
     }
 
-    /// A length, as [`crate::random::distribution::Distribution::sample`] draws it.
+    /// Samples a duration, with the same result as [`crate::random::distribution::Distribution::sample`].
     #[inline(always)]
     pub(crate) fn sample(&self, rng: &mut Rng) -> Span {
         let draw = rng.bits() >> (64 - DRAW_BITS);
@@ -75,7 +76,7 @@ impl LogNormalTable {
         nearest(value, value * self.error)
     }
 
-    /// About the length in nanoseconds, where the table reaches.
+    /// Returns the approximate duration in nanoseconds, or `None` if the draw is outside the table.
     #[inline(always)]
     fn value(&self, draw: u64) -> Option<f64> {
         let upper = draw >> (DRAW_BITS - 1);
@@ -91,7 +92,8 @@ impl LogNormalTable {
     }
 }
 
-/// More than a value is off, as a share: 1.7 times the worst of a dense grid or more, and what the exact functions are off.
+/// Returns an upper bound on the relative error: at least 1.7 times the worst error on a dense grid, plus the error of
+/// the exact functions.
 fn error(sigma: f64) -> f64 {
     6e-10 * sigma * (1.0 + sigma) + 4e-12
 }
@@ -115,7 +117,7 @@ mod tests {
     use proptest::prelude::{any, prop_oneof};
 
     proptest::proptest! {
-        /// The twin is the distribution, drawn as any other.
+        /// Compares the table with sampling the distribution directly.
         #[test]
         fn every_value_is_the_distributions(
             median in prop_oneof![0u64..10, 0u64..10_000_000, any::<u64>()],
@@ -143,11 +145,11 @@ mod tests {
         let table = LogNormalTable::new(Span::us(250), 0.4).expect("it is narrow");
         let mut rng = Rng::from_key(1);
         let unknown = (0..100_000).filter(|_| table.quickly(rng.bits() >> 11).is_none()).count();
-        // Of these, 98 are tails of less than 2⁻¹¹.
+        // About 98 of the draws fall in the tails below 2⁻¹¹, which the table does not cover.
         assert!(unknown < 150, "{unknown} of 100,000 draws took the other way");
     }
 
-    /// The error shows where the median is so large that a nanosecond is a small part of it.
+    /// Uses a very large median, so that rounding to nanoseconds does not hide the table's error.
     #[test]
     fn values_are_as_near_as_is_said() {
         for sigma in [1e-3, 0.1, 0.4, 1.0, 1.5, 2.0] {

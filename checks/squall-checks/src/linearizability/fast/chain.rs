@@ -1,37 +1,39 @@
-//! What is known of the values of a register: their zones, the chains that compare-and-sets make of them, and what refused
-//! compare-and-sets saw.
+//! Data types of the zone algorithm for registers: value zones, compare-and-set chains, and failed compare-and-sets.
 
-/// No value.
+/// Sentinel for a missing value index.
 pub(super) const NONE: u32 = u32::MAX;
 
-/// What is known of one value. Positions are those of the history and one more: the initial value comes before all.
+/// The time bounds of the write and reads of one register value. Positions are shifted by 1, so that the initial value
+/// is written at 0.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Zone {
-    /// The invocation of what brings it in; `PENDING` while nothing was seen that does.
+    /// Invocation position of the value's write; `PENDING` if no write has been seen.
     pub written: u64,
-    /// The end of that.
+    /// Completion position of the value's write.
     pub write_end: u64,
-    /// The first end and the last invocation among its reads.
+    /// The earliest completion among the value's reads. `read_start` is their latest invocation.
     pub read_end: u64,
     pub read_start: u64,
-    /// The value that a compare-and-set replaced by this one.
+    /// The value that a compare-and-set replaced with this value, or `NONE`.
     pub from: u32,
-    /// The value that a compare-and-set put in its place.
+    /// The value with which a compare-and-set replaced this value, or `NONE`.
     pub next: u32,
-    /// Whether it certainly was there: read, written by what must have happened, or replaced by such a value.
+    /// Whether the register must have held the value: it was read, its write succeeded, or a compare-and-set replaced
+    /// it with such a value.
     pub certain: bool,
 }
 
 impl Zone {
-    /// The first end among all its operations: by then it has come, if it ever does.
+    /// Returns the earliest completion among the value's write and reads. If the write takes effect, it does so by
+    /// then.
     #[inline]
     pub fn come_by(&self) -> u64 {
-        // The initial value was there before all.
+        // Clamp to 1, so that the initial value counts as written before all operations.
         self.write_end.max(1).min(self.read_end)
     }
 }
 
-/// A value begun by a write, and those that compare-and-sets put in its place one after another.
+/// A written value, followed by the values with which successive compare-and-sets replaced it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Chain {
     pub root: u32,
@@ -48,7 +50,7 @@ impl Chain {
 /// A compare-and-set that failed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Refusal {
-    /// What it asked for and did not see.
+    /// The expected value, which the register did not hold.
     pub value: u32,
     pub invoked: u64,
     pub returned: u64,

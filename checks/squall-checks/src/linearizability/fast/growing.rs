@@ -1,8 +1,10 @@
-//! Sets that only grow and are read whole, each element added once: the reads must form a chain, and each has a stretch
-//! of gaps in which it can be, between the last begin of an addition that it saw and the first end of one that it did
-//! not see. Taken from the least set to the greatest, each as early as it can be. O(n log n + what was read).
+//! Linearizability of grow-only sets with unique elements and whole-set reads, in O(n log n + total size of the reads).
 //!
-//! Not covered: removing, asking for one element, and adding one twice, for which the search is there.
+//! The sets that were read must form a chain under inclusion. Each read must take effect after the last invocation of
+//! an add that it saw, and before the first completion of an add that it missed. The algorithm places the reads from
+//! smallest to largest, each as early as possible.
+//!
+//! Histories with removals, membership tests or duplicate adds use the general search instead.
 
 use indexmap::IndexMap;
 use sim_core::lists::Order as _;
@@ -11,14 +13,14 @@ use sim_core::value::{Call, Value};
 use crate::linearizability::hash::Quick;
 use crate::linearizability::problem::{Deed, PENDING, Solved};
 
-/// One read: the elements it saw, by number, and its gaps.
+/// One read: the indexes of the elements that it saw, and the range of gaps in which it can take effect.
 struct Read {
     saw: Vec<u32>,
     first: u64,
     last: u64,
 }
 
-/// The verdict, if the history is of such a set.
+/// Decides linearizability for a grow-only set. Returns `None` if this algorithm does not apply.
 pub(super) fn solve(deeds: &[Deed<'_>]) -> Option<Solved> {
     let mut additions: IndexMap<Value, (u64, u64), Quick> = IndexMap::default();
     let mut answers: Vec<(&Deed<'_>, &[Value])> = Vec::new();
@@ -47,7 +49,7 @@ pub(super) fn solve(deeds: &[Deed<'_>]) -> Option<Solved> {
             Read { saw: Vec::with_capacity(items.len()), first: deed.invoked, last: deed.returned - 1 };
         let mut next = 0;
         for item in items {
-            // Reads tend to hold the elements in the order in which they came.
+            // Reads usually list elements in insertion order, so try the next index before a hash lookup.
             let likely = additions.get_index(next).filter(|(element, _)| *element == item);
             let found = likely.map(|(_, (invoked, _))| (next, *invoked));
             let found =
@@ -65,14 +67,14 @@ pub(super) fn solve(deeds: &[Deed<'_>]) -> Option<Solved> {
     Some(if chain(reads, &ends) { Solved::Yes } else { Solved::No(PENDING - 1) })
 }
 
-/// Whether the reads, from the least to the greatest, fit one after another.
+/// Returns whether the reads form a chain under inclusion and can take effect in that order.
 fn chain(mut reads: Vec<Read>, ends: &[u64]) -> bool {
     let mut by_end: Vec<u32> = (0..ends.len() as u32).collect();
     by_end.order_by_key(|&element| ends[element as usize]);
     reads.order_by_key(|read| read.saw.len());
-    // The last read that saw each element, counted from 1.
+    // For each element, the 1-based rank of the last read that saw it.
     let mut seen_by = vec![0usize; ends.len()];
-    // The gap of the reads of less, and of those of the same.
+    // The latest gap used by a strictly smaller read, and the latest gap used by any read so far.
     let (mut before, mut now) = (0, 0);
     for (rank, read) in reads.iter().enumerate() {
         read.saw.iter().for_each(|&element| seen_by[element as usize] = rank + 1);

@@ -1,73 +1,75 @@
-//! Chains laid down one after another, each as late as it can, so that every compare-and-set that failed sees another value
-//! than the one it asked for.
+//! Greedy placement of compare-and-set chains in time, such that every failed compare-and-set sees a value other than
+//! the one it expected.
 //!
-//! A value stays until something else must come: a chain whose time ends, or a refusal of this very value that began
-//! since and ends now. Then a chain that can happen at once takes its place, the one first whose time ends first; or a
-//! pending operation that nobody saw anything of. Late is right where the order is given: of a refusal that began before
-//! its value came, nothing more is asked. If nothing can take a refused value's place, its chain is put before the one
-//! that came last before it, and all is laid down anew.
+//! Each chain is placed as late as possible. A value stays until the next chain's deadline, or until the end of a
+//! failed compare-and-set that expected this value and began after it was written. It is then replaced by the most
+//! urgent chain that can take effect at once, or by a pending write that nobody read.
+//!
+//! For a given order, late placement is best: a failed compare-and-set that began before its value was written adds no
+//! constraint. If nothing can replace a value, its chain moves before the previous chain and placement restarts.
 
 use super::chain::{Chain, NONE, Refusal, Zone};
 use crate::linearizability::problem::PENDING;
 
-/// Among how many chains one is sought that can take a refused value's place.
+/// Maximum number of chains to examine when looking for a replacement value.
 const SOUGHT_MAX: usize = 1_000;
 
-/// How often all is laid down anew.
+/// Maximum number of placement attempts.
 const ATTEMPTS_MAX: usize = 200;
 
-/// A value comes in at a moment: `m` lies between the event at position `m` and the next.
+/// The linearization point of a write: `value` takes effect between the event at position `at` and the next event.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Step {
     pub value: u32,
     pub at: u64,
 }
 
-/// What takes a refused value's place first.
+/// The preferred kind of write for replacing a value that a failed compare-and-set must not see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Prefer {
-    /// What must happen anyway.
+    /// A write that must take effect anyway.
     Required,
-    /// What is pending and was seen by nobody.
+    /// A pending write whose value nobody read.
     Pending,
 }
 
-/// A chain, and by when it must begin.
+/// A chain with the deadline for its first write.
 #[derive(Clone, Copy, Debug)]
 struct Due {
     at: u64,
-    /// Whether it was put before what is due then.
+    /// Whether the chain was moved ahead of other chains with the same deadline.
     moved: bool,
     chain: Chain,
     laid: bool,
 }
 
-/// How it went.
+/// The result of one placement attempt.
 enum Outcome {
     Laid(Vec<Step>),
-    /// Nothing could take the place of the chain laid down last. The chains laid down, by their roots, and when.
+    /// No write could replace the last chain's value. Holds the root value and time of each chain placed so far.
     Stuck(Vec<Step>),
     Failed,
 }
 
-/// The values as they have been laid down so far.
+/// The state of one placement attempt.
 struct Laying<'a> {
     zones: &'a [Zone],
     refusals: &'a [Refusal],
     steps: Vec<Step>,
-    /// The chains in the order in which they are due, the first of them not yet laid down.
+    /// All chains, sorted by deadline. `first` indexes the first one not yet placed.
     due: Vec<Due>,
     first: usize,
-    /// The roots of the chains laid down.
+    /// The root value and time of each chain placed so far.
     roots: Vec<Step>,
-    /// What is pending, was seen by nobody, and brings in what nothing refused; the latest first.
+    /// Unread pending writes that can serve as replacements, latest first.
     spares: Vec<u32>,
-    /// From when on the last value may go.
+    /// The earliest time at which the current value may be replaced.
     settled: u64,
 }
 
-/// The values in their order with their moments, if this way leads to the end. The refusals come by value and beginning,
-/// the forward chains in their order.
+/// Returns a linearization point for each value, in order, or `None` if the greedy placement fails.
+///
+/// `refusals` must be sorted by value and invocation, and `forward` by time.
 pub(super) fn lay(
     zones: &[Zone],
     forward: &[Chain],
@@ -98,7 +100,7 @@ pub(super) fn lay(
     None
 }
 
-/// Makes the chain laid down last due when the last one before it came, that it could have come before.
+/// Moves the last placed chain ahead of the latest earlier chain that it can precede. Returns `None` if it cannot move.
 fn put_forward(due: &mut [Due], roots: &[Step]) -> Option<()> {
     let (last, before) = roots.split_last()?;
     let last = due.iter_mut().find(|due| due.chain.root == last.value)?;
@@ -110,7 +112,8 @@ fn put_forward(due: &mut [Due], roots: &[Step]) -> Option<()> {
     Some(())
 }
 
-/// The chains and by when each must begin: one that can happen at once before the forward one around its end.
+/// Returns each chain with its deadline. A backward chain that ends inside a forward chain must be placed before that
+/// chain.
 fn dues(forward: &[Chain], backward: &[Chain]) -> Vec<Due> {
     let forward_due = forward.iter().map(|chain| chain.first_end.saturating_sub(1));
     let backward_due = backward.iter().map(|chain| {
@@ -123,7 +126,7 @@ fn dues(forward: &[Chain], backward: &[Chain]) -> Vec<Due> {
     chains.map(|(chain, at)| Due { at, moved: false, chain: *chain, laid: false }).collect()
 }
 
-/// What is pending, was seen by nobody, and brings in what nothing refused; the latest first.
+/// Returns the values of pending writes that nobody read and no failed compare-and-set expected, latest first.
 fn spares(zones: &[Zone], refusals: &[Refusal]) -> Vec<u32> {
     let is_refused = |value: u32| refusals.binary_search_by_key(&value, |refusal| refusal.value).is_ok();
     let unseen = (0..zones.len() as u32).filter(|&value| {
@@ -165,7 +168,8 @@ impl Laying<'_> {
         }
     }
 
-    /// By when a value must go that came in at this moment, because of those who did not see it.
+    /// Returns the deadline for replacing the value of `step`, imposed by later failed compare-and-sets that expected
+    /// it.
     fn must_go(&self, step: Step) -> u64 {
         let from = self
             .refusals
@@ -174,7 +178,7 @@ impl Laying<'_> {
         later.map(|refusal| refusal.returned - 1).min().unwrap_or(PENDING)
     }
 
-    /// Something takes the last value's place now.
+    /// Replaces the current value at time `at` with another chain or a pending write.
     fn replace(&mut self, at: u64, prefer: Prefer) -> Option<()> {
         let open = self.first..self.due.len().min(self.first.saturating_add(SOUGHT_MAX));
         let whole = open.clone().find(|&index| {
@@ -192,7 +196,7 @@ impl Laying<'_> {
             self.settled = at;
             return Some(());
         }
-        // One that has only begun will do if nothing else is due until it is over.
+        // A chain that has only started can be used if no other chain is due before it ends.
         let mut waiting = open.clone().filter(|&index| !self.due[index].laid);
         let (one, other) = (waiting.next(), waiting.next());
         let begun = |&index: &usize| {
@@ -205,7 +209,7 @@ impl Laying<'_> {
         self.put(index, at)
     }
 
-    /// Lays a chain down from this moment on, each of its values as late as it can come.
+    /// Places a chain starting at time `at`, with each later value as late as possible.
     fn put(&mut self, index: usize, at: u64) -> Option<()> {
         if at < self.settled {
             return None;

@@ -1,4 +1,4 @@
-//! What becomes of each value of a queue, stack or priority queue: when it was added and when it was taken.
+//! The lifetime of each value in a queue, stack or priority queue: when it was added and when it was removed.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -11,60 +11,60 @@ use crate::linearizability::hash::Quick;
 use crate::linearizability::priority::compare;
 use crate::linearizability::problem::{Deed, PENDING};
 
-/// The positions between which an operation took effect.
+/// The interval of history positions within which an operation took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Span {
     pub(super) invoked: u64,
     pub(super) returned: u64,
 }
 
-/// The life of one value.
+/// The operations that added and removed one value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Life {
     pub(super) added: Span,
-    /// When it was taken; from [`Lives::end`] on if it never was.
+    /// The removal's interval. Starts at [`Lives::end`] if the value was never removed.
     pub(super) taken: Span,
 }
 
-/// The lives of all values.
+/// The lifetimes of all values in a container's history.
 #[derive(Clone, Debug)]
 pub(super) struct Lives {
-    /// In the order of the values.
+    /// One lifetime per value, sorted by value.
     pub(super) lives: Vec<Life>,
-    /// The takes that found nothing.
+    /// Removals that found the container empty.
     pub(super) empties: Vec<Span>,
-    /// The invocations of takes of which it is not known what they took.
+    /// Invocation positions of removals whose result is unknown.
     pub(super) pending_takes: Vec<u64>,
-    /// A position behind all others.
+    /// A position after all events.
     pub(super) end: u64,
 }
 
-/// What came of collecting.
+/// The result of extracting lifetimes from a history.
 pub(super) enum Collected {
     Lives(Lives),
-    /// Some value was taken that was not there, or twice; known at this position.
+    /// A value was removed twice or without having been added. The violation is evident at this position.
     Violation(u64),
-    /// Some value was added twice, or there are other operations.
+    /// The fast algorithms do not apply: a value was added twice, or the history has other operations.
     Unfit,
 }
 
-/// Which of the values that nobody was told of each pending take took.
+/// A heuristic for assigning values with no known removal to the removals whose result is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Guess {
-    /// The first added of all, by the first take.
+    /// The earliest removal gets the oldest value.
     Oldest,
-    /// Of those that may be there, the last added; what is left, from the oldest on.
+    /// Each removal gets the newest value that may be present. Leftover values are assigned oldest first.
     Newest,
-    /// Of those that may be there, the least.
+    /// Each removal gets the smallest value that may be present.
     Least,
-    /// The first that has to be gone, by the first take; in a stack.
+    /// The earliest removal gets the value with the earliest removal deadline, under stack order.
     DueInStack,
-    /// The same in a priority queue.
+    /// The earliest removal gets the value with the earliest removal deadline, under priority order.
     DueByPriority,
 }
 
 impl Lives {
-    /// The values that nobody was told of, in the order in which their additions ended.
+    /// Returns the values with no known removal, sorted by the completion of their add.
     fn untold(&self) -> Vec<usize> {
         let mut left: Vec<usize> =
             (0..self.lives.len()).filter(|&index| self.lives[index].taken.invoked == self.end).collect();
@@ -77,7 +77,8 @@ impl Lives {
         self.lives[index].taken = Span { invoked: invoked.max(added.invoked), returned: self.end + 1 };
     }
 
-    /// The same if each value that nobody was told of may have been taken from the first pending take on.
+    /// Returns relaxed lifetimes, in which any value with no known removal may be removed from the first pending
+    /// removal on.
     pub(super) fn freed(&self) -> Lives {
         let mut freed = self.clone();
         let first = self.pending_takes.iter().copied().min().unwrap_or(self.end);
@@ -85,11 +86,14 @@ impl Lives {
         freed
     }
 
-    /// By when each value has to be gone: the first end of a take that certainly came after it was added, of a value that
-    /// was certainly below it (in a stack: added before; in a priority queue: greater), or that found nothing.
+    /// Returns the deadline by which each value must be removed.
+    ///
+    /// This is the earliest completion of a removal that began after the value was added, and that either found nothing
+    /// or returned a value that must come out later. In a stack, that is a value added earlier; in a priority queue, a
+    /// greater value.
     fn due(&self, in_stack: bool) -> Vec<u64> {
         let count = self.lives.len();
-        // Takes by their invocations, latest first: the earliest end among those known so far.
+        // Index removals by invocation, latest first, for prefix queries of the earliest completion.
         let mut begun: Vec<u64> = self.lives.iter().map(|life| life.taken.invoked).collect();
         begun.extend(self.empties.iter().map(|empty| empty.invoked));
         begun.sort_unstable();
@@ -123,7 +127,7 @@ impl Lives {
         due
     }
 
-    /// The same with values given to the pending takes.
+    /// Returns lifetimes in which `guess` has assigned values to the pending removals.
     pub(super) fn guessed(&self, guess: Guess) -> Lives {
         let mut guessed = self.clone();
         let untold = self.untold();
@@ -138,7 +142,8 @@ impl Lives {
             untold.into_iter().zip(takes).for_each(|(index, invoked)| guessed.take(index, invoked));
             return guessed;
         }
-        // By their additions' invocations; those that may be there, the one wanted first.
+        // `coming` is sorted by the add's invocation. `there` holds the values that may be present, best candidate
+        // first.
         let mut coming = untold;
         coming.order_by_key(|&index| Reverse(self.lives[index].added.invoked));
         let mut there: BinaryHeap<(Reverse<u64>, usize)> = BinaryHeap::new();
@@ -164,7 +169,7 @@ impl Lives {
     }
 }
 
-/// The least of the first so many numbers, which only get less: a Fenwick tree.
+/// A Fenwick tree for prefix minimums over values that only decrease.
 struct EarliestEnds {
     tree: Vec<u64>,
 }
@@ -188,7 +193,7 @@ impl EarliestEnds {
     }
 }
 
-/// Collects the lives, in the order of the values.
+/// Extracts the lifetime of each value from a history, sorted by value.
 pub(super) fn collect(deeds: &[Deed<'_>]) -> Collected {
     let ends = deeds.iter().map(|deed| if deed.returned == PENDING { deed.invoked } else { deed.returned });
     let end = ends.max().map_or(1, |last| last + 1);
@@ -220,7 +225,7 @@ pub(super) fn collect(deeds: &[Deed<'_>]) -> Collected {
     let mut values: Vec<(&Value, Life)> = Vec::with_capacity(lives.len());
     for (value, (added, taken)) in lives {
         match (added, taken) {
-            // Nobody saw it, so it need not have been added.
+            // The add is pending and nobody saw the value, so assume that it never took effect.
             (Some(added), None) if added.returned > end => {}
             (Some(added), Some(taken)) if taken.returned < added.invoked => {
                 return Collected::Violation(taken.returned);

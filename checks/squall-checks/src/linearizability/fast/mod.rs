@@ -1,10 +1,11 @@
-//! Near-linear methods for histories whose values are unique: each chooses itself where it fits and steps aside where
-//! it does not, so that the search takes over.
+//! Near-linear linearizability algorithms for histories with unique values. When none applies, the caller falls back to
+//! the general search.
 //!
-//! Times are cut into gaps: gap `g` lies between the event at position `g` and the next one. An operation takes effect
-//! in one of the gaps from its invocation's to the one before its end. Not covered: repeated values, and objects
-//! other than registers that are not empty at first. What pending takes took is decided for queues; for stacks
-//! and priority queues the likely ways are tried.
+//! Time is divided into gaps: gap `g` lies between the event at position `g` and the next event. An operation takes
+//! effect in a gap between its invocation and its completion.
+//!
+//! The algorithms do not handle repeated values, or non-empty initial states except for registers. Removals with
+//! unknown results are decided exactly for queues, and by heuristics for stacks and priority queues.
 
 mod chain;
 mod growing;
@@ -23,7 +24,7 @@ use super::values::Values;
 use super::{Model, Options};
 use lives::{Collected, Guess, Lives};
 
-/// The verdict by a near-linear method, if there is one for this object and this history.
+/// Decides linearizability with a near-linear algorithm. Returns `None` if none applies to this model and history.
 pub(super) fn solve<'a>(
     model: Model,
     deeds: &[Deed<'a>],
@@ -52,9 +53,11 @@ pub(super) fn solve<'a>(
     }
 }
 
-/// The verdict where the values that nobody was told of may have been taken by pending takes. If it fails even though
-/// each may have been taken from the first of these takes on, it fails. A queue gives them out in the order in which they
-/// were added, so there the guess is exact; for the others there are several, and then the search.
+/// Decides a history in which removals with unknown results may have taken values. Returns `None` if the general search
+/// is needed.
+///
+/// If even the relaxed history fails, the history fails. Otherwise this tries several assignments of values to
+/// removals. For a queue, the oldest-first assignment is exact.
 fn with_pending_takes(model: Model, lives: &Lives, judge: fn(&Lives) -> Option<u64>) -> Option<Solved> {
     if let Some(position) = judge(&lives.freed()) {
         return Some(Solved::No(position));

@@ -1,22 +1,22 @@
-//! Priority queues of unique values, from the least value to the greatest: each is taken in the first gap in which no
-//! lesser one is certainly there, for that leaves most room to the greater ones. O(n log n), as Lee & Mathur's
-//! (arXiv 2410.04581, §5), by greed over values instead of over time.
+//! Linearizability of priority queues with unique values, in O(n log n).
 //!
-//! Not covered: equal priorities.
+//! Values are processed from smallest to largest. Each is removed in the first gap in which no smaller value must be
+//! present, which leaves the most room for larger values. The complexity matches Lee & Mathur (arXiv 2410.04581, §5),
+//! but this algorithm is greedy over values instead of time. Equal priorities are not supported.
 
 use sim_core::sorted::SortedMap;
 
 use super::lives::Lives;
 
-/// Gaps that are taken, as disjoint half-open stretches.
+/// A set of occupied gaps, stored as disjoint half-open intervals.
 #[derive(Default)]
 struct Stretches {
-    /// From the first gap of each to the one behind its last.
+    /// Maps each interval's start to its exclusive end.
     ends: SortedMap<u64, u64>,
 }
 
 impl Stretches {
-    /// The first gap from here on that is in none of them.
+    /// Returns the first unoccupied gap at or after `gap`.
     fn first_free(&self, gap: u64) -> u64 {
         match self.ends.range(..=gap).next_back() {
             Some((_, &end)) if end > gap => end,
@@ -24,7 +24,7 @@ impl Stretches {
         }
     }
 
-    /// Adds a stretch, joined with those that it touches.
+    /// Adds an interval, merging it with those that it overlaps or touches.
     fn add(&mut self, mut from: u64, mut to: u64) {
         if from >= to {
             return;
@@ -40,7 +40,7 @@ impl Stretches {
     }
 }
 
-/// The position at which a violation is complete, if there is one.
+/// Returns the history position at which a priority-queue violation is evident, if there is one.
 pub(super) fn violation(lives: &Lives) -> Option<u64> {
     let mut there = Stretches::default();
     for life in &lives.lives {

@@ -1,24 +1,24 @@
-//! Queues: the two ways in which a history of unique values can go wrong beside taking what is not there (Henzinger,
-//! Sezgin & Vafeiadis, "Aspect-oriented linearizability proofs", 2013, §3: VOrd and VWit), found by sweeps in
-//! O(n log n) as Lee & Mathur do (arXiv 2410.04581, §5).
+//! Linearizability of FIFO queues with unique values, in O(n log n).
 //!
-//! Not covered: repeated values.
+//! Besides dequeuing an absent value, a history can fail in two ways: VOrd and VWit (Henzinger, Sezgin & Vafeiadis,
+//! "Aspect-oriented linearizability proofs", 2013, §3). Sweeps detect both, as in Lee & Mathur (arXiv 2410.04581, §5).
+//! Repeated values are not supported.
 
 use sim_core::lists::Order as _;
 
 use super::lives::{Life, Lives, Span};
 
-/// The position at which a violation is complete, if there is one.
+/// Returns the history position at which a queue violation is evident, if there is one.
 pub(super) fn violation(lives: &Lives) -> Option<u64> {
     out_of_order(lives).or_else(|| never_empty(lives.lives.iter().map(certain), &lives.empties))
 }
 
-/// The gaps in which a value is in the container, whatever the order: from its adder's end to its taker's invocation.
+/// Returns the gaps in which a value must be in the container: from its add's completion to its removal's invocation.
 pub(super) fn certain(life: &Life) -> (u64, u64) {
     (life.added.returned, life.taken.invoked)
 }
 
-/// One value certainly added before another, and certainly taken after it.
+/// Detects a FIFO violation (VOrd): a value enqueued strictly before another but dequeued strictly after it.
 fn out_of_order(lives: &Lives) -> Option<u64> {
     let all = &lives.lives;
     let mut by_added: Vec<usize> = (0..all.len()).collect();
@@ -32,7 +32,7 @@ fn out_of_order(lives: &Lives) -> Option<u64> {
         while let Some(first) = earlier.next_if(|&first| all[first].added.returned < second.added.invoked) {
             latest = latest.max(all[first].taken.invoked);
         }
-        // A value that a pending take took was taken before one that nobody took.
+        // A value removed by a pending dequeue also overtakes an earlier value that was never dequeued.
         let overtaken =
             latest > second.taken.returned || latest == lives.end && second.taken.invoked < lives.end;
         if overtaken {
@@ -42,8 +42,8 @@ fn out_of_order(lives: &Lives) -> Option<u64> {
     None
 }
 
-/// A take that found nothing although something was there in every gap: none of them is outside these half-open
-/// stretches.
+/// Detects a removal that found the container empty although the half-open intervals in `certain` cover its whole
+/// duration (VWit).
 pub(super) fn never_empty(certain: impl Iterator<Item = (u64, u64)>, empties: &[Span]) -> Option<u64> {
     if empties.is_empty() {
         return None;

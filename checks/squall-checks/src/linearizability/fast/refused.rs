@@ -1,9 +1,7 @@
-//! Compare-and-sets that failed, among the zones of a register: each saw, at some moment of its own, another value than
-//! the one it asked for.
+//! Handles failed compare-and-sets in the zone algorithm. Each must have seen a value other than the one it expected.
 //!
-//! The chains are laid down one after another ([`super::laying`]), in one way and another, and what is laid down is
-//! verified against all operations, so that it is a linearization. That there is none is said only of a refusal that no
-//! order at all can explain.
+//! [`super::laying`] places the chains greedily with two strategies, and each result is verified against all
+//! operations. A violation is reported only if some failed compare-and-set is impossible in every order.
 
 use sim_core::lists::Order as _;
 
@@ -11,7 +9,8 @@ use super::chain::{Chain, NONE, Refusal, Zone};
 use super::laying::{Prefer, Step, lay};
 use crate::linearizability::problem::{PENDING, Solved};
 
-/// The verdict where zones alone allow a linearization; nothing if only a search can tell.
+/// Decides a history whose zones are linearizable apart from its failed compare-and-sets. Returns `None` if the general
+/// search is needed.
 pub(super) fn refused(
     zones: &[Zone],
     forward: &[Chain],
@@ -33,10 +32,13 @@ pub(super) fn refused(
     firm.then_some(Solved::No(PENDING - 1))
 }
 
-/// Whether every order that the zones allow explains all of them, if what need not happen does not: the value never came, or came
-/// after the refusal had begun; or one that was written when it had come already, so that it came after it, had come by then.
+/// Returns whether every order that the zones allow explains all failed compare-and-sets, assuming that optional writes
+/// never take effect.
+///
+/// This holds if each expected value was never written, was written after the compare-and-set began, or had certainly
+/// been overwritten by then.
 fn are_plain(zones: &[Zone], refusals: &[Refusal]) -> bool {
-    // Of the values that have come for certain by each end, the latest writing.
+    // For each completion position, the latest write invocation among the values that must be visible by then.
     let ends = zones.iter().filter(|zone| zone.certain).map(|zone| (zone.come_by(), zone.written));
     let mut latest: Vec<(u64, u64)> = ends.collect();
     latest.sort_unstable();
@@ -53,8 +55,10 @@ fn are_plain(zones: &[Zone], refusals: &[Refusal]) -> bool {
     })
 }
 
-/// Whether these values, one after another, are a linearization: each comes in while what brings it is under way, is there
-/// when its readers look, follows the one that it replaces, and no refusal saw nothing else.
+/// Returns whether `steps` is a valid linearization.
+///
+/// Each value must take effect during its write, be present for its reads, and directly follow any value that it
+/// replaces. Each failed compare-and-set must overlap some other value.
 fn verify(zones: &[Zone], refusals: &[Refusal], steps: &[Step]) -> bool {
     let mut stays = vec![None; zones.len()];
     let mut before = NONE;
@@ -77,7 +81,8 @@ fn verify(zones: &[Zone], refusals: &[Refusal], steps: &[Step]) -> bool {
     })
 }
 
-/// Whether, as far as one refusal alone goes, another value can have been there: this one came later or went earlier.
+/// Returns whether one failed compare-and-set, taken alone, could have seen another value. Its expected value must have
+/// arrived after it began or left before it ended.
 fn is_explicable(zones: &[Zone], forward: &[Chain], backward: &[Chain], refusal: &Refusal) -> bool {
     let mut at = refusal.value;
     let mut came_before = zones[at as usize].write_end;
@@ -114,7 +119,7 @@ fn is_explicable(zones: &[Zone], forward: &[Chain], backward: &[Chain], refusal:
     seen < refusal.returned && (others || zones.iter().any(spare))
 }
 
-/// Whether a value is of this chain.
+/// Returns whether a value belongs to this chain.
 fn is_of(zones: &[Zone], chain: &Chain, value: u32) -> bool {
     let mut at = value;
     while zones[at as usize].from != NONE {

@@ -1,11 +1,12 @@
-//! Stacks of unique values, by taking values away one at a time without changing whether the rest is linearizable
-//! (the idea of Lee & Mathur, arXiv 2410.04581, §4). O(n log² n).
+//! Linearizability of stacks with unique values, in O(n log² n).
 //!
-//! A gap in which no value is certainly there may as well find the stack empty: what is there could be popped before
-//! or pushed after. So the gaps fall into stretches that are covered by values certainly there, and each stretch is a
-//! history of its own. The lowest value of a stretch is there throughout, so it was pushed before it and popped after
-//! it; if no value can have been, there is no linearization, and if several can, any of them will do. Without it the
-//! stretch falls into smaller ones. Not covered: repeated values.
+//! The algorithm removes one value at a time in a way that preserves linearizability (the idea of Lee & Mathur, arXiv
+//! 2410.04581, §4). In a gap where no value must be present, the stack can be assumed empty. These gaps split the
+//! history into independent segments.
+//!
+//! The bottom value of a segment must be pushed before it and popped after it. If no value qualifies, the history is
+//! not linearizable; if several do, any will do. Removing that value splits the segment further. Repeated values are
+//! not supported.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -15,12 +16,12 @@ use sim_core::lists::Order as _;
 use super::lives::{Life, Lives};
 use super::queue::{certain, never_empty};
 
-/// The position at which a violation is complete, if there is one.
+/// Returns a history position by which a stack violation is evident, if there is one.
 pub(super) fn violation(lives: &Lives) -> Option<u64> {
     if let Some(position) = never_empty(lives.lives.iter().map(certain), &lives.empties) {
         return Some(position);
     }
-    // Where push and pop can meet in one gap, they can follow each other at once, whatever else is there.
+    // Ignore values whose push and pop overlap: they can take effect back to back in any state.
     let mut values: Vec<Life> =
         lives.lives.iter().filter(|life| life.added.returned < life.taken.invoked).copied().collect();
     values.order_by_key(|life| life.added.returned);
@@ -28,20 +29,20 @@ pub(super) fn violation(lives: &Lives) -> Option<u64> {
     peeling.run().then_some(lives.end)
 }
 
-/// Covered gaps `first..=last` and the values that are certainly there only within them.
+/// A segment of gaps `first..=last`, with the values that must be present only within it.
 struct Stretch {
     first: usize,
     last: usize,
-    /// These values, in the order in which they are certainly there: a range of them.
+    /// The segment's values are the index range `from..to`, sorted by push completion.
     from: usize,
     to: usize,
-    /// Values that may not have been pushed before the stretch: the earliest first.
+    /// Values not yet known to be pushable before the segment, earliest push first.
     inside: BinaryHeap<(Reverse<usize>, usize)>,
-    /// Values that can have been: the one that can be popped last comes first.
+    /// Candidates for the bottom value: those that can be pushed before the segment, latest pop first.
     lower: BinaryHeap<(usize, usize)>,
 }
 
-/// A value's four positions, by their rank.
+/// The ranks of the invocation and completion of a value's push and pop.
 #[derive(Clone, Copy)]
 struct Ranks {
     pushing: usize,
@@ -52,7 +53,7 @@ struct Ranks {
 
 struct Peeling {
     values: Vec<Ranks>,
-    /// The stretch that each value is in, by number; values taken away are in none.
+    /// The segment number of each value; `NOWHERE` once the value is removed.
     home: Vec<u32>,
     cover: Cover,
     gaps: usize,
@@ -96,7 +97,7 @@ impl Peeling {
         Peeling { cover: Cover::new(&counts[..gaps]), home, values, gaps }
     }
 
-    /// Whether there is a violation.
+    /// Removes bottom values and splits segments until none is left. Returns `true` if it finds a violation.
     fn run(&mut self) -> bool {
         if self.values.is_empty() {
             return false;
@@ -131,7 +132,7 @@ impl Peeling {
         false
     }
 
-    /// Takes the lowest value of a stretch away; `None` if there can be none.
+    /// Removes the bottom value of a segment. Returns `None` if no value qualifies.
     fn lowest(&mut self, number: u32, mut stretch: Stretch) -> Option<Stretch> {
         while let Some(&(Reverse(pushing), index)) = stretch.inside.peek()
             && pushing < stretch.first
@@ -154,7 +155,7 @@ impl Peeling {
         }
     }
 
-    /// Parts a stretch at a gap that nothing covers. The smaller part gets heaps of its own.
+    /// Splits a segment at an uncovered gap. The larger part reuses the heaps, and the smaller part builds new ones.
     fn split(
         &mut self,
         number: u32,
@@ -191,11 +192,11 @@ impl Peeling {
     }
 }
 
-/// How many values cover each gap: a tree that takes one off a range and finds a gap with none.
+/// A segment tree that counts the values covering each gap. Supports range decrement and searching for a zero.
 struct Cover {
     size: usize,
     least: Vec<i32>,
-    /// What was taken off all of a node.
+    /// The amount subtracted from each tree node's whole range.
     off: Vec<i32>,
 }
 
@@ -210,7 +211,7 @@ impl Cover {
         Cover { size, least, off: vec![0; 2 * size] }
     }
 
-    /// Takes one off the gaps `first..=last`.
+    /// Decrements the count of the gaps `first..=last`.
     fn take(&mut self, first: usize, last: usize) {
         let (mut low, mut high) = (first + self.size, last + self.size + 1);
         let (start, end) = (low, high - 1);
@@ -235,7 +236,7 @@ impl Cover {
         self.off[node] += 1;
     }
 
-    /// The least counts above a leaf.
+    /// Recomputes the minimum counts of a leaf's ancestors.
     fn refresh(&mut self, leaf: usize) {
         let mut node = leaf / 2;
         while node > 0 {
@@ -244,7 +245,7 @@ impl Cover {
         }
     }
 
-    /// A gap in `first..=last` that nothing covers.
+    /// Returns a gap in `first..=last` that no value covers.
     fn zero_within(&self, first: usize, last: usize) -> Option<usize> {
         self.descend(1, 0, self.size - 1, first, last, 0)
     }

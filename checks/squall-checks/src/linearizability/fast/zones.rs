@@ -1,14 +1,16 @@
-//! Registers of unique values, by zones (Gibbons & Korach, "Testing shared memories", 1997, §4): O(n log n).
+//! Linearizability of registers with unique values by the zone algorithm, in O(n log n) (Gibbons & Korach, "Testing
+//! shared memories", 1997, §4).
 //!
-//! The zone of a value reaches from the first end among its write and its reads to the last invocation among them.
-//! If that is forward in time, the value is there throughout, so no two such zones may overlap; if it is backward, all
-//! its operations can happen at once anywhere within it, so it must not lie within a forward one.
+//! A value's zone runs from the first completion to the last invocation among its write and reads. If the zone runs
+//! forward in time, the register holds the value throughout, so forward zones must not overlap. If it runs backward,
+//! all its operations can take effect at one instant within it, so it must not lie inside a forward zone.
 //!
-//! A compare-and-set that succeeded binds the value it replaced to the one it brought: nothing comes between. So values
-//! form chains, each begun by a write, and a chain has one zone as a value has. Inside it the order is fixed, and agrees
-//! with time if no operation ended before one began that comes earlier in it. A pending operation counts if its value
-//! was seen. What compare-and-sets that failed saw is judged by [`super::refused`]. Not covered: appending, and
-//! values brought in twice, for which the search is there.
+//! A successful compare-and-set makes its new value directly follow the old one. Values thus form chains that each
+//! start with a write, and a chain has a single zone. The order within a chain is fixed and must agree with real time.
+//! A pending operation counts if its value was read.
+//!
+//! [`super::refused`] handles failed compare-and-sets. Histories with appends or repeated values use the general
+//! search.
 
 use sim_core::value::{Call, Value};
 
@@ -17,7 +19,8 @@ use super::refused::refused;
 use crate::linearizability::problem::{Deed, PENDING, Solved};
 use crate::linearizability::values::Values;
 
-/// The verdict, if every value is brought in once and nothing is done but reading, writing and comparing-and-setting.
+/// Decides linearizability of a register. Returns `None` unless all written values are unique and all operations are
+/// reads, writes or compare-and-sets.
 pub(super) fn solve<'a>(deeds: &[Deed<'a>], initial: &'a Value, values: &mut Values<'a>) -> Option<Solved> {
     let (mut zones, refusals) = collect(deeds, initial, values)?;
     if let Some(zone) =
@@ -28,7 +31,7 @@ pub(super) fn solve<'a>(deeds: &[Deed<'a>], initial: &'a Value, values: &mut Val
     let Some(mut chains) = link(&mut zones).then(|| chains(&zones)).flatten() else {
         return Some(Solved::No(PENDING - 1));
     };
-    // The forward ones in their order, then the others.
+    // Put forward chains first, in time order, followed by backward chains.
     chains.sort_unstable_by_key(|chain| {
         if chain.is_forward() { (false, chain.first_end) } else { (true, u64::from(chain.root)) }
     });
@@ -39,7 +42,7 @@ pub(super) fn solve<'a>(deeds: &[Deed<'a>], initial: &'a Value, values: &mut Val
     if refusals.is_empty() { Some(Solved::Yes) } else { refused(&zones, forward, backward, refusals) }
 }
 
-/// What is known of each value, and which compare-and-sets failed. Nothing if this method does not fit.
+/// Builds the zone of each value and lists the failed compare-and-sets. Returns `None` if the algorithm does not apply.
 fn collect<'a>(
     deeds: &[Deed<'a>],
     initial: &'a Value,
@@ -81,7 +84,7 @@ fn collect<'a>(
                 continue;
             }
             (Call::Read, Some(value)) => (value, None),
-            // What replaces a value by itself only sees it.
+            // A compare-and-set from a value to itself is just a read.
             (Call::Cas { from, to }, _) if from == to => (from, None),
             (Call::Cas { from, to }, _) => (to, Some(number(&mut zones, from))),
             (Call::Write(value), _) => (value, Some(NONE)),
@@ -107,8 +110,8 @@ fn collect<'a>(
     Some((zones, refusals))
 }
 
-/// Binds each value that was certainly there to the one it replaced, which then was there too. False if one value was
-/// replaced twice.
+/// Links each value that must have been present to the value it replaced, which then must have been present too.
+/// Returns `false` if a value was replaced twice.
 fn link(zones: &mut [Zone]) -> bool {
     for index in 0..zones.len() {
         let mut at = index;
@@ -128,7 +131,8 @@ fn link(zones: &mut [Zone]) -> bool {
     true
 }
 
-/// The chains of what was certainly there; none if one goes round, comes from nowhere, or goes against time.
+/// Builds the chains of values that must have been present. Returns `None` if a chain is cyclic, has no initial write,
+/// or contradicts real time.
 fn chains(zones: &[Zone]) -> Option<Vec<Chain>> {
     let mut chains = Vec::with_capacity(zones.len());
     let mut linked = 0;
@@ -157,7 +161,8 @@ fn chains(zones: &[Zone]) -> Option<Vec<Chain>> {
     (linked == zones.iter().filter(|zone| zone.certain).count()).then_some(chains)
 }
 
-/// Whether forward zones overlap, or backward ones lie within forward ones. The forward ones come in their order.
+/// Returns whether two forward zones overlap, or a backward zone lies inside a forward zone. `forward` must be sorted
+/// by time.
 fn overlap(forward: &[Chain], backward: &[Chain]) -> bool {
     if forward.windows(2).any(|pair| pair[1].first_end < pair[0].last_start) {
         return true;

@@ -1,6 +1,6 @@
-//! A cell: a register, one key of a map, a text or list that grows by appending.
+//! The sequential specification of a cell: a register, one key of a map, or an appendable string or list.
 //!
-//! A state is the number of the value that the cell holds.
+//! A state is the interned id of the cell's value.
 
 use indexmap::IndexMap;
 use sim_core::value::{Call, Value};
@@ -8,35 +8,35 @@ use sim_core::value::{Call, Value};
 use crate::linearizability::hash::{Interner, Quick};
 use crate::linearizability::problem::{Deed, Spec};
 
-/// The specification of one cell.
+/// The sequential specification of a single register or map key.
 #[derive(Debug)]
 pub(crate) struct Cell {
     values: Interner<Value>,
     initial: u32,
-    /// What appending to a state makes: (state, appended) → state.
+    /// Cache of append results: (state, appended value) → new state.
     appended: IndexMap<(u32, u32), u32, Quick>,
     weight: u64,
 }
 
-/// What is done to a cell.
+/// An operation on a cell, with values as interned ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Read this value.
+    /// A read that returned this value.
     Read(u32),
-    /// Wrote this value.
+    /// A write of this value.
     Write(u32),
-    /// Replaced the first by the second.
+    /// A successful compare-and-set from the first value to the second.
     Swap(u32, u32),
-    /// Replaces the first by the second if it is there; the answer is not known.
+    /// A compare-and-set from the first value to the second, with an unknown result.
     MaySwap(u32, u32),
-    /// Saw that this value was not there.
+    /// A failed compare-and-set that expected this value.
     Differs(u32),
-    /// Appended this; told its length or position if that is known.
+    /// An append of this value.
     Append(u32),
 }
 
 impl Cell {
-    /// A cell that holds this at first.
+    /// Creates a cell with the given initial value.
     pub(crate) fn new(initial: &Value) -> Cell {
         let mut values = Interner::new();
         let initial = values.number_of(initial);
@@ -59,8 +59,8 @@ impl Cell {
     }
 }
 
-/// Texts are concatenated; anything else is added to a list as one element. Nothing is the empty text or list, and any other
-/// value a list of itself.
+/// Appends `tail` to `head`. Strings are concatenated; any other `tail` becomes a list element. A nil `head` is empty,
+/// and a scalar `head` is a one-element list.
 fn join(head: &Value, tail: &Value) -> Value {
     match (head, tail) {
         (Value::Text(head), Value::Text(tail)) => Value::Text([&**head, &**tail].concat().into()),
@@ -121,7 +121,7 @@ impl Spec for Cell {
         matches!(action, Action::Read(_) | Action::Differs(_))
     }
 
-    /// Somebody saw a value that nobody had begun to bring in.
+    /// Finds a violation without a search: an operation saw a value before any write of it was invoked.
     fn refute(&mut self, deeds: &[Deed<'_>]) -> Option<u64> {
         let mut brought: IndexMap<&Value, u64, Quick> = IndexMap::default();
         for deed in deeds {
@@ -166,7 +166,7 @@ impl Spec for Cell {
         matches!(action, Action::Write(_) | Action::Swap(..) | Action::MaySwap(..))
     }
 
-    /// By appending alone a value only grows.
+    /// Returns whether appends alone could turn `state` into the value that `observer` saw.
     fn leads_to(&self, state: u32, observer: Action) -> bool {
         let (Action::Read(wanted) | Action::Swap(wanted, _)) = observer else { return true };
         if wanted == state {

@@ -1,32 +1,32 @@
-//! A counter: a whole number that is added to.
+//! The sequential specification of an integer counter.
 //!
-//! Not covered: overflow. A sum that does not fit saturates, which no counter of a test reaches.
+//! Sums saturate on overflow, which test histories do not reach.
 
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::hash::Interner;
 use crate::linearizability::problem::{Deed, Spec};
 
-/// The specification of a counter; a state is the number of its sum.
+/// The sequential specification of a counter. A state is the interned id of the sum.
 #[derive(Debug)]
 pub(crate) struct Counter {
     sums: Interner<i64>,
     initial: i64,
 }
 
-/// What is done to a counter.
+/// An operation on a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Read this sum.
+    /// A read that returned this sum.
     Read(i64),
-    /// Added this much.
+    /// An addition of this amount.
     Add(i64),
-    /// Added this much and was told the new sum.
+    /// An addition of the first number that returned the second as the new sum.
     AddTold(i64, i64),
 }
 
 impl Counter {
-    /// A counter that stands here at first; nothing is 0.
+    /// Creates a counter with the given initial value. A non-integer counts as 0.
     pub(crate) fn new(initial: &Value) -> Counter {
         let initial = if let Value::Int(n) = initial { *n } else { 0 };
         Counter { sums: Interner::new(), initial }
@@ -72,10 +72,10 @@ impl Spec for Counter {
         false
     }
 
-    /// Every sum told lies between what it must be at least and can be at most, were each addition that was under way
-    /// to be seen or not as it pleases.
+    /// Finds a violation without a search: a returned sum lies outside the bounds that completed and concurrent
+    /// additions allow.
     fn refute(&mut self, deeds: &[Deed<'_>]) -> Option<u64> {
-        // Additions by their ends, and by their invocations, with what they add; then the sums up to each.
+        // Prefix sums of negative and positive additions, ordered by completion and by invocation.
         let mut ended: Vec<(u64, i128, i128)> = Vec::new();
         let mut begun: Vec<(u64, i128, i128)> = Vec::new();
         for deed in deeds {

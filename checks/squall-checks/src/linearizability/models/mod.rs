@@ -1,4 +1,5 @@
-//! The objects that can be judged, each a [`super::problem::Spec`]: small states, and what each operation makes of them.
+//! The sequential specifications of the built-in data types. Each implements [`super::problem::Spec`] with interned
+//! states.
 
 pub(crate) mod cell;
 pub(crate) mod counter;

@@ -1,7 +1,7 @@
-//! Several cells, read and written several at once: Knossos' multi-register, and any store of transactions that
-//! claims to be strictly serializable.
+//! The sequential specification of several registers with atomic transactions: Knossos' multi-register, or any strictly
+//! serializable store.
 //!
-//! A transaction's steps happen in their order at one instant, so a read sees the transaction's own writes.
+//! A transaction's steps run in order at one instant, so a read sees the transaction's earlier writes.
 
 use indexmap::IndexMap;
 use sim_core::history::Answer;
@@ -12,7 +12,7 @@ use crate::format::KeyNames;
 use crate::linearizability::hash::{Interner, Quick};
 use crate::linearizability::problem::{Deed, Spec};
 
-/// The specification of several cells; a state is the number of all their values.
+/// The sequential specification of a multi-register. A state is the interned id of all register values.
 #[derive(Debug)]
 pub(crate) struct Multi {
     values: Interner<Value>,
@@ -25,7 +25,7 @@ pub(crate) struct Multi {
     weight: u64,
 }
 
-/// One step: a cell and what is done to it.
+/// One step of a transaction, as interned (key, value) ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Step {
     Read(u32, u32),
@@ -33,12 +33,12 @@ enum Step {
     Append(u32, u32),
 }
 
-/// A transaction, by its number, and whether it changes anything.
+/// A transaction's interned id, and whether the transaction writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Action(u32, bool);
 
 impl Multi {
-    /// Cells that all hold this at first, and what they are called.
+    /// Creates registers that all start with `initial`. `names` supplies key names for messages.
     pub(crate) fn new(initial: &Value, names: &KeyNames) -> Multi {
         Multi {
             values: Interner::new(),
@@ -61,7 +61,7 @@ impl Multi {
         })
     }
 
-    /// The state after this transaction, if it is possible.
+    /// Returns the state after a transaction, or `None` if the transaction is impossible in `state`.
     fn apply(&mut self, state: u32, transaction: u32) -> Option<u32> {
         let mut cells = self.states.get(state).clone();
         let initial = self.values.number_of(&self.initial);
@@ -86,7 +86,7 @@ impl Multi {
                 }
             }
         }
-        // One form for one state: what was never touched is not listed.
+        // Trim trailing initial values, so that equal states have equal encodings.
         while cells.last() == Some(&initial) {
             cells.pop();
         }

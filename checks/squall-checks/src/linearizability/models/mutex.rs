@@ -1,24 +1,24 @@
-//! A lock: free or held.
+//! The sequential specification of a lock that is either free or held.
 //!
-//! Not covered: who holds it, as in Knossos' mutex. Acquiring a held lock and releasing a free one are
-//! impossible; an attempt that was told `false` saw that it was so.
+//! As in Knossos' mutex, the holder is not tracked. Acquiring a held lock or releasing a free one cannot succeed; an
+//! attempt that returned `false` observed that state.
 
 use sim_core::value::{Call, Value};
 
 use crate::linearizability::problem::{Deed, Spec};
 
-/// The specification of a lock, held at first or free; state 0 is free, 1 is held.
+/// The sequential specification of a lock. The field says whether it starts held. State 0 is free, and 1 is held.
 #[derive(Debug)]
 pub(crate) struct Mutex(pub(crate) bool);
 
-/// What is done to a lock.
+/// An operation on a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Took it.
+    /// A successful acquire.
     Acquire,
-    /// Gave it back.
+    /// A successful release.
     Release,
-    /// Saw it in this state.
+    /// A read or failed attempt that observed this state.
     Saw(u32),
 }
 

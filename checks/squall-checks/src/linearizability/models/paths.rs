@@ -1,14 +1,15 @@
-//! Lists that share their beginnings: a list is a node of a tree, its elements are those on the way from the root, so
-//! adding and taking an element at the end cost the same however long the list is.
+//! Interned persistent lists, stored as a trie of shared prefixes.
+//!
+//! A list is the path from the root to a node, so adding or removing the last element takes constant time.
 
 use indexmap::IndexMap;
 
 use crate::linearizability::hash::Quick;
 
-/// The empty list.
+/// The id of the empty list.
 pub(crate) const EMPTY: u32 = 0;
 
-/// All lists so far; equal lists have equal numbers.
+/// A trie of interned lists. Equal lists have equal ids.
 #[derive(Debug)]
 pub(crate) struct Paths {
     nodes: Vec<Node>,
@@ -20,8 +21,8 @@ struct Node {
     parent: u32,
     element: u32,
     length: u32,
-    /// A beginning further back, so that any beginning is found in logarithmically many steps (Myers, "An applicative
-    /// random-access stack", 1983).
+    /// A jump pointer to an ancestor, which finds any prefix in O(log n) steps (Myers, "An applicative random-access
+    /// stack", 1983).
     jump: u32,
 }
 
@@ -35,7 +36,7 @@ impl Paths {
         self.nodes[list as usize]
     }
 
-    /// The list with one more element.
+    /// Returns the id of `list` with `element` appended.
     pub(crate) fn with(&mut self, list: u32, element: u32) -> u32 {
         let fresh = u32::try_from(self.nodes.len()).expect("fewer than 2^32 lists");
         let child = *self.children.entry((list, element)).or_insert(fresh);
@@ -48,12 +49,12 @@ impl Paths {
         child
     }
 
-    /// The list of these elements.
+    /// Returns the id of the list with these elements.
     pub(crate) fn of(&mut self, elements: impl IntoIterator<Item = u32>) -> u32 {
         elements.into_iter().fold(EMPTY, |list, element| self.with(list, element))
     }
 
-    /// The last element, and the list without it.
+    /// Returns the last element and the list without it, or `None` for the empty list.
     pub(crate) fn last(&self, list: u32) -> Option<(u32, u32)> {
         (list != EMPTY).then(|| (self.node(list).element, self.node(list).parent))
     }
@@ -62,7 +63,7 @@ impl Paths {
         self.node(list).length
     }
 
-    /// Whether the list begins with the other.
+    /// Returns whether `beginning` is a prefix of `list`.
     pub(crate) fn begins_with(&self, mut list: u32, beginning: u32) -> bool {
         let wanted = self.length(beginning);
         while self.length(list) > wanted {
@@ -72,7 +73,7 @@ impl Paths {
         list == beginning
     }
 
-    /// Its elements, the first first.
+    /// Returns the list's elements in order.
     pub(crate) fn elements(&self, mut list: u32) -> Vec<u32> {
         let mut elements = Vec::with_capacity(self.length(list) as usize);
         while let Some((element, before)) = self.last(list) {
@@ -83,7 +84,7 @@ impl Paths {
         elements
     }
 
-    /// About how many words of memory they take.
+    /// Returns the approximate memory use in 64-bit words.
     pub(crate) fn weight(&self) -> u64 {
         6 * self.nodes.len() as u64
     }

@@ -1,6 +1,6 @@
-//! Sequences: the queue, the stack, the priority queue and the log, which differ in where they add and take.
+//! The sequential specifications of queues, stacks, priority queues and logs.
 //!
-//! Not covered: capacity. A taker who finds nothing is told so at once; nobody waits.
+//! Capacity is unlimited. Removing from an empty container returns at once and does not block.
 
 use std::cmp::Ordering;
 
@@ -14,63 +14,66 @@ use crate::linearizability::problem::{Deed, Spec};
 
 use super::paths::{EMPTY, Paths};
 
-/// Which sequence.
+/// The kind of container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// First in, first out.
     Queue,
     /// Last in, first out.
     Stack,
-    /// The least first.
+    /// Smallest element first.
     Priority,
-    /// Nothing is taken; it is read whole. The number is the position that the first element is told.
+    /// An append-only log that is read whole. The number is the position reported for the first element.
     Log(i64),
 }
 
-/// The specification of a sequence; a state is the number of its elements in their order.
+/// The sequential specification of a queue, stack, priority queue or log. A state is the interned id of the element
+/// list.
 #[derive(Debug)]
 pub(crate) struct Sequence {
     kind: Kind,
     elements: Interner<Value>,
-    /// The states of all but queues.
+    /// The interned states of stacks, priority queues and logs.
     paths: Paths,
     queues: Interner<Vec<u32>>,
     steps: IndexMap<(u32, u32), u32, Quick>,
     initial: Vec<Value>,
-    /// The elements that a read of a log saw, and the state behind each: the next read mostly begins with the same.
+    /// The elements of a recent log read, each with the state up to it. Caches the prefix that the next read usually
+    /// shares.
     read: Vec<(u32, u32)>,
-    /// Which elements were certainly taken or read.
+    /// By element id, whether some operation removed or read the element.
     seen: Vec<bool>,
     /// Whether some element is added by a pending operation.
     adds_pend: bool,
-    /// Whether somebody was told a position.
+    /// Whether any append returned its position.
     told: bool,
     weight: u64,
 }
 
-/// What is done to a sequence.
+/// An operation on a container, with elements as interned ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Added this element.
+    /// An enqueue, push or append of this element.
     Add(u32),
-    /// Added this element and was told its position.
+    /// An append of this element that returned its position.
     AddAt(u32, i64),
-    /// Took this element.
+    /// A removal that returned this element.
     Take(u32),
-    /// Found nothing to take.
+    /// A removal that found the container empty.
     Empty,
-    /// Takes what is there, if anything; the answer is not known.
+    /// A removal with an unknown result.
     MayTake,
-    /// Read the whole.
+    /// A read of the whole log that returned this state.
     Read(u32),
 }
 
 impl Sequence {
-    /// An empty sequence, or one that begins with a list: the head of a queue or log first, the top of a stack last.
+    /// Creates a container with the elements of `initial`, if that is a list. The head of a queue or log comes first,
+    /// and the top of a stack last.
     pub(crate) fn new(kind: Kind, initial: &Value) -> Sequence {
         let mut initial = if let Value::List(items) = initial { items.clone() } else { Vec::new() };
         if kind == Kind::Priority {
-            // Least last, so that taking is popping.
+            // Store the smallest element last, so that removal is a pop.
             initial.order_by(|a, b| compare(b, a));
         }
         Sequence {
@@ -88,12 +91,12 @@ impl Sequence {
         }
     }
 
-    /// The state of these elements, in the order in which states keep them.
+    /// Interns a list of elements, given in storage order, as a state.
     fn state(&mut self, elements: Vec<u32>) -> u32 {
         if self.kind == Kind::Queue { self.queues.number(elements) } else { self.paths.of(elements) }
     }
 
-    /// The state of a log that holds these elements, all of which are thereby seen.
+    /// Interns the result of a log read as a state, and marks its elements as seen.
     fn whole(&mut self, items: &[Value]) -> u32 {
         let known = self.read.iter().zip(items);
         let shared = known.take_while(|((element, _), item)| self.elements.get(*element) == *item).count();
@@ -126,7 +129,7 @@ impl Sequence {
         after
     }
 
-    /// Adds to a priority queue: lesser elements are taken off and put back.
+    /// Inserts into a priority queue by popping the smaller elements and pushing them back afterwards.
     fn add_in_order(&mut self, state: u32, element: u32) -> u32 {
         let value = self.elements.get(element);
         let (mut rest, mut lesser) = (state, Vec::new());
@@ -140,14 +143,14 @@ impl Sequence {
         lesser.into_iter().rev().fold(with, |state, element| self.paths.with(state, element))
     }
 
-    /// What is taken next, and the state without it.
+    /// Returns the next element to remove and the state without it, or `None` if the container is empty.
     fn take(&mut self, state: u32) -> Option<(u32, u32)> {
         if self.kind != Kind::Queue {
             return self.paths.last(state);
         }
         let all = self.queues.get(state);
         let element = *all.first()?;
-        // Taking is marked by an element that no element has.
+        // `u32::MAX` is not an element id, so it serves as the cache key for a removal.
         if let Some(&after) = self.steps.get(&(state, u32::MAX)) {
             return Some((element, after));
         }
@@ -244,14 +247,17 @@ impl Spec for Sequence {
         matches!(action, Action::Empty | Action::Read(_))
     }
 
-    /// An element that nobody saw need not have been added, unless in a log, where it takes up a position.
+    /// Returns whether an add can be ignored because nobody saw its element. That is never so if log appends return
+    /// positions.
     fn is_idle(&self, action: Action) -> bool {
         let Action::Add(element) = action else { return false };
         !self.told && !self.seen.get(element as usize).is_some_and(|&seen| seen)
     }
 
-    /// A pending take may wait until something is in its way: a take that needs what lies behind, or finds nothing. So
-    /// may a pending addition, until just before its element is taken; in a queue, until others are added behind it.
+    /// Returns whether a pending operation can be postponed until after `next`.
+    ///
+    /// A pending removal can wait until another removal needs a later element or finds the container empty. A pending
+    /// add can wait until its element is removed or, in a queue, until another element is added.
     fn may_wait(&self, before: u32, pending: Action, next: Action, next_pends: bool) -> bool {
         match (self.kind, pending, next) {
             (Kind::Stack | Kind::Priority, Action::Add(element), _) => next != Action::Take(element),
@@ -259,12 +265,12 @@ impl Spec for Sequence {
             (Kind::Queue | Kind::Stack, Action::MayTake, Action::Add(_)) => true,
             (Kind::Priority, Action::MayTake, Action::Add(element)) => {
                 let added = self.elements.get(element);
-                // Anything is greater than nothing.
+                // In an empty queue, the added element counts as greater.
                 let order = self
                     .paths
                     .last(before)
                     .map_or(Ordering::Greater, |(least, _)| compare(added, self.elements.get(least)));
-                // A pending addition goes together with the take of its element, then the least one.
+                // A pending add is paired with the removal of its element, which must then be the smallest.
                 if next_pends { order.is_le() } else { order.is_ge() }
             }
             _ => false,
@@ -275,7 +281,7 @@ impl Spec for Sequence {
         !self.adds_pend || matches!(self.kind, Kind::Stack | Kind::Priority)
     }
 
-    /// Each element is taken at most as often as it was added, and not before.
+    /// Finds a violation without a search: an element was removed more often than it was added, or before it was added.
     fn refute(&mut self, deeds: &[Deed<'_>]) -> Option<u64> {
         if matches!(self.kind, Kind::Log(_)) {
             return None;
@@ -342,7 +348,7 @@ impl Spec for Sequence {
         !matches!(self.kind, Kind::Log(_))
     }
 
-    /// A log only grows.
+    /// Returns whether appends could turn `state` into the log that `observer` read.
     fn leads_to(&self, state: u32, observer: Action) -> bool {
         let Action::Read(wanted) = observer else { return true };
         self.paths.begins_with(wanted, state)

@@ -1,6 +1,6 @@
-//! A set: elements that are there or not.
+//! The sequential specification of a set.
 //!
-//! Not covered: the order and the multiplicity of what a read lists.
+//! The order of elements in a read, and any duplicates, are ignored.
 
 use indexmap::IndexMap;
 use sim_core::lists::CollectVec as _;
@@ -9,7 +9,7 @@ use sim_core::value::{Call, Value};
 use crate::linearizability::hash::{Interner, Quick};
 use crate::linearizability::problem::{Deed, Spec};
 
-/// The specification of a set; a state is the number of its sorted elements.
+/// The sequential specification of a set. A state is the interned id of the sorted element list.
 #[derive(Debug)]
 pub(crate) struct Set {
     elements: Interner<Value>,
@@ -19,21 +19,21 @@ pub(crate) struct Set {
     weight: u64,
 }
 
-/// What is done to a set.
+/// An operation on a set, with elements as interned ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Inserted it; told whether it was new.
+    /// An insert, with whether the element was new if the result says so.
     Insert(u32, Option<bool>),
-    /// Removed it; told whether it was there.
+    /// A removal, with whether the element was present if the result says so.
     Remove(u32, Option<bool>),
-    /// Asked whether it is there.
+    /// A membership test with its result.
     Contains(u32, bool),
-    /// Read the whole set.
+    /// A read of the whole set that returned this state.
     Read(u32),
 }
 
 impl Set {
-    /// An empty set, or one that has the elements of a list.
+    /// Creates a set with the elements of `initial` if that is a list, and otherwise empty.
     pub(crate) fn new(initial: &Value) -> Set {
         Set {
             elements: Interner::new(),
@@ -48,7 +48,7 @@ impl Set {
         self.states.get(state).binary_search(&element).is_ok()
     }
 
-    /// The state with or without this element.
+    /// Returns the state with `element` added if `there` is true, or removed otherwise.
     fn change(&mut self, state: u32, element: u32, there: bool) -> u32 {
         if let Some(&after) = self.steps.get(&(state, element, there)) {
             return after;

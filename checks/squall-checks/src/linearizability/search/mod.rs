@@ -1,15 +1,17 @@
-//! The search for a linearization, for any object: Wing & Gong's, with Lowe's memory of configurations already tried
-//! ("Testing for linearizability", 2017, §2–3), driven by the ends of operations in their order (ibid. §4).
+//! The general linearizability search: Wing & Gong's algorithm with Lowe's cache of visited configurations ("Testing
+//! for linearizability", 2017, §2–3), driven by completions in history order (ibid. §4).
 //!
-//! A configuration is: the next end to satisfy, which of the operations open there have taken effect, the object's
-//! state, and which pending operations were used. Five things keep it small. An operation that only
-//! observes takes effect as soon as it can, for it is in nobody's way. A pending operation is used only for an
-//! effect that the next operation sees. Equal pending operations are used in the order of their invocation, equal open
-//! ones in the order of their ends. And a
-//! configuration is given up if one like it, which had used fewer pending operations, was tried before. What pending
-//! operations are good for, the object says: a pending push, say, happens just before the pop that needs it.
+//! A configuration consists of the next completion to satisfy, the concurrent operations already linearized, the
+//! object's state, and the pending (unknown-outcome) operations used. These rules prune the search:
 //!
-//! Not covered: time limits. A budget counts configurations, so that a verdict is a function of the history.
+//! - A read-only operation is linearized as early as possible, because it blocks nothing.
+//! - A pending operation is used only if the next operation sees its effect.
+//! - Equal pending operations are used in invocation order, and equal open operations in completion order.
+//! - A configuration is skipped if the same one was visited with fewer pending operations used.
+//! - The specification decides when a pending operation is useful: for example, a pending push goes just before the pop
+//!   that needs it.
+//!
+//! The budget counts configurations, not time, so the verdict depends only on the history.
 
 mod plan;
 
@@ -18,27 +20,28 @@ use super::problem::{Deed, Solved, Spec};
 use plan::{NONE, Plan, Required, plan};
 use sim_core::lists::CollectVec as _;
 
-/// How many configurations the first, short search may try, and four for each operation beside.
+/// Configuration budget of the first, short search. Four more are added per operation.
 const SHORT: u64 = 20_000;
 
-/// How many words of memory one object's states and configurations may take: 1 GiB.
+/// Memory limit for one object's states and configurations, in 8-byte words (1 GiB).
 const WEIGHT_MAX: u64 = 1 << 27;
 
-/// One decision on the way, to be taken back.
+/// One choice point on the backtracking stack.
 struct Frame {
-    /// How much of the trail stood before it.
+    /// Length of the trail before this choice.
     trail: usize,
     end: u32,
     state: u32,
-    /// The state before the pending operation just used, if one was.
+    /// The state before the pending operation in `used` was applied, or `NONE`.
     shadow: u32,
-    /// Where among the candidates the next one is sought.
+    /// The next candidate operation to try.
     cursor: Cursor,
-    /// The pending operation used to come here.
+    /// The pending operation that led to this frame, or `NONE`.
     used: u32,
 }
 
-/// Candidates in their order: the operation whose end is next, the others open, the pending ones.
+/// A position among the candidate operations. The search tries the operation that completes next, then the other open
+/// operations, then the pending ones.
 #[derive(Clone, Copy)]
 enum Cursor {
     Target,
@@ -46,21 +49,21 @@ enum Cursor {
     Pending(u32),
 }
 
-/// The search under way.
+/// The state of one backtracking search.
 struct Search<'s, S: Spec> {
     spec: &'s mut S,
     plan: Plan<S::Action>,
-    /// Links over the required operations that have not taken effect, in the order of invocation; the last place is
-    /// the head.
+    /// Doubly linked list of the required operations not yet linearized, in invocation order. The last index is the
+    /// list head.
     next: Vec<u32>,
     previous: Vec<u32>,
     done: Vec<bool>,
     used: Vec<bool>,
-    /// Whether pending operations may happen again and again.
+    /// If true, a pending operation may take effect any number of times.
     generous: bool,
-    /// The states at the end, if all of them are wanted.
+    /// If `Some`, the search collects all final states instead of stopping at the first linearization.
     finals: Option<Vec<u32>>,
-    /// The required operations that took effect, in order, to be taken back; an advance past an end is `NONE`.
+    /// Undo log of the linearized required operations. A `NONE` entry records a step past a completion.
     trail: Vec<u32>,
     memory: Memory,
     end: u32,
@@ -68,11 +71,11 @@ struct Search<'s, S: Spec> {
     steps: u64,
 }
 
-/// Whether these operations on one object have a linearization.
+/// Searches for a linearization of one object's operations.
 ///
-/// A short search settles most. Where it does not, what can be refuted without one is, and where operations are
-/// pending the question is first put as if each of them could happen again and again: that is far quicker, and if
-/// there is no linearization even so, there is none.
+/// A short search decides most histories. If it does not, `Spec::refute` is tried. Next comes a much faster relaxed
+/// search, in which pending operations may repeat: if that finds no linearization, none exists. The full search runs
+/// last.
 pub(crate) fn solve<S: Spec>(spec: &mut S, deeds: &[Deed<'_>], budget: u64) -> Solved {
     let plan = match plan(spec, deeds) {
         Ok(plan) => plan,
@@ -96,8 +99,8 @@ pub(crate) fn solve<S: Spec>(spec: &mut S, deeds: &[Deed<'_>], budget: u64) -> S
     Search::new(spec, plan, false).run(state, budget)
 }
 
-/// The states that the object can be in once all that must take effect has, as if pending operations could happen
-/// again and again; `None` if they are too many to find.
+/// Returns the object's possible states after all required operations, assuming that pending operations may repeat.
+/// Returns `None` if the budget is too small to find them all.
 pub(crate) fn finals<S: Spec>(spec: &mut S, deeds: &[Deed<'_>], budget: u64) -> Option<Vec<u32>> {
     let plan = plan(spec, deeds).ok()?;
     let state = spec.initial();
@@ -194,8 +197,9 @@ impl<'s, S: Spec> Search<'s, S> {
         }
     }
 
-    /// Lets everything take effect that may at once, and passes the ends that are satisfied. Whether the
-    /// configuration may still lead anywhere. `shadow` goes once something saw what the pending operation did.
+    /// Linearizes every read-only operation that `state` allows, and advances past satisfied completions. Returns false
+    /// if the configuration is a dead end. Clears `shadow` once a read observes the effect of the last pending
+    /// operation.
     fn settle(&mut self, state: u32, shadow: &mut u32) -> bool {
         loop {
             while let Some(&index) = self.plan.ends.get(self.end as usize)
@@ -227,7 +231,8 @@ impl<'s, S: Spec> Search<'s, S> {
         }
     }
 
-    /// Whether the next operations that see the whole state still can, unless a reset may come before them.
+    /// Returns false if the next read of the whole state can no longer be satisfied from `state`. Reads that a reset
+    /// may precede are ignored.
     fn foresee(&self, state: u32) -> bool {
         let reset = self.plan.resets[self.end as usize];
         let mut observer = self.plan.observers[self.end as usize];
@@ -241,8 +246,8 @@ impl<'s, S: Spec> Search<'s, S> {
         true
     }
 
-    /// The next operation that may take effect, and the state it leaves. `before` is the state before the pending
-    /// operation just used, and that operation, if one was.
+    /// Returns the next operation that can be linearized, with the resulting state. If the previous step used a pending
+    /// operation, `before` contains the state before it and its index.
     fn candidate(&mut self, state: u32, before: Option<(u32, u32)>, cursor: &mut Cursor) -> Option<Choice> {
         let position = self.plan.positions[self.end as usize];
         let target = self.plan.ends[self.end as usize];
@@ -290,7 +295,8 @@ impl<'s, S: Spec> Search<'s, S> {
         }
     }
 
-    /// Whether an equal operation is open whose end comes first: then that one may as well take effect instead.
+    /// Returns true if an open operation with an equal action completes earlier. The search can then linearize that
+    /// operation instead.
     fn has_earlier_twin(&self, index: u32, position: u64) -> bool {
         let Required { end, action, .. } = self.plan.required[index as usize];
         let mut other = self.next[self.head()];
@@ -307,7 +313,8 @@ impl<'s, S: Spec> Search<'s, S> {
         false
     }
 
-    /// The state after this action, unless it is impossible, or the pending operation before it was of no use to it.
+    /// Returns the state after `action`, or `None` if the action is impossible or did not need the pending operation
+    /// just before it.
     #[inline]
     fn effect(
         &mut self,
@@ -332,7 +339,7 @@ impl<'s, S: Spec> Search<'s, S> {
         self.plan.required.len()
     }
 
-    /// A required operation takes effect.
+    /// Linearizes a required operation: unlinks it from the list and records it in the trail.
     fn lift(&mut self, index: u32) {
         let (before, after) = (self.previous[index as usize], self.next[index as usize]);
         self.next[before as usize] = after;
@@ -342,7 +349,7 @@ impl<'s, S: Spec> Search<'s, S> {
         self.trail.push(index);
     }
 
-    /// Takes everything back until the trail is this long.
+    /// Undoes steps until the trail has `length` entries.
     fn take_back(&mut self, length: usize) {
         while self.trail.len() > length {
             match self.trail.pop() {
@@ -380,7 +387,7 @@ impl<'s, S: Spec> Search<'s, S> {
     }
 }
 
-/// What is tried next.
+/// The next operation to try: its index and the resulting state.
 enum Choice {
     Required(u32, u32),
     Optional(u32, u32),

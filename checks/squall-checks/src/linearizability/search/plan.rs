@@ -1,53 +1,52 @@
-//! The operations on one object as the search needs them: those that must take effect in the order of their invocation
-//! and of their ends, the pending ones, and what can be foreseen at each end.
+//! Preprocesses one object's operations for the search: required operations sorted by invocation and by completion,
+//! pending operations, and lookahead tables.
 
 use sim_core::lists::CollectVec as _;
 
 use crate::linearizability::problem::{Deed, PENDING, Spec};
 
-/// No operation.
+/// Sentinel index that means "no operation".
 pub(super) const NONE: u32 = u32::MAX;
 
-/// How far back an equal pending operation is sought.
+/// Maximum number of earlier pending operations to scan for an equal action.
 const TWINS_MAX: usize = 1024;
 
-/// One operation that must take effect.
+/// A successful operation, which every linearization must include.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Required<A> {
     pub(super) invoked: u64,
-    /// Its end among the ends, in their order.
+    /// Rank of this operation in completion order.
     pub(super) end: u32,
-    /// Its bit among the operations open at one time.
+    /// This operation's bit in the bitset of concurrently open operations.
     pub(super) slot: u32,
     pub(super) action: A,
 }
 
-/// One pending operation.
+/// A pending (unknown-outcome) operation, which a linearization may omit.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Optional<A> {
     pub(super) invoked: u64,
-    /// The operation of equal action invoked just before it.
+    /// Index of the previous pending operation with an equal action, or `NONE`.
     pub(super) twin: u32,
     pub(super) action: A,
 }
 
-/// The operations as the search needs them.
+/// One object's operations, sorted and indexed for the search.
 #[derive(Clone)]
 pub(super) struct Plan<A> {
     pub(super) required: Vec<Required<A>>,
     pub(super) optional: Vec<Optional<A>>,
-    /// The required operations in the order of their ends.
+    /// Indexes into `required`, in completion order.
     pub(super) ends: Vec<u32>,
-    /// The positions of the ends.
+    /// History position of each completion in `ends`.
     pub(super) positions: Vec<u64>,
     pub(super) slots: u32,
-    /// For every end, the next end of an operation that sees the whole state.
+    /// For each completion, the next completion of an operation that reads the whole state.
     pub(super) observers: Vec<u32>,
-    /// For every end, the earliest invocation of a reset that may not have taken effect before it.
+    /// For each completion, the earliest invocation of a reset that is pending or does not complete earlier.
     pub(super) resets: Vec<u64>,
 }
 
-/// Makes the plan of these operations.
 pub(super) fn plan<S: Spec>(spec: &mut S, deeds: &[Deed<'_>]) -> Result<Plan<S::Action>, String> {
     let mut required: Vec<(Required<S::Action>, u64)> = Vec::with_capacity(deeds.len());
     let mut optional: Vec<Optional<S::Action>> = Vec::new();
@@ -81,7 +80,7 @@ pub(super) fn plan<S: Spec>(spec: &mut S, deeds: &[Deed<'_>]) -> Result<Plan<S::
     Ok(Plan { required, optional, ends, positions, slots, observers, resets })
 }
 
-/// Gives each operation a bit that no other has while it is open, and tells how many bits there are.
+/// Assigns each operation a bit that is unique among concurrently open operations. Returns the number of bits used.
 fn give_slots<A>(required: &mut [Required<A>], ends: &[u32], positions: &[u64]) -> u32 {
     let mut free: Vec<u32> = Vec::new();
     let mut slots = 0;
@@ -99,7 +98,8 @@ fn give_slots<A>(required: &mut [Required<A>], ends: &[u32], positions: &[u64]) 
     slots
 }
 
-/// What [`Spec::leads_to`] needs: who sees the whole state next, and from where on a reset may come between.
+/// Builds the lookahead tables `Plan::observers` and `Plan::resets`. Both are empty if the specification has no
+/// lookahead.
 fn foresight<S: Spec>(
     spec: &S,
     required: &[Required<S::Action>],

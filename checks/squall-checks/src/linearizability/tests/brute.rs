@@ -1,4 +1,4 @@
-//! Every order of a small history, tried one after another on the simplest objects that can be written down.
+//! A brute-force linearizability checker that tries every order of a small history on simple reference objects.
 
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
@@ -10,7 +10,7 @@ use sim_core::value::{Call, Key, Micro, Operation, Value};
 use crate::linearizability::{Model, Options, check, decide};
 use crate::verdict::Verdict;
 
-/// An object, told in the plainest way: a value, or a list of them.
+/// The state of a reference object: one value or a list of values.
 pub(super) type State = Vec<Value>;
 
 pub(super) fn initial(model: Model, options: &Options) -> State {
@@ -24,7 +24,7 @@ pub(super) fn initial(model: Model, options: &Options) -> State {
     }
 }
 
-/// Does the call; `None` if it is impossible, else its answers.
+/// Applies `call` to `state` and returns its result, or `None` if the call is impossible.
 pub(super) fn act(model: Model, state: &mut State, call: &Call) -> Option<Answer> {
     let value = |value: Value| Some(Answer::Value(value));
     match (model, call) {
@@ -94,7 +94,7 @@ pub(super) fn act(model: Model, state: &mut State, call: &Call) -> Option<Answer
     }
 }
 
-/// What a queue, a stack or a priority queue answers.
+/// Applies `call` to a queue, stack or priority queue and returns its result.
 fn put_or_take(model: Model, state: &mut State, call: &Call) -> Value {
     match call {
         Call::Enqueue(v) | Call::Push(v) => {
@@ -109,8 +109,8 @@ fn put_or_take(model: Model, state: &mut State, call: &Call) -> Value {
     state.remove(place)
 }
 
-/// Whether these answers agree: nothing told agrees with everything where nothing need be told,
-/// and in a transaction also where something was read.
+/// Returns whether the recorded result `told` matches the true result. Nil matches anything unless the call is a read,
+/// dequeue or pop. A transaction's read without a value also matches anything.
 pub(super) fn agree(call: &Call, true_answer: &Answer, told: &Answer) -> bool {
     let silent =
         matches!(told, Answer::Value(Value::Nil)) && !matches!(call, Call::Read | Call::Dequeue | Call::Pop);
@@ -150,7 +150,7 @@ fn linearizable(model: Model, entries: &[&Entry], left: &mut Vec<usize>, state: 
     false
 }
 
-/// The verdict by trying everything.
+/// Decides linearizability by trying every order.
 fn brute(history: &History, model: Model, options: &Options) -> bool {
     let mut keys: Vec<Option<Key>> = history.entries.iter().map(|entry| entry.operation.key).collect();
     keys.sort_unstable();
@@ -163,8 +163,8 @@ fn brute(history: &History, model: Model, options: &Options) -> bool {
     })
 }
 
-/// How one operation of a random history goes: its call, its length, where within it takes effect, its end, and
-/// whether and how its answer is falsified.
+/// The plan for one operation of a random history: its call, timing, linearization point, outcome and optional false
+/// result.
 #[derive(Clone, Debug)]
 pub(super) struct Sketch {
     pub(super) call: Call,
@@ -233,7 +233,7 @@ pub(super) fn sketches(model: Model, count: usize) -> impl Strategy<Value = Vec<
     vec(sketch, 0..count)
 }
 
-/// Lets the operations take effect on a true object, then falsifies some answers.
+/// Builds a history by applying the operations to a reference object and then falsifying some results.
 pub(super) fn realize(model: Model, sketches: &[Sketch], keyed: bool, options: &Options) -> History {
     let mut states = [initial(model, options), initial(model, options)];
     let mut order: Vec<usize> = (0..sketches.len()).collect();
@@ -304,7 +304,7 @@ pub(super) fn realize(model: Model, sketches: &[Sketch], keyed: bool, options: &
     History { entries }
 }
 
-/// The history of a witness: nothing but its operations.
+/// Returns the history restricted to the operations in `witness`.
 fn sub_history(history: &History, witness: &[usize]) -> History {
     let mut kept: Vec<usize> = witness.to_vec();
     kept.sort_unstable();
@@ -330,7 +330,7 @@ pub(super) fn compare(
     Ok(())
 }
 
-/// The same, but every value that is brought in is brought in once.
+/// Rewrites `sketches` so that every written value is unique.
 pub(super) fn unique(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     for (index, sketch) in sketches.iter_mut().enumerate() {
         if let Call::Write(value) | Call::Enqueue(value) | Call::Push(value) = &mut sketch.call {
@@ -343,8 +343,8 @@ pub(super) fn unique(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     sketches
 }
 
-/// Only what the near-linear method for sets knows: each element added once, and reads of the whole, of which a false one
-/// lacks its first element or has one more.
+/// Restricts `sketches` to what the fast set checker supports: unique inserts and whole-set reads. A falsified read
+/// lacks its first element or has an extra one.
 pub(super) fn growing(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     for (index, sketch) in sketches.iter_mut().enumerate() {
         let adds = matches!(&sketch.call, Call::Insert(_) | Call::Remove(_));
@@ -361,7 +361,7 @@ pub(super) fn growing(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     sketches
 }
 
-/// Only what the near-linear method for registers knows.
+/// Replaces compare-and-sets with reads and writes, which the fast register checker supports.
 pub(super) fn without_cas(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     for sketch in &mut sketches {
         if let Call::Cas { to, .. } = &sketch.call {
@@ -371,7 +371,7 @@ pub(super) fn without_cas(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     sketches
 }
 
-/// Histories too long to try every order of: the near-linear method against the search.
+/// Compares the fast checker with the general search on histories too long for brute force.
 fn agree_with_search(
     model: Model,
     sketches: Vec<Sketch>,

@@ -1,5 +1,6 @@
-//! Registers of unique values that compare-and-sets chain together, many of them refused, many never answered: small ones
-//! against every order, longer ones against the search, and wide ones that a search would not end on.
+//! Tests of registers whose unique values are chained by compare-and-sets, many of which fail or never complete. Small
+//! histories are compared with brute force, and longer ones with the search. Highly concurrent ones must rarely need
+//! the search.
 
 use proptest::prelude::any;
 use proptest::strategy::{Strategy, ValueTree};
@@ -10,12 +11,13 @@ use sim_core::value::{Call, Value};
 use super::brute::{Sketch, compare, options, realize, sketches};
 use crate::linearizability::{Model, Options, decide};
 
-/// The value that the operation of this index brings in; none equals another or the initial -1.
+/// Returns the value that operation `index` writes. Values are unique and differ from the initial -1.
 fn brought(index: i64) -> Value {
     Value::Int((index * 17 + 1) % 127)
 }
 
-/// The same, but every value is brought in once. A compare-and-set asks for one brought in near it, or the initial one.
+/// Rewrites `sketches` so that written values are unique. Each compare-and-set expects a recent operation's value or
+/// the initial value.
 fn chained(mut sketches: Vec<Sketch>, lossy: bool) -> Vec<Sketch> {
     for (index, sketch) in sketches.iter_mut().enumerate() {
         let index = index as i64;
@@ -41,7 +43,7 @@ fn chained(mut sketches: Vec<Sketch>, lossy: bool) -> Vec<Sketch> {
     sketches
 }
 
-/// More compare-and-sets than anything else.
+/// Turns about three quarters of the writes into compare-and-sets.
 fn swapping(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     for (index, sketch) in sketches.iter_mut().enumerate() {
         if let (Call::Write(value), true) = (&sketch.call, index % 4 > 0) {
@@ -79,7 +81,7 @@ proptest! {
     }
 }
 
-/// Some thirty at once, a third of them never answered, none falsified: hardly any needs a search.
+/// The histories have about thirty concurrent operations. A third never complete, and no result is falsified.
 #[test]
 fn wide_ones_hardly_need_a_search() {
     let mut runner = TestRunner::deterministic();

@@ -1,4 +1,5 @@
-//! Brute-force twins on small random histories, a plain search on changed ones, and tables of hand-written ones.
+//! Linearizability tests: small random histories against brute force, mutated histories against a plain search, and
+//! hand-written cases.
 
 mod brute;
 mod chains;

@@ -1,5 +1,5 @@
-//! The histories that lie beside the project, changed at random, against the plain search: whatever a change makes of a
-//! history, the verdict is right, and there is one.
+//! Mutates the sample histories at random and compares the checker with the plain search. The checker must always reach
+//! the correct verdict.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use super::plain;
 use crate::format::{Foreign, ReadOptions, read_file};
 use crate::linearizability::{Model, Options, decide};
 
-/// Small, fixed random numbers (splitmix64).
+/// A small deterministic random number generator (SplitMix64).
 pub(super) struct Draws(pub(super) u64);
 
 impl Draws {
@@ -24,7 +24,7 @@ impl Draws {
     }
 }
 
-/// One change somewhere.
+/// Applies one random mutation to `history`.
 fn change(history: &mut History, draws: &mut Draws) {
     let count = history.entries.len();
     let (one, other) = (draws.below(count), draws.below(count));
@@ -74,7 +74,7 @@ fn swap_arguments(history: &mut History, one: usize, other: usize) {
     }
 }
 
-/// The same once more, by another process.
+/// Duplicates operation `one` in another process.
 fn again(history: &mut History, one: usize) {
     let mut entry = history.entries[one].clone();
     entry.process += 1000;
@@ -97,7 +97,7 @@ fn fail(entry: &Entry) -> Outcome {
     if entry.is_ok() { Outcome::Failed(Reason::Rejected) } else { entry.outcome.clone() }
 }
 
-/// It ends later: after as many more events.
+/// Moves the completion of operation `one` later by `events` events.
 fn later(history: &mut History, one: usize, events: u64) {
     spread(history, 32);
     let end = &mut history.entries[one].completed_index;
@@ -106,7 +106,7 @@ fn later(history: &mut History, one: usize, events: u64) {
     }
 }
 
-/// It begins earlier: before as many more events.
+/// Moves the invocation of operation `one` earlier by `events` events.
 fn earlier(history: &mut History, one: usize, events: u64) {
     spread(history, 32);
     let begin = &mut history.entries[one].invoked_index;
@@ -114,7 +114,7 @@ fn earlier(history: &mut History, one: usize, events: u64) {
     history.entries.sort_by_key(|entry| entry.invoked_index);
 }
 
-/// Makes room between the events.
+/// Renumbers the events `factor` apart, leaving gaps between them.
 fn spread(history: &mut History, factor: u64) {
     let mut positions: Vec<u64> =
         history.entries.iter().flat_map(|entry| [entry.invoked_index, entry.completed_index]).collect();
@@ -182,7 +182,7 @@ fn changed_histories_are_judged_as_by_the_plain_search() {
     assert!(counts[0] > 100 && counts[1] > 100, "{counts:?}");
 }
 
-/// A set to which most additions never end, and which is then read whole, again and again.
+/// Most inserts never complete, and the whole set is then read repeatedly.
 #[test]
 fn a_set_with_many_unknown_additions_is_decided() {
     let entry = |at: u64, call: Call, answer: Option<Value>| Entry {

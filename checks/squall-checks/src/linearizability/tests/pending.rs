@@ -1,5 +1,5 @@
-//! Histories in which many operations never end: small ones against every order, and some by which the search once gave
-//! up or took long.
+//! Tests of histories in which many operations never complete: small ones against brute force, and cases that are
+//! expensive to search.
 
 use proptest::prelude::any;
 use proptest::proptest;
@@ -10,13 +10,13 @@ use sim_core::value::{Call, Operation, Value};
 use super::brute::{Sketch, compare, options, sketches, unique};
 use crate::linearizability::{Model, Options, decide};
 
-/// The same with half of the ends lost.
+/// Makes half of the operations never complete.
 fn lossy(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     sketches.iter_mut().filter(|sketch| sketch.end > 4).for_each(|sketch| sketch.end = 0);
     sketches
 }
 
-/// The same with the ends of takes lost, and of no others.
+/// Makes some dequeues and pops never complete. All other operations complete.
 fn takes_lost(mut sketches: Vec<Sketch>) -> Vec<Sketch> {
     for sketch in &mut sketches {
         let takes = matches!(sketch.call, Call::Dequeue | Call::Pop);
@@ -104,7 +104,7 @@ proptest! {
     }
 }
 
-/// One operation after another, each begun at its place and ended at once if it was answered.
+/// Builds a sequential history. A call with a result completes immediately; a call without one never completes.
 fn history(calls: Vec<(Call, Option<Value>)>) -> History {
     let entry = |(at, (call, answer)): (usize, (Call, Option<Value>))| Entry {
         process: at as u32,
@@ -120,7 +120,7 @@ fn history(calls: Vec<(Call, Option<Value>)>) -> History {
     History { entries: calls.into_iter().enumerate().map(entry).collect() }
 }
 
-/// Pending pushes and pops in all their orders are more than can be tried, and none of them helps.
+/// The pending pushes and pops have too many orders to try, and no order is valid.
 #[test]
 fn many_pending_pushes_and_pops_are_decided_without_the_fast_path() {
     let slow = Options { fast_paths: false, ..Options::default() };
@@ -145,7 +145,7 @@ fn many_pending_pushes_and_pops_are_decided_without_the_fast_path() {
     }
 }
 
-/// Twenty acquires wait at once; whose turn it is does not matter.
+/// Many identical acquires are pending at once, so their order does not matter.
 #[test]
 fn equal_open_operations_are_not_tried_in_all_orders() {
     let mut entries = Vec::new();
@@ -169,7 +169,7 @@ fn equal_open_operations_are_not_tried_in_all_orders() {
     assert_eq!(decide(&broken, Model::Mutex, &Options::default()).word(), "fail");
 }
 
-/// Additions of different amounts that may have been made or not: their sums are too many to try.
+/// Additions of distinct amounts with unknown outcomes have too many possible sums to try.
 #[test]
 fn a_count_beyond_all_that_was_added_is_refuted_by_its_bounds() {
     let mut calls: Vec<(Call, Option<Value>)> = (0..40).map(|n| (Call::Add(1 << n), None)).collect();

@@ -1,5 +1,5 @@
-//! The search as Porcupine has it, written down plainly: the objects of [`super::brute`], a cache of configurations,
-//! and nothing clever.
+//! A plain reference implementation of Porcupine's search, using the objects of [`super::brute`] and a cache of visited
+//! configurations.
 
 use indexmap::IndexSet;
 use sim_core::history::{Entry, History, Outcome};
@@ -9,7 +9,7 @@ use super::brute::{State, act, agree, initial};
 use crate::linearizability::hash::Quick;
 use crate::linearizability::{Model, Options};
 
-/// The verdict, if so many steps for each object suffice.
+/// Returns whether `history` is linearizable, or `None` if an object needs more than `steps` steps.
 pub(super) fn linearizable(history: &History, model: Model, options: &Options, steps: u64) -> Option<bool> {
     let mut keys: Vec<Option<Key>> = history.entries.iter().map(|entry| entry.operation.key).collect();
     keys.sort_unstable();
@@ -51,7 +51,8 @@ impl Search<'_> {
         self.taken[index / 64] >> (index % 64) & 1 == 1
     }
 
-    /// Whether what is left can follow this state; everything before `first` is taken.
+    /// Returns whether the remaining operations can be linearized from `state`. All operations before `first` are
+    /// already linearized.
     fn go(&mut self, state: &State, mut first: usize) -> Option<bool> {
         while first < self.entries.len() && self.is_taken(first) {
             first += 1;

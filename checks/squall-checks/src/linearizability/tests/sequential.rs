@@ -1,4 +1,5 @@
-//! Sequential consistency of every model, against every order that keeps each process's own.
+//! Tests sequential consistency for every model against a brute-force search over all orders that respect process
+//! order.
 
 use proptest::prelude::any;
 use proptest::{prop_assert, prop_assert_eq, proptest};
@@ -10,7 +11,7 @@ use crate::linearizability::{Model, Options, decide, sequential};
 use crate::verdict::Verdict;
 use crate::weak;
 
-/// Whether what is left can follow these states, one for each key.
+/// Returns whether the operations in `left` have a valid order starting from `states`, which has one state per key.
 fn ordered(model: Model, entries: &[Entry], left: &mut Vec<usize>, states: &[State; 2]) -> bool {
     if left.iter().all(|&at| !entries[at].is_ok()) {
         return true;
@@ -57,7 +58,7 @@ fn compare(
     options: &Options,
 ) -> Result<(), proptest::test_runner::TestCaseError> {
     let mut history = realize(model, sketches, keyed, options);
-    // A process asks once its last operation is over; one whose end is not known holds it up no longer.
+    // Assign each operation to an idle process. An operation with an unknown outcome does not block its process.
     let mut over: Vec<u64> = Vec::new();
     for entry in &mut history.entries {
         let free = over.iter().position(|&end| end < entry.invoked_index).unwrap_or(over.len());

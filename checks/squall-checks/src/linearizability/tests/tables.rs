@@ -1,10 +1,11 @@
-//! Histories written by hand, as EDN: which model takes them and which does not, and what a violation is called.
+//! Hand-written histories with the expected verdict and anomaly name for each model.
 
 use crate::format::{NilReads, ReadOptions, read_bytes};
 use crate::linearizability::{Model, Options, check};
 use crate::verdict::Verdict;
 
-/// `p < f v` invokes, `p > f v` ends ok, `p ! f v` fails, `p ? f v` ends unknown; separated by commas.
+/// Converts shorthand to EDN. `p < f v` invokes, `p > f v` succeeds, `p ! f v` fails and `p ? f v` has an unknown
+/// outcome. Semicolons separate events.
 fn history(text: &str) -> String {
     let mut edn = String::new();
     for event in text.split(';').map(str::trim).filter(|event| !event.is_empty()) {
@@ -22,7 +23,7 @@ fn history(text: &str) -> String {
     edn
 }
 
-/// The name of the anomaly, or `pass`.
+/// Checks the history and returns the anomaly's name, or `pass`.
 fn judge(model: Model, text: &str) -> String {
     let options = ReadOptions { nil_reads: NilReads::Absent, ..ReadOptions::default() };
     let foreign = read_bytes("table", history(text).as_bytes(), &options).expect(text);

@@ -1,5 +1,5 @@
-//! What only some answers tell: positions of a log, refusals of a lock. True objects, some answers falsified, against
-//! every order.
+//! Tests of results that only some histories record: log positions and refused lock acquires. Random histories with
+//! some falsified results are compared with brute force.
 
 use proptest::{prop_assert, prop_assert_eq, proptest};
 use sim_core::history::{Answer, Entry, History, Outcome, Reason};
@@ -9,7 +9,7 @@ use sim_core::value::{Call, Operation, Value};
 use super::brute::{Sketch, State, act, agree, initial, options, sketches};
 use crate::linearizability::{Model, check};
 
-/// What the object answers, which changes it; an impossible call of a lock is refused.
+/// Applies `call` to `state` and returns its result. An impossible lock call returns false.
 fn answered(model: Model, state: &mut State, call: &Call) -> Answer {
     let answer = act(model, state, call).unwrap_or(Answer::Value(Value::Bool(false)));
     match (model, call) {
@@ -18,7 +18,7 @@ fn answered(model: Model, state: &mut State, call: &Call) -> Answer {
     }
 }
 
-/// Another answer than the true one.
+/// Returns a false result to use instead of `answer`.
 fn falsified(answer: &Answer, lie: &Value) -> Answer {
     Answer::Value(match answer {
         Answer::Value(Value::Bool(false)) => Value::Nil,
@@ -27,7 +27,7 @@ fn falsified(answer: &Answer, lie: &Value) -> Answer {
     })
 }
 
-/// Lets the operations take effect on a true object, then falsifies some answers.
+/// Builds a history by applying the operations to a reference object and then falsifying some results.
 fn realize(model: Model, sketches: &[Sketch]) -> History {
     let mut state = initial(model, &options(Value::Nil));
     let mut order: Vec<usize> = (0..sketches.len()).filter(|&index| sketches[index].end != 1).collect();
@@ -66,7 +66,7 @@ fn realize(model: Model, sketches: &[Sketch]) -> History {
     History { entries }
 }
 
-/// Whether what is left can follow this state. Positions count from `first`.
+/// Returns whether the operations in `left` can be linearized from `state`. Log positions start at `first`.
 fn ordered(model: Model, first: i64, left: &mut Vec<&Entry>, state: &State) -> bool {
     let bound = left.iter().filter(|entry| entry.is_ok()).map(|entry| entry.completed_index).min();
     let Some(bound) = bound else { return true };
@@ -98,7 +98,8 @@ fn ordered(model: Model, first: i64, left: &mut Vec<&Entry>, state: &State) -> b
     false
 }
 
-/// The verdict by trying everything. A log counts from 1 if somebody was told a position, and nobody 0 or less.
+/// Decides linearizability by trying every order. Log positions start at 1 if the smallest returned position is
+/// positive, otherwise at 0.
 fn brute(history: &History, model: Model) -> bool {
     let told = history.entries.iter().filter_map(|entry| match (&entry.operation.call, entry.value()) {
         (Call::Append(_), Some(Value::Int(position))) => Some(*position),

@@ -1,13 +1,12 @@
-//! The lattice of anomalies and of consistency models: which anomaly implies which, which model forbids which
-//! anomaly, which model is stronger than which, and from a set of anomalies the models that are ruled out.
+//! The lattice of anomalies and consistency models: which anomalies imply others, which anomalies each model forbids,
+//! and which models are stronger than others.
 //!
-//! Sources: Adya, "Weak Consistency" (1999), ch. 3–4; Adya, Liskov & O'Neil, "Generalized Isolation Level
-//! Definitions" (ICDE'00); Bailis et al., "Highly Available Transactions" (VLDB'13); Cerone, Bernardi & Gotsman,
-//! "A Framework for Transactional Consistency Models with Atomic Visibility" (CONCUR'15); Daudjee & Salem, "Lazy
-//! Database Replication with Snapshot Isolation" (VLDB'06); Kingsbury & Alvaro, "Elle" (VLDB'20), whose names these are.
+//! Sources: Adya, "Weak Consistency" (1999), ch. 3–4; Adya, Liskov & O'Neil, "Generalized Isolation Level Definitions"
+//! (ICDE'00); Bailis et al., "Highly Available Transactions" (VLDB'13); Cerone, Bernardi & Gotsman, "A Framework for
+//! Transactional Consistency Models with Atomic Visibility" (CONCUR'15); Daudjee & Salem, "Lazy Database Replication
+//! with Snapshot Isolation" (VLDB'06); Kingsbury & Alvaro, "Elle" (VLDB'20). The names are Elle's.
 //!
-//! Not covered: how an anomaly is found (see the neighbouring modules), and predicates, which no history of
-//! ours has.
+//! The sibling modules detect the anomalies. Predicate reads are not supported.
 
 mod sets;
 mod tables;
@@ -20,48 +19,45 @@ use thiserror::Error;
 pub use sets::{AnomalySet, ModelSet};
 use tables::{ALIASES, ANOMALIES, MODELS};
 
-/// A phenomenon that a consistency model may forbid, by Elle's name for it (without the colon).
+/// An anomaly that a consistency model may forbid, named as in Elle (without the leading colon).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Anomaly(u8);
 
-/// A consistency model, by its friendly name.
+/// A consistency model, such as `snapshot-isolation`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Model(u8);
 
-/// A name that is not in the lattice.
+/// The error for an unknown model or anomaly name.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum UnknownName {
-    /// No such model.
     #[error("no consistency model is called \"{0}\"")]
     Model(String),
-    /// No such anomaly.
     #[error("no anomaly is called \"{0}\"")]
     Anomaly(String),
 }
 
 impl Anomaly {
-    /// The anomaly of this name; a leading colon is ignored.
+    /// Looks up an anomaly by name, ignoring a leading colon.
     ///
     /// # Errors
-    /// [`UnknownName::Anomaly`] if there is none.
+    /// [`UnknownName::Anomaly`] if the name is unknown.
     pub fn parse(name: &str) -> Result<Anomaly, UnknownName> {
         let name = name.strip_prefix(':').unwrap_or(name);
         let found = ANOMALIES.iter().position(|(known, _)| *known == name);
         found.map(|i| Anomaly(i as u8)).ok_or_else(|| UnknownName::Anomaly(name.to_string()))
     }
 
-    /// Its name, as `G-single-item`.
+    /// Returns the name, such as `G-single-item`.
     #[must_use]
     pub fn name(self) -> &'static str {
         ANOMALIES[usize::from(self.0)].0
     }
 
-    /// All of them.
     pub fn all() -> impl Iterator<Item = Anomaly> {
         (0..ANOMALIES.len()).map(|i| Anomaly(i as u8))
     }
 
-    /// Whether histories are searched for it, or for something that is a case of it.
+    /// Returns true if the checker detects this anomaly or a special case of it.
     #[must_use]
     pub fn is_sought(self) -> bool {
         let sought = |anomaly: Anomaly| {
@@ -83,26 +79,27 @@ impl Anomaly {
         std::iter::once(self).collect::<AnomalySet>().with_implying().iter().any(sought)
     }
 
-    /// Whether it only says that some cycle exists, without one at hand.
+    /// Returns true for the `*-cycle-exists` anomalies, which report that a forbidden cycle exists without classifying
+    /// it.
     #[must_use]
     pub fn is_cycle_exists(self) -> bool {
         self.name().ends_with("-cycle-exists")
     }
 }
 
-/// The anomaly of a name written in this crate.
+/// Looks up an anomaly by a hard-coded name.
 ///
 /// # Panics
-/// If there is no such anomaly: a mistake in this crate.
+/// If the name is unknown, which is a bug in this crate.
 pub(crate) fn anomaly(name: &str) -> Anomaly {
     Anomaly::parse(name).expect("the anomalies named in this crate are in its lattice")
 }
 
 impl Model {
-    /// The model of this name or alias; a leading colon is ignored.
+    /// Looks up a model by name or alias, ignoring a leading colon.
     ///
     /// # Errors
-    /// [`UnknownName::Model`] if there is none.
+    /// [`UnknownName::Model`] if the name is unknown.
     pub fn parse(name: &str) -> Result<Model, UnknownName> {
         let name = name.strip_prefix(':').unwrap_or(name);
         let name = ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, model)| *model);
@@ -110,23 +107,22 @@ impl Model {
         found.map(|i| Model(i as u8)).ok_or_else(|| UnknownName::Model(name.to_string()))
     }
 
-    /// Its friendly name, as `strong-session-snapshot-isolation`.
+    /// Returns the canonical name, such as `strong-session-snapshot-isolation`.
     #[must_use]
     pub fn name(self) -> &'static str {
         MODELS[usize::from(self.0)].0
     }
 
-    /// All models there are.
     pub fn all() -> impl Iterator<Item = Model> {
         (0..MODELS.len()).map(|i| Model(i as u8))
     }
 
-    /// The names of all of them, other tools' included.
+    /// Returns the names and aliases of all models.
     pub fn names() -> impl Iterator<Item = &'static str> {
         Model::all().map(Model::name).chain(ALIASES.iter().map(|(alias, _)| *alias))
     }
 
-    /// Whether histories are searched for anything that it forbids.
+    /// Returns true if the checker detects at least one anomaly that this model forbids.
     #[must_use]
     pub fn is_sought(self) -> bool {
         std::iter::once(self).collect::<ModelSet>().forbidden().iter().any(Anomaly::is_sought)

@@ -1,48 +1,44 @@
-//! Sets of anomalies and of models, and what follows from them along the lattice.
+//! Bitsets of anomalies and of consistency models, with their closures in the lattice.
 
 use super::tables::{ANOMALIES, MODELS};
 use super::{Anomaly, Model, anomaly};
 
-/// A set of anomalies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AnomalySet(u128);
 
-/// A set of models.
+/// A set of consistency models.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ModelSet(u128);
 
 impl AnomalySet {
-    /// Whether the anomaly is in the set.
     #[must_use]
     pub fn contains(self, anomaly: Anomaly) -> bool {
         self.0 >> anomaly.0 & 1 == 1
     }
-    /// With the anomaly.
     pub fn insert(&mut self, anomaly: Anomaly) {
         self.0 |= 1 << anomaly.0;
     }
-    /// Both together.
     #[must_use]
     pub fn union(self, other: AnomalySet) -> AnomalySet {
         AnomalySet(self.0 | other.0)
     }
-    /// Whether they have a member in common.
+    /// Returns true if the sets have a member in common.
     #[must_use]
     pub fn meets(self, other: AnomalySet) -> bool {
         self.0 & other.0 != 0
     }
-    /// The members, in the lattice's order.
+    /// Iterates over the members in table order.
     pub fn iter(self) -> impl Iterator<Item = Anomaly> {
         (0..ANOMALIES.len() as u8).map(Anomaly).filter(move |a| self.contains(*a))
     }
-    /// These and all anomalies they imply.
+    /// Returns this set plus all anomalies that its members imply.
     #[must_use]
     pub fn with_implied(self) -> AnomalySet {
         AnomalySet(closure(self.0, ANOMALIES.len(), |i| {
             ANOMALIES[i].1.iter().map(|name| anomaly(name)).collect::<AnomalySet>().0
         }))
     }
-    /// These and all anomalies that imply one of them.
+    /// Returns this set plus all anomalies that imply one of its members.
     #[must_use]
     pub fn with_implying(self) -> AnomalySet {
         let implying = (0..ANOMALIES.len() as u8)
@@ -50,7 +46,7 @@ impl AnomalySet {
             .filter(|a| AnomalySet(1 << a.0).with_implied().meets(self));
         implying.collect::<AnomalySet>().union(self)
     }
-    /// The models that cannot hold where these anomalies are.
+    /// Returns the models that these anomalies rule out.
     #[must_use]
     pub fn impossible_models(self) -> ModelSet {
         let implied = self.with_implied();
@@ -59,26 +55,24 @@ impl AnomalySet {
 }
 
 impl ModelSet {
-    /// Whether the model is in the set.
     #[must_use]
     pub fn contains(self, model: Model) -> bool {
         self.0 >> model.0 & 1 == 1
     }
-    /// Both together.
     #[must_use]
     pub fn union(self, other: ModelSet) -> ModelSet {
         ModelSet(self.0 | other.0)
     }
-    /// The members, in the lattice's order.
+    /// Iterates over the members in table order.
     pub fn iter(self) -> impl Iterator<Item = Model> {
         Model::all().filter(move |m| self.contains(*m))
     }
-    /// These and all weaker ones.
+    /// Returns this set plus all weaker models.
     #[must_use]
     pub fn with_weaker(self) -> ModelSet {
         ModelSet(closure(self.0, MODELS.len(), |i| Model(i as u8).weaker().0))
     }
-    /// These and all stronger ones: what is impossible if these are.
+    /// Returns this set plus all stronger models. Ruling out a model also rules out the stronger ones.
     #[must_use]
     pub fn with_stronger(self) -> ModelSet {
         let stronger = Model::all().filter(|m| ModelSet(1 << m.0).with_weaker().0 & self.0 != 0);
@@ -94,7 +88,8 @@ impl ModelSet {
     pub fn strongest(self) -> ModelSet {
         self.iter().filter(|m| ModelSet(1 << m.0).with_stronger().0 & self.0 == 1 << m.0).collect()
     }
-    /// All other models that some anomaly of transactions speaks against; what nothing here could rule out is left out.
+    /// Returns the models not in this set, except those that forbid no transactional anomaly and so cannot be ruled
+    /// out.
     #[must_use]
     pub fn complement(self) -> ModelSet {
         let judged = |m: &Model| ModelSet(1 << m.0).forbidden() != AnomalySet::default();
@@ -109,7 +104,7 @@ impl ModelSet {
     }
 }
 
-/// The smallest superset that holds with each member all that `next` gives for it.
+/// Returns the transitive closure of the bitset `start` under `next`.
 fn closure(start: u128, len: usize, next: impl Fn(usize) -> u128) -> u128 {
     let (mut done, mut open) = (0u128, start);
     while open != 0 {

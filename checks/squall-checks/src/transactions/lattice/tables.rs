@@ -1,6 +1,6 @@
-//! The rows of the lattice: anomalies with what they imply, models with what they forbid, and other names of models.
+//! The data of the lattice: implications between anomalies, the anomalies that each model forbids, and model aliases.
 
-/// Every anomaly with the ones whose presence it implies.
+/// Each anomaly, with the anomalies that it directly implies.
 pub(super) const ANOMALIES: &[(&str, &[&str])] = &[
     ("G0", &["G1c", "G0-process"]),
     ("G0-process", &["G1c-process", "G0-realtime"]),
@@ -49,9 +49,10 @@ pub(super) const ANOMALIES: &[(&str, &[&str])] = &[
     ("incompatible-order", &["G1a"]),
     ("future-read", &["G1c"]),
     ("dirty-update", &["G1a"]),
-    // Ours: an element that nobody appended. No committed transaction wrote it, so whoever read it read dirt.
+    // Not in Elle: a read of an element that nobody appended. No committed transaction wrote it, so it counts as a
+    // dirty read.
     ("garbage-read", &["G1a"]),
-    // Ours: a transaction saw one write of another, and of a second one what was there before. Elle does not look for it.
+    // Not in Elle: a transaction saw one write of another transaction but missed a second.
     ("fractured-read", &["G-single-item"]),
     ("lost-update", &["write-skew", "G2-item"]),
     ("write-skew", &["G2"]),
@@ -71,7 +72,7 @@ pub(super) const ANOMALIES: &[(&str, &[&str])] = &[
     ("PL-SS-cycle-exists", &[]),
 ];
 
-/// A model, the weaker models it implies, and the anomalies that it forbids beyond what those forbid.
+/// A model's name, the weaker models that it implies, and the additional anomalies that it forbids.
 pub(super) type ModelRow = (&'static str, &'static [&'static str], &'static [&'static str]);
 
 pub(super) const MODELS: &[ModelRow] = &[
@@ -175,7 +176,7 @@ pub(super) const MODELS: &[ModelRow] = &[
     ("writes-follow-reads", &[], &[]),
 ];
 
-/// Other names of the same models: Adya's levels, and words used alike.
+/// Aliases of models as `(alias, canonical name)`: Adya's levels and common synonyms.
 pub(super) const ALIASES: &[(&str, &str)] = &[
     ("strict-serializable", "strong-serializable"),
     ("conflict-serializable", "serializable"),

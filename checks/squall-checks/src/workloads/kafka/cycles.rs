@@ -1,14 +1,16 @@
-//! Circular information flow (G1c): operations that each polled a record of the next, or ended before it began.
+//! Finds circular information flow (G1c) in Kafka histories: cycles of operations linked by polled records or by
+//! real-time order.
 
 use super::Findings;
 use super::log::{Logs, Record};
 use crate::graph::{Edge, Graph, components, shortest_cycle};
 
-/// Labels of edges: the target polled a record of the source; the source ended before the target began.
+/// Edge labels. `POLLED`: the target polled a record that the source sent. `REALTIME`: the source ended before the
+/// target began.
 const POLLED: u8 = 1;
 const REALTIME: u8 = 2;
 
-/// Most edges to visit in search of a shorter cycle.
+/// Maximum number of edges to visit when searching for a shorter cycle.
 const WORK_MAX: u64 = 1_000_000;
 
 /// Reports one cycle for each strongly connected component.
@@ -44,7 +46,8 @@ fn writer<'h>(logs: &Logs<'h>, record: &Record<'h>) -> Option<usize> {
     (!logs.operations[writer].entry.is_failed()).then_some(writer)
 }
 
-/// The first nodes are the operations. The others are their completions, chained in order, which keeps real time linear in size.
+/// Builds the dependency graph. Operations are the first nodes. The rest form a chain of completions, which encodes
+/// real-time order with a linear number of edges.
 fn graph(logs: &Logs<'_>) -> Graph {
     let count = logs.operations.len();
     let succeeded = || logs.operations.iter().enumerate().filter(|(_, operation)| operation.entry.is_ok());

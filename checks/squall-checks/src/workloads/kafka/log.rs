@@ -1,4 +1,4 @@
-//! The records that each operation sent and polled, and the log of each key that they imply.
+//! Extracts the records that each operation sent and polled, and reconstructs each key's log from them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,7 +9,7 @@ use sim_core::value::Value;
 use crate::format::{Method, REBALANCE};
 use crate::intern::Table;
 
-/// A key. JSON has only strings as the keys of a map, so `"1"` and `1` are the same key.
+/// The key of a log. JSON map keys are always strings, so `"1"` and `1` count as the same key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Key<'h> {
     Number(i64),
@@ -24,18 +24,18 @@ pub(super) struct Record<'h> {
     pub(super) value: &'h Value,
 }
 
-/// One operation of the history.
+/// One operation of the history, parsed into its sent and polled records.
 #[derive(Debug)]
 pub(super) struct Operation<'h> {
     pub(super) entry: &'h Entry,
     pub(super) method: Option<Method>,
     pub(super) sent: Vec<Record<'h>>,
     pub(super) polled: Vec<Record<'h>>,
-    /// The keys that it assigned, or that were rebalanced while it polled.
+    /// The keys that the operation assigned, or that were rebalanced during its poll.
     pub(super) keys: Vec<Key<'h>>,
 }
 
-/// Everything known about one key. Operations are indexes into the history.
+/// The reconstructed log of one key. Operations are identified by history index.
 #[derive(Debug, Default)]
 pub(super) struct Log<'h> {
     /// The values at each offset, each with the first operation that saw it there. Offsets may be sparse.
@@ -47,7 +47,7 @@ pub(super) struct Log<'h> {
     pub(super) reader_of: Table<&'h Value, usize>,
 }
 
-/// All operations and all logs.
+/// The parsed operations of a history, and the log of each key.
 #[derive(Debug)]
 pub(super) struct Logs<'h> {
     pub(super) operations: Vec<Operation<'h>>,
@@ -85,7 +85,8 @@ impl<'h> Logs<'h> {
         Ok(logs)
     }
 
-    /// Every poll shows true offsets, even in an aborted transaction. A send shows them only if it committed.
+    /// Indexes records by offset. Polled offsets always count, even in an aborted transaction. Sent offsets count only
+    /// if the send committed.
     fn place_records(&mut self) {
         for (index, operation) in self.operations.iter().enumerate() {
             let sent = if self.is_committed(index) { operation.sent.as_slice() } else { &[] };
@@ -101,21 +102,23 @@ impl<'h> Logs<'h> {
         }
     }
 
-    /// Whether an operation ended ok, or has an unknown outcome and a successful poll returned one of its records.
+    /// Returns true if an operation succeeded, or has an unknown outcome and a successful poll returned one of its
+    /// records.
     pub(super) fn is_committed(&self, index: usize) -> bool {
         let Operation { entry, sent, .. } = &self.operations[index];
         let was_polled = |record: &Record<'h>| self.keys[&record.key].reader_of.contains_key(record.value);
         entry.is_ok() || !entry.is_failed() && sent.iter().any(was_polled)
     }
 
-    /// The offset of a record: its own, or else the first at which any operation saw its value.
+    /// Returns a record's offset. If the record has none, returns the lowest offset at which any operation saw its
+    /// value.
     pub(super) fn offset(&self, record: &Record<'h>) -> Option<i64> {
         record.offset.or_else(|| self.keys[&record.key].offsets_of.get(record.value)?.first().copied())
     }
 }
 
 impl<'h> Operation<'h> {
-    /// The reader has validated the shape of the steps.
+    /// Parses a history entry. The file parser has already validated the shape of its steps.
     fn new(entry: &'h Entry) -> Operation<'h> {
         let (method, payload) = Method::of(&entry.operation.call).unzip();
         let mut operation =
@@ -145,7 +148,7 @@ impl<'h> Operation<'h> {
 }
 
 impl<'h> Record<'h> {
-    /// From `[offset value]`, or from the bare value of a send that returned no offset.
+    /// Parses `[offset value]`, or the bare value of a send that returned no offset.
     fn new(key: &'h Value, record: &'h Value) -> Record<'h> {
         let (offset, value) = match items(record) {
             [Value::Int(offset), value] => (Some(*offset), value),

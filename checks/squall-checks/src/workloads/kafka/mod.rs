@@ -1,8 +1,9 @@
-//! Logs with offsets, as in `jepsen.tests.kafka` and Maelstrom's kafka workload: clients send records to keys and poll them.
+//! Checks Kafka-style histories, in which clients send records to keys and poll them by offset, as in
+//! `jepsen.tests.kafka` and Maelstrom's kafka workload.
 //!
-//! The anomalies have Jepsen's names. As in Jepsen, write cycles and gaps between the sends of one transaction are allowed,
-//! because Kafka does not isolate writes. After a subscription, a rebalance may move a consumer between two polls.
-//! As in Maelstrom, a record may stay invisible for any time, as long as no poll passes it.
+//! The anomalies have Jepsen's names. As in Jepsen, write cycles and gaps between the sends of one transaction are
+//! allowed, because Kafka does not isolate writes. After a subscription, a rebalance may move a consumer between two
+//! polls. As in Maelstrom, a record may stay invisible indefinitely, as long as no poll skips past it.
 
 mod cycles;
 mod log;
@@ -40,7 +41,8 @@ impl Findings<'_> {
     }
 }
 
-/// Checks a history of sends and polls. The witness shows the first kind of anomaly; the answer counts all kinds.
+/// Checks a history of sends and polls. The result has a witness for the first kind of anomaly found, and counts for
+/// all kinds.
 pub(crate) fn check(history: &History) -> Answer {
     let logs = match Logs::new(history) {
         Ok(logs) => logs,

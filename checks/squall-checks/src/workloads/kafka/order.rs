@@ -1,4 +1,5 @@
-//! Anomalies in the order of one client's records: polls that skip or repeat offsets, and sends whose offsets fall.
+//! Finds ordering anomalies within one client: polls that skip or repeat offsets, and sends whose offsets do not
+//! increase.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ struct Client<'h> {
     polled: Positions<'h>,
 }
 
-/// Follows each client through the history.
+/// Checks the order of each client's sends and polls.
 pub(super) fn check(logs: &Logs<'_>, findings: &mut Findings<'_>) {
     let subscribes = logs.operations.iter().any(|operation| operation.method == Some(Method::Subscribe));
     let mut clients: BTreeMap<u32, Client<'_>> = BTreeMap::new();
@@ -63,7 +64,7 @@ fn check_polls<'h>(
             });
         }
     }
-    // A transaction that did not commit leaves the consumer where it was.
+    // A transaction that did not commit does not advance the consumer's position.
     if entry.is_ok() {
         positions.extend(own);
     }
@@ -90,7 +91,7 @@ fn check_sends<'h>(
     }
 }
 
-/// The records whose offset is known.
+/// Returns the records whose offset is known or can be inferred, with the offset filled in.
 fn with_offsets<'a, 'h>(
     logs: &'a Logs<'h>,
     records: &'a [Record<'h>],

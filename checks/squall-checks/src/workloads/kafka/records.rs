@@ -5,7 +5,7 @@ use sim_core::value::Value;
 use super::Findings;
 use super::log::{Key, Logs, Record};
 
-/// Each offset holds one value, and each value has one offset.
+/// Checks that each offset has one value and each value has one offset.
 pub(super) fn check_offsets<'h>(logs: &Logs<'h>, findings: &mut Findings<'_>) {
     let saw = |key: Key<'h>, offset: i64, (value, index): (&'h Value, usize)| {
         let is_writer = logs.keys[&key].writer_of.get(value) == Some(&index);
@@ -32,7 +32,7 @@ pub(super) fn check_offsets<'h>(logs: &Logs<'h>, findings: &mut Findings<'_>) {
     }
 }
 
-/// Each polled record comes from another operation that did not fail.
+/// Checks that each polled record was sent by a different operation that did not fail.
 pub(super) fn check_reads(logs: &Logs<'_>, findings: &mut Findings<'_>) {
     for (index, operation) in logs.operations.iter().enumerate() {
         for record in &operation.polled {
@@ -56,8 +56,8 @@ pub(super) fn check_reads(logs: &Logs<'_>, findings: &mut Findings<'_>) {
     }
 }
 
-/// Some poll returns each committed record below the highest polled offset. Returns the number of acknowledged records that
-/// no poll returned and none passed: they are lost or late.
+/// Checks that every committed record up to the highest polled offset was polled. Returns the number of other
+/// acknowledged records that were never polled, which may be lost or just late.
 pub(super) fn check_writes(logs: &Logs<'_>, findings: &mut Findings<'_>) -> usize {
     let mut unseen = 0;
     for (&key, log) in &logs.keys {
