@@ -17,27 +17,23 @@
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaign::Campaign;
-use scenarios::campaign::part::Seeds;
-use scenarios::capsule::Capsule;
-use scenarios::determinism::{self, Nondeterminism};
-use scenarios::explore::{Exploration, SeedRun, explore};
-use scenarios::models::model::Model;
-use scenarios::panics;
-use scenarios::regressions::{Failing, Failure, Regressions};
-use scenarios::replay::command;
-use scenarios::run::{CheckResult, Outcome, attempt};
-use scenarios::schema::Expect;
-use scenarios::sim_core::lists::CollectVec as _;
-use scenarios::sim_core::number::counted;
-use scenarios::verdict::Verdict;
-use scenarios::{Loaded, Scenario, registry};
+use checks::verdict::Verdict;
+use models::Model;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::format::schema::{Expect, registry};
+use scenarios::runner::determinism::{self, Nondeterminism};
+use scenarios::runner::replay::command;
+use scenarios::runner::{attempt, panics};
+use scenarios::studies::explore::{SeedRun, explore};
+use scenarios::studies::regressions::{Failing, Failure, Regressions};
+use scenarios::{Capsule, CheckResult, Exploration, Outcome, Scenario, ValidScenario};
+use sim_core::types::number::counted;
 
-use crate::hunt::outdated;
-use crate::repeatable::{Finding, findings};
+use crate::findings::{Finding, findings, stale_warning};
 
 /// Environment variable that restricts tests to a single seed.
-const SEED: &str = "SQUALL_SEED";
+const SEED_ENV_VAR: &str = "SQUALL_SEED";
 
 /// Runs a scenario file with seeds 1 to `seeds`, after applying `overrides` such as `cluster.nodes=5`. `M` is the
 /// custom model that the file uses. A relative path is resolved from the crate's root.
@@ -49,18 +45,18 @@ const SEED: &str = "SQUALL_SEED";
 /// from the scenario's expectation.
 pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Exploration {
     registry::add::<M>();
-    let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect_vec();
-    let loaded = scenarios::load(scenario, &overrides).unwrap_or_else(|why| panic!("{why}"));
+    let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
+    let loaded = scenarios::load(scenario, &overrides).unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
     // Skip the saved regression runs if a single seed was requested.
     let kept = if only_seed().is_some() { Ok(None) } else { Regressions::beside(&loaded) };
-    let kept = kept.unwrap_or_else(|why| panic!("{why}"));
+    let kept = kept.unwrap_or_else(|reason| panic!("{reason}"));
     let repeated = kept.as_ref().map(Regressions::repeat).unwrap_or_default();
-    repeated.stale.iter().for_each(|(name, why)| say!("{}", outdated(name, why)));
+    repeated.stale.iter().for_each(|(name, reason)| say!("{}", stale_warning(name, reason)));
     if let Some(first) = repeated.failing.first() {
-        panic!("{}", still(&loaded, first));
+        panic!("{}", still_fails_message(&loaded, first));
     }
-    judged(&loaded, seeds, kept)
+    explore_and_assert(&loaded, seeds, kept)
 }
 
 /// Like `check`, for a scenario built in code. `name` identifies the scenario in messages.
@@ -70,9 +66,10 @@ pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Explor
 /// expectation.
 pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> Exploration {
     registry::add::<M>();
-    let loaded = Loaded::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded =
+        ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
-    judged(&loaded, seeds, None)
+    explore_and_assert(&loaded, seeds, None)
 }
 
 /// Replays the run stored in a capsule's text. `squall shrink --test` generates tests that call this function.
@@ -81,32 +78,32 @@ pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> 
 /// Panics if the text is invalid, the model is not deterministic, the run panics, or the capsule's check fails.
 pub fn check_capsule<M: Model>(text: &str) {
     registry::add::<M>();
-    let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|why| panic!("{why}"));
+    let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&capsule.loaded, capsule.seed));
     if let Some(failure) = capsule.failure() {
-        panic!("{}\n\nseed {}\n{}", capsule.loaded.name, capsule.seed, told(&capsule, &failure));
+        panic!("{}\n\nseed {}\n{}", capsule.loaded.name, capsule.seed, describe_failure(&capsule, &failure));
     }
 }
 
 fn require(deterministic: Result<(), Nondeterminism>) {
-    deterministic.unwrap_or_else(|why| panic!("{why}"));
+    deterministic.unwrap_or_else(|reason| panic!("{reason}"));
 }
 
-fn judged(loaded: &Loaded, seeds: u64, kept: Option<Regressions>) -> Exploration {
+fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressions>) -> Exploration {
     let seeds = only_seed().map_or(1..seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let stop = AtomicBool::new(false);
     let found = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
     let findings = findings(loaded, &found);
     findings.iter().for_each(|finding| require(determinism::confirm(&finding.capsule)));
     if !found.as_expected {
-        let kept = kept.map(|kept| keep(kept, loaded, &findings)).unwrap_or_default();
+        let kept = kept.map(|kept| save_regressions(kept, loaded, &findings)).unwrap_or_default();
         panic!("{}{kept}", report(loaded, &found, &findings));
     }
     found
 }
 
 /// Saves the first run of each unexpected failure as a regression run. Returns a line of text for each.
-fn keep(mut kept: Regressions, loaded: &Loaded, findings: &[Finding]) -> String {
+fn save_regressions(mut kept: Regressions, loaded: &ValidScenario, findings: &[Finding]) -> String {
     let expected = match &loaded.scenario.expect {
         Expect::Violates { check, .. } => Some(check),
         Expect::Holds => None,
@@ -115,37 +112,37 @@ fn keep(mut kept: Regressions, loaded: &Loaded, findings: &[Finding]) -> String 
     let unexpected = findings.iter().filter(|finding| finding.capsule.check.as_ref() != expected);
     let lines = unexpected.map(|finding| match kept.keep(finding.capsule.clone()) {
         Ok(name) => format!("kept:             {name}, which runs first from now on\n"),
-        Err(why) => format!("not kept:         {path}: {why}\n"),
+        Err(reason) => format!("not kept:         {path}: {reason}\n"),
     });
     lines.collect()
 }
 
 /// Formats the panic message for a saved regression run that still fails.
-fn still(loaded: &Loaded, failing: &Failing) -> String {
+fn still_fails_message(loaded: &ValidScenario, failing: &Failing) -> String {
     let (name, seed) = (&failing.name, failing.capsule.seed);
     format!(
         "{}\n  a kept run still fails: {name}\n\nseed {seed}\n{}\nevent by event:   {}\nto forget it:     remove its \
          capsule from {}\n",
         loaded.name,
-        told(&failing.capsule, &failing.failure),
+        describe_failure(&failing.capsule, &failing.failure),
         command("replay", name, &[], seed),
         name.rsplit_once(':').map_or(name.as_str(), |(file, _)| file),
     )
 }
 
 /// Formats the full details of a capsule's failure.
-fn told(capsule: &Capsule, failure: &Failure) -> String {
+fn describe_failure(capsule: &Capsule, failure: &Failure) -> String {
     match failure {
-        Failure::Check(outcome) => failed(outcome),
-        Failure::Panic => failed(&attempt(&capsule.loaded, capsule.seed)),
+        Failure::Check(outcome) => describe_checks(outcome),
+        Failure::Panic => describe_checks(&attempt(&capsule.loaded, capsule.seed)),
     }
 }
 
 /// Returns the seed set in `SQUALL_SEED`, if any.
 fn only_seed() -> Option<u64> {
     #[expect(clippy::disallowed_methods, reason = "chooses the seed of a test, which its failure prints")]
-    let text = std::env::var(SEED).ok()?;
-    Some(text.parse().unwrap_or_else(|_| panic!("{SEED}: expected a number, found \"{text}\"")))
+    let text = std::env::var(SEED_ENV_VAR).ok()?;
+    Some(text.parse().unwrap_or_else(|_| panic!("{SEED_ENV_VAR}: expected a number, found \"{text}\"")))
 }
 
 /// Maximum number of failing seeds listed.
@@ -155,21 +152,21 @@ const SEEDS_SHOWN: usize = 10;
 const STORY_LINES: usize = 15;
 
 /// Formats a test failure: the failing seeds on one line, then the first one in detail.
-fn report(loaded: &Loaded, found: &Exploration, findings: &[Finding]) -> String {
-    let strange = |run: &&SeedRun| {
+fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> String {
+    let unexpected = |run: &&SeedRun| {
         run.result.as_ref().map_or(true, |summary| !summary.as_expected || found.runs.len() == 1)
     };
-    let strange: Vec<&SeedRun> = found.runs.iter().filter(strange).collect_vec();
+    let unexpected: Vec<&SeedRun> = found.runs.iter().filter(unexpected).collect();
     let mut text = format!("{}\n", loaded.name);
-    for why in &found.unexpected {
+    for reason in &found.unexpected {
         // Writing to a string does not fail.
-        let _ = writeln!(text, "  {why}");
+        let _ = writeln!(text, "  {reason}");
     }
-    let Some(first) = strange.first() else { return text };
-    if strange.len() > 1 {
+    let Some(first) = unexpected.first() else { return text };
+    if unexpected.len() > 1 {
         let seeds: Vec<String> =
-            strange.iter().take(SEEDS_SHOWN).map(|run| run.seed.to_string()).collect_vec();
-        let more = if strange.len() > SEEDS_SHOWN { ", …" } else { "" };
+            unexpected.iter().take(SEEDS_SHOWN).map(|run| run.seed.to_string()).collect();
+        let more = if unexpected.len() > SEEDS_SHOWN { ", …" } else { "" };
         let _ = writeln!(text, "  seeds {}{more}", seeds.join(", "));
     }
     for Finding { kind, runs, capsule } in findings.iter().filter(|finding| finding.is_panic()) {
@@ -177,21 +174,24 @@ fn report(loaded: &Loaded, found: &Exploration, findings: &[Finding]) -> String 
     }
     let seed = first.seed;
     let _ = writeln!(text, "\nseed {seed}");
-    text.push_str(&failed(&attempt(loaded, seed)));
+    text.push_str(&describe_checks(&attempt(loaded, seed)));
     let test = std::thread::current().name().map_or(String::new(), |name| format!(" {name}"));
     let replay = command("replay", &loaded.name, &loaded.overrides, seed);
-    let _ = write!(text, "\nrun it again:     {SEED}={seed} cargo test{test}\nevent by event:   {replay}\n");
+    let _ = write!(
+        text,
+        "\nrun it again:     {SEED_ENV_VAR}={seed} cargo test{test}\nevent by event:   {replay}\n"
+    );
     text
 }
 
 /// Formats each check that did not pass, with its time, node and witness.
-fn failed(outcome: &Outcome) -> String {
+fn describe_checks(outcome: &Outcome) -> String {
     if let Some(panic) = outcome.checks.iter().find(|check| check.name == panics::CHECK) {
         return format!("  panic at {}\n", panic.detail);
     }
     let mut text = String::new();
     for check in outcome.checks.iter().filter(|check| check.verdict != Verdict::Pass) {
-        let _ = writeln!(text, "  {}{}: {}", check.name, place(outcome, check), check.detail);
+        let _ = writeln!(text, "  {}{}: {}", check.name, failure_location(outcome, check), check.detail);
         if let Verdict::Fail(witness) = &check.verdict {
             let hidden = witness.story.len().saturating_sub(STORY_LINES);
             if hidden > 0 {
@@ -204,7 +204,7 @@ fn failed(outcome: &Outcome) -> String {
 }
 
 /// Formats the time and node of a check's failure, from the witness's last reply or else from the property violation.
-fn place(outcome: &Outcome, check: &CheckResult) -> String {
+fn failure_location(outcome: &Outcome, check: &CheckResult) -> String {
     let Verdict::Fail(witness) = &check.verdict else { return String::new() };
     let record = &outcome.record;
     let entry = witness.entries.last().and_then(|place| record.history.entries.get(*place));

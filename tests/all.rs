@@ -1,30 +1,12 @@
 //! All integration tests of this crate, in one binary.
 
-mod advise;
-mod brought;
-mod bugs;
-mod cli;
-mod clusters;
+mod commands;
 mod common;
-mod cut;
-mod evidence;
-mod exports;
-mod extreme_settings;
-mod folders;
-mod gates;
 mod golden;
-mod kubernetes;
+mod input;
 mod library_seeds;
-mod limits;
-mod maelstrom;
 mod markdown;
-mod odd_values;
-mod other_builds;
-mod regressions;
+mod output;
 mod renamed_roles;
-mod studies;
 mod tidy;
-mod typos;
-mod unwritten;
-mod valid_files;
 mod wasm;

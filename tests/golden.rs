@@ -7,9 +7,10 @@
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-use scenarios::checks::anomalies::about;
-use scenarios::run::{RunOptions, run};
-use scenarios::verdict::Verdict;
+use checks::consistency::anomalies::describe_anomaly;
+use checks::verdict::Verdict;
+use scenarios::RunOptions;
+use scenarios::runner::run;
 
 const SEEDS: [u64; 3] = [1, 2, 3];
 
@@ -30,7 +31,7 @@ fn lines(name: &str, seeds: &[u64]) -> String {
         for check in outcome.checks.iter().filter(|check| check.name != "invariants") {
             if let Verdict::Fail(witness) = &check.verdict {
                 assert!(
-                    about(&witness.anomaly).is_some(),
+                    describe_anomaly(&witness.anomaly).is_some(),
                     "{name}: \"{}\" has no explanation",
                     witness.anomaly
                 );
@@ -63,7 +64,7 @@ fn a_part_does_what_it_always_did(part: usize) {
     };
     let seeds = if cfg!(debug_assertions) && update.is_none() { &SEEDS[..1] } else { &SEEDS };
     let mut complaints = Vec::new();
-    for name in scenarios::library::names().into_iter().filter(is_one).skip(part).step_by(PARTS) {
+    for name in scenarios::format::library::names().into_iter().filter(is_one).skip(part).step_by(PARTS) {
         let (path, now) = (file(name), lines(name, seeds));
         if update.is_some() {
             std::fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
@@ -111,7 +112,10 @@ fn no_golden_file_is_left_without_its_scenario() {
                 group.file_name().expect("a name").display(),
                 path.file_name().expect("a name").display()
             );
-            assert!(scenarios::library::text(&name).is_some(), "{name} is no scenario of the library");
+            assert!(
+                scenarios::format::library::text(&name).is_some(),
+                "{name} is no scenario of the library"
+            );
         }
     }
 }

@@ -8,9 +8,9 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaign::Campaign;
-use scenarios::campaign::part::Seeds;
-use scenarios::explore::explore;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::studies::explore::explore;
 
 /// The first seed after those of the golden files.
 const FIRST_SEED: u64 = 4;
@@ -27,7 +27,7 @@ fn events(name: &str) -> u64 {
 /// Runs each scenario with as many seeds as fit into `budget` events, within `bounds`.
 fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
     let (mut complaints, mut runs) = (Vec::new(), 0);
-    let names = scenarios::library::names();
+    let names = scenarios::format::library::names();
     for name in &names {
         let loaded = scenarios::load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
         // Every node costs at least an event, even where the golden file covers only the start of the run.

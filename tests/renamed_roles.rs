@@ -4,17 +4,23 @@
 
 use std::ops::ControlFlow;
 
-use reports::{Finding, Played, Player, Run};
-use scenarios::Loaded;
-use scenarios::models::{chain, gossip, lock, log, paxos, pbft, queue, raft, replication, service, zab};
-use scenarios::recording::record_annotated;
-use scenarios::run::{RunOptions, run};
-use scenarios::schema::ModelSpec;
+use models::consensus::{paxos, pbft, raft, zab};
+use models::coordination::lock;
+use models::epidemic::gossip;
+use models::messaging::{log, queue};
+use models::services;
+use models::stores::{chain, primary_backup};
+use reports::pages::player::{Player, PlayerData};
+use reports::{Finding, Run};
+use scenarios::format::schema::ModelSpec;
+use scenarios::runner::recording::record_annotated;
+use scenarios::runner::run;
+use scenarios::{RunOptions, ValidScenario};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use squall::prelude::{
     Cluster, Context, Describe, EpochName, Involved, LogEntry, Metrics, Model, Node, NodeGroup, NodeState,
-    Observer, Peer, Reply, Request, RoleClass, Span, StateView, Step, Terminology, Violation, sim_core,
+    Observer, Peer, Reply, Request, RoleClass, SimDuration, StateView, Step, Terminology, Violation,
 };
 
 const SCENARIO: &str = r#"(
@@ -84,7 +90,7 @@ impl<const IS_RENAMED: bool> Server<IS_RENAMED> {
     }
 
     fn await_leader(ctx: &mut Ctx<'_>) {
-        ctx.arm((), Span::ms(150 + 100 * ctx.me().index() as u64));
+        ctx.arm((), SimDuration::ms(150 + 100 * ctx.me().index() as u64));
     }
 
     fn broadcast(message: &Message, ctx: &mut Ctx<'_>) {
@@ -119,7 +125,7 @@ impl<const IS_RENAMED: bool> Node for Server<IS_RENAMED> {
             Self::broadcast(&Message::Append(self.term, self.log.clone()), ctx);
             // The bug: the entry counts as committed although no follower has it.
             self.log.push(self.term);
-            return ctx.arm((), Span::ms(50));
+            return ctx.arm((), SimDuration::ms(50));
         }
         self.term += 1;
         ctx.status(Self::WORDING.roles[1], self.term);
@@ -137,7 +143,7 @@ impl<const IS_RENAMED: bool> Node for Server<IS_RENAMED> {
             Message::Granted(term) if term == self.term && !self.is_leader => {
                 self.is_leader = true;
                 ctx.status(Self::WORDING.roles[0], term);
-                ctx.arm((), Span::ms(1));
+                ctx.arm((), SimDuration::ms(1));
             }
             Message::Append(term, log) if term >= self.term => {
                 self.follow(term, ctx);
@@ -248,33 +254,34 @@ struct Results {
     player: Json,
 }
 
-fn load(model: impl Model) -> Loaded {
-    let mut loaded = Loaded::parse("log.ron", SCENARIO, &[]).expect("a valid scenario");
+fn load(model: impl Model) -> ValidScenario {
+    let mut loaded = ValidScenario::parse("log.ron", SCENARIO, &[]).expect("a valid scenario");
     loaded.scenario.model = ModelSpec::new(model);
     loaded
 }
 
-fn results(loaded: &Loaded, wording: &Wording) -> Results {
+fn results(loaded: &ValidScenario, wording: &Wording) -> Results {
     let outcome = run(loaded, 1, &RunOptions::default());
     let failed = outcome.checks.iter().find(|check| check.verdict.is_fail()).expect("the bug shows");
     let usual = |text: &str| {
         let names = wording.roles.iter().zip(USUAL.roles);
         names.fold(text.to_string(), |text, (renamed, usual)| text.replace(renamed, usual))
     };
-    let steps = scenarios::story::story(loaded, 1, &outcome, failed).steps;
+    let steps = scenarios::debug::explanation::story(loaded, 1, &outcome, failed).steps;
     let diagnosis = steps.iter().map(|step| (step.line, usual(&step.text))).collect();
 
     let findings =
         [Finding { check: failed.name.clone(), verdict: failed.verdict.clone(), detail: String::new() }];
     let shown = Run { findings: &findings, ..Run::of(&outcome.record) };
-    let timeline = reports::plots::timeline::timeline(&shown);
+    let timeline = reports::charts::timeline::timeline(&shown);
     // The number of labels, and of the white plates behind them, depends on the length of their texts.
     let shapes = timeline.split('<').filter(|element| !element.starts_with("text"));
     let fills = shapes.filter_map(|shape| shape.split_once(" fill=\"")?.1.split('"').next());
     let fills = fills.filter(|fill| !fill.eq_ignore_ascii_case("#ffffff")).map(String::from).collect();
 
     let (recording, annotations) = record_annotated(loaded, &outcome, None).expect("a small run");
-    let played = Played { recording: &recording, notes: &[], fault_lines: &[], duration: Span::secs(3) };
+    let played =
+        PlayerData { recording: &recording, notes: &[], fault_lines: &[], duration: SimDuration::secs(3) };
     let document: Json =
         serde_json::from_str(&Player::new(played, &annotations).document(&shown)).expect("JSON");
     let steps = document["steps"].as_array().expect("steps").iter();
@@ -326,8 +333,8 @@ fn built_in_models_declare_their_roles_and_label_only_their_messages() {
     check::<pbft::Pbft>();
     check::<queue::TaskQueue>();
     check::<raft::Raft>();
-    check::<replication::Replication>();
-    check::<service::Service>();
+    check::<primary_backup::Replication>();
+    check::<services::Service>();
     check::<zab::Zab>();
 }
 

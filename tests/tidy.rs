@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 const FILE_LINES_MAX: usize = 600;
 const FUNCTION_LINES_MAX: usize = 70;
+const FOLDER_ENTRIES_MAX: usize = 24;
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -125,23 +126,35 @@ fn crates_depend_one_way() {
         ("scenarios", &["files", "models", "checks", "sim-core"]),
         ("reports", &["checks", "sim-core", "squall-player"]),
         ("player", &[]),
-        (".", &["files", "scenarios", "reports"]),
+        (".", &["files", "sim-core", "models", "checks", "scenarios", "reports"]),
     ];
-    let house =
+    let crates =
         ["squall-derive", "files", "sim-core", "models", "checks", "scenarios", "reports", "squall-player"];
     let mut complaints = Vec::new();
     for (name, arrows) in allowed {
         let text = fs::read_to_string(root().join(name).join("Cargo.toml")).expect("a manifest");
         let dependencies =
             text.split("[dependencies]").nth(1).unwrap_or("").split("\n[").next().unwrap_or("");
-        for other in house {
-            let depends = dependencies.lines().any(|line| line.starts_with(&format!("{other}.workspace")));
+        for other in crates {
+            let depends = dependencies.lines().any(|line| line.split(['.', ' ']).next() == Some(other));
             if depends && !arrows.contains(&other) {
-                complaints.push(format!("{name} depends on {other}: that arrow is not in the house's plan"));
+                complaints.push(format!("{name} depends on {other}: ARCHITECTURE.md does not allow that"));
             }
         }
     }
     none(complaints);
+}
+
+#[test]
+fn folders_of_source_are_small() {
+    let sources = files(CODE, ".rs");
+    let folders: BTreeSet<&Path> = sources.iter().filter_map(|path| path.parent()).collect();
+    let large = folders.into_iter().filter_map(|folder| {
+        let entries = fs::read_dir(folder).expect("a folder").count();
+        (entries > FOLDER_ENTRIES_MAX)
+            .then(|| format!("{}: {entries} entries; add a subfolder", shown(folder)))
+    });
+    none(large.collect());
 }
 
 /// Returns the top-level modules that `text` refers to through `crate::`, outside tests and comments.
@@ -153,23 +166,31 @@ fn modules_named(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn modules_of_scenarios_depend_one_way() {
-    let folder = root().join("scenarios/src");
+fn top_level_modules_depend_one_way() {
+    for folder in ["scenarios/src", "models/src"] {
+        modules_depend_one_way(folder);
+    }
+}
+
+fn modules_depend_one_way(source: &str) {
+    let folder = root().join(source);
     let mut arrows: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for path in files(&["scenarios/src"], ".rs") {
+    let is_test = |path: &PathBuf| shown(path).ends_with("tests.rs") || shown(path).contains("/laws/");
+    for path in files(&[source], ".rs").into_iter().filter(|path| !is_test(path)) {
         let below = path.strip_prefix(&folder).expect("below the folder").with_extension("");
         let module = below.iter().next().expect("a name").to_string_lossy().into_owned();
         let named = modules_named(&fs::read_to_string(&path).expect("text"));
         arrows.entry(module.clone()).or_default().extend(named.into_iter().filter(|name| *name != module));
     }
     arrows.remove("lib");
+    arrows.remove("compat");
     // Repeatedly remove modules with no remaining dependencies. Anything left is in a cycle or depends on one.
     while let Some(free) =
         arrows.iter().find(|(_, needs)| !needs.iter().any(|n| arrows.contains_key(n))).map(|(m, _)| m.clone())
     {
         arrows.remove(&free);
     }
-    none(arrows.iter().map(|(module, needs)| format!("{module} is in a circle, by {needs:?}")).collect());
+    none(arrows.iter().map(|(module, needs)| format!("{module} is in a cycle through {needs:?}")).collect());
 }
 
 #[test]
@@ -180,7 +201,10 @@ fn there_is_one_clippy_file_and_no_glob_import() {
     for path in files(CODE, ".rs") {
         for (number, line) in fs::read_to_string(&path).expect("text").lines().enumerate() {
             let code = line.trim();
-            if (code.starts_with("use ") || code.starts_with("pub use ")) && code.ends_with("::*;") {
+            let is_glob =
+                (code.starts_with("use ") || code.starts_with("pub use ")) && code.ends_with("::*;");
+            // Released names and the alias crate `checks` are re-exported as a whole.
+            if is_glob && !code.contains("crate::compat::") && code != "pub use squall_checks::*;" {
                 complaints.push(format!("{}:{}: a glob import", shown(&path), number + 1));
             }
         }
@@ -263,16 +287,18 @@ fn every_page_is_in_the_book() {
 fn every_test_file_runs() {
     let mut forgotten = Vec::new();
     for folder in [".", "sim-core", "models", "checks/squall-checks", "scenarios", "reports"] {
-        let tests = root().join(folder).join("tests");
-        let named = fs::read_to_string(tests.join("all.rs")).expect("all.rs");
         let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("a manifest");
-        for entry in fs::read_dir(&tests).expect("tests") {
-            let path = entry.expect("a readable entry").path();
-            let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
-            let runs =
-                named.contains(&format!("mod {name};")) || manifest.contains(&format!("tests/{name}.rs"));
-            if path.extension().is_some_and(|ending| ending == "rs") && !runs {
-                forgotten.push(format!("{}: tests/all.rs does not name it", shown(&path)));
+        let sources = files(&[&format!("{folder}/tests")], ".rs");
+        let texts: Vec<String> = sources.iter().map(|path| fs::read_to_string(path).expect("text")).collect();
+        for path in sources.iter().filter(|path| !path.ends_with("main.rs")) {
+            let module = if path.ends_with("mod.rs") { path.parent().expect("a folder") } else { path };
+            let name = module.file_stem().expect("a name").to_string_lossy();
+            let declares = |(other, text): (&PathBuf, &String)| {
+                let is_near = other.parent() == module.parent() || text.contains(&format!("/{name}.rs\"]"));
+                is_near && text.contains(&format!("mod {name};"))
+            };
+            if !sources.iter().zip(&texts).any(declares) && !manifest.contains(&format!("tests/{name}.rs")) {
+                forgotten.push(format!("{}: no `mod {name};` declares it", shown(path)));
             }
         }
     }

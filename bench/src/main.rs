@@ -17,14 +17,15 @@ mod worker;
 
 use std::io::Write;
 use std::path::Path;
-use std::process::{self, ExitCode};
+use std::process::{ExitCode, self};
+
+use clap::Parser;
+use sim_core::env::network::Draws;
 
 use bare::queues::{Calendar, Heap, Radix};
-use clap::Parser;
 use options::{Command, Compare, Options};
 use plan::{CASES, Case, Engine};
 use report::{Failed, Results};
-use sim_core::network::Draws;
 use worker::Measured;
 
 fn main() -> ExitCode {
@@ -115,7 +116,7 @@ fn work(engine: &str, workload: &str, size: u32, budget: f64) -> Result<(), Stri
     let measured = match (engine, workload) {
         ("squall", "H") => squall::hold(size, budget),
         ("squall", "P") => squall::ping(size, budget),
-        ("squall", "P-link") => squall::ping_by(size, budget, Draws::PerLink),
+        ("squall", "P-link") => squall::ping_by(size, budget, LinkRngScope::PerLink),
         ("squall", "S") => squall::seeds(budget),
         ("squall", "S*") => squall::seeds_parallel(budget),
         ("squall", "R") => squall::raft::measure(size, budget)?,

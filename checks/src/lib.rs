@@ -1,7 +1,3 @@
-//! Re-exports `squall-checks` under the name `checks`, for programs that depend on it by path or git:
-//! `checks = { path = "…/checks" }`.
+//! Another name for `squall-checks`, for programs that depend on it by path or git: `checks = { path = "…/checks" }`.
 
-pub use squall_checks::{
-    Named, bounds, check, critical, evidence, foreign, format, graph, linearizability, metrics, property,
-    services, statistics, transactions, verdict, weak, workloads,
-};
+pub use squall_checks::*;

@@ -1,5 +1,5 @@
 //! `#[derive(Describe)]`, which exposes a type's fields, variants and doc comments as constant data. The trait and its
-//! tests are in `sim_core::describe`.
+//! tests are in `sim_core::types::describe`.
 //!
 //! We do not use `schemars`: it generates code for every member, and cannot distinguish a RON variant from a field.
 
@@ -41,7 +41,7 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
                 let shape = match variant.fields {
                     Fields::Named(_) => {
                         let fields = fields(&variant.fields, false)?;
-                        quote!(sim_core::describe::Shape::Fields(&[#(#fields),*]))
+                        quote!(sim_core::types::describe::Shape::Fields(&[#(#fields),*]))
                     }
                     _ => unnamed(&variant.fields),
                 };
@@ -56,11 +56,11 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
     let (of_trait, constant) = if own.is_remote {
         (quote!(), quote!(DERIVED))
     } else {
-        (quote!(sim_core::describe::Describe for), quote!(SHAPE))
+        (quote!(sim_core::types::describe::Describe for), quote!(SHAPE))
     };
     Ok(quote! {
         impl #parameters #of_trait #name #arguments #bounds {
-            const #constant: sim_core::describe::Shape = #shape;
+            const #constant: sim_core::types::describe::Shape = #shape;
         }
     })
 }
@@ -68,16 +68,16 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
 /// Generates the `Shape` of a struct or enum. The description is behind a function because types can be recursive.
 fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
     quote! {
-        sim_core::describe::Shape::Named(|| const { sim_core::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
+        sim_core::types::describe::Shape::Named(|| const { sim_core::types::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
     }
 }
 
 /// Generates the `Shape` of tuple fields. A newtype has the shape of its only field.
 fn unnamed(fields: &Fields) -> TokenStream {
-    let shape = |of: &syn::Type| quote!(<#of as sim_core::describe::Describe>::SHAPE);
+    let shape = |of: &syn::Type| quote!(<#of as sim_core::types::describe::Describe>::SHAPE);
     match fields.iter().map(|field| shape(&field.ty)).collect::<Vec<_>>().as_slice() {
         [only] => only.clone(),
-        all => quote!(sim_core::describe::Shape::Tuple(&[#(#all),*])),
+        all => quote!(sim_core::types::describe::Shape::Tuple(&[#(#all),*])),
     }
 }
 
@@ -85,7 +85,7 @@ fn fields(fields: &Fields, have_defaults: bool) -> Result<Vec<TokenStream>> {
     let mut members = Vec::new();
     for field in fields {
         let (Some(name), of) = (&field.ident, &field.ty) else { continue };
-        let shape = quote!(<#of as sim_core::describe::Describe>::SHAPE);
+        let shape = quote!(<#of as sim_core::types::describe::Describe>::SHAPE);
         members.extend(Notes::of(name, &field.attrs)?.member(&shape, have_defaults));
     }
     Ok(members)
@@ -154,12 +154,12 @@ impl Notes {
 
     fn member(&self, shape: &TokenStream, has_default: bool) -> Option<TokenStream> {
         let (name, text, has_default) = (&self.name, &self.text, has_default || self.has_default);
-        let member = quote!(sim_core::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
+        let member = quote!(sim_core::types::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
         (!self.is_skipped).then_some(member)
     }
 }
 
-/// The sentence that lists aliases in a comment. `sim_core::describe` reads them from it.
+/// The sentence that lists aliases in a comment. `sim_core::types::describe` reads them from it.
 fn also_accepted(aliases: &[String]) -> String {
     format!("Also accepted: `{}`.", aliases.join("`, `"))
 }

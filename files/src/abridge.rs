@@ -12,7 +12,7 @@ const LINES_MAX: usize = 16;
 /// Truncates `text` to at most `max` characters by replacing its middle with a count of the omitted characters. `max`
 /// should be at least 80, to leave room for the count.
 #[must_use]
-pub fn clipped(text: &str, max: usize) -> Cow<'_, str> {
+pub fn truncate_middle(text: &str, max: usize) -> Cow<'_, str> {
     let length = text.chars().count();
     if length <= max {
         return Cow::Borrowed(text);
@@ -39,16 +39,20 @@ pub fn abridged(message: &str) -> String {
 #[must_use]
 pub fn abridged_lines(text: &str) -> String {
     let line = |line: &str| {
-        let words: Vec<Cow<'_, str>> = line.split(' ').map(|word| clipped(word, WORD_MAX)).collect();
+        let words: Vec<Cow<'_, str>> = line.split(' ').map(|word| truncate_middle(word, WORD_MAX)).collect();
         let short = words.join(" ");
-        if short.chars().count() > LINE_MAX { clipped(line, LINE_MAX / 2).into_owned() } else { short }
+        if short.chars().count() > LINE_MAX {
+            truncate_middle(line, LINE_MAX / 2).into_owned()
+        } else {
+            short
+        }
     };
     text.split('\n').map(line).collect::<Vec<String>>().join("\n")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{abridged, clipped};
+    use super::{abridged, truncate_middle};
 
     #[test]
     fn an_ordinary_message_is_unchanged() {
@@ -58,7 +62,10 @@ mod tests {
 
     #[test]
     fn huge_input_keeps_its_start_and_its_end() {
-        assert_eq!(clipped(&"é".repeat(81), 80), format!("{0}…[41 more characters]…{0}", "é".repeat(20)));
+        assert_eq!(
+            truncate_middle(&"é".repeat(81), 80),
+            format!("{0}…[41 more characters]…{0}", "é".repeat(20))
+        );
         for input in ["x".repeat(1 << 20), "x ".repeat(1 << 19), "x\n".repeat(1 << 19)] {
             let short = abridged(&format!("no file \"{input}\"; name another"));
             assert!(short.len() < 400 && short.lines().count() < 10, "{short}");

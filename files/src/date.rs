@@ -3,7 +3,7 @@
 
 /// A parsed date and time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Moment {
+pub struct Timestamp {
     /// Nanoseconds since the Unix epoch. In UTC if the text has a time zone.
     pub ns: i64,
     /// True if the text has a time zone.
@@ -12,50 +12,51 @@ pub struct Moment {
 
 /// Parses a timestamp that starts with the year. Returns `None` for other formats, such as the ambiguous `01/02/2026`.
 #[must_use]
-pub fn moment(text: &str) -> Option<Moment> {
+pub fn parse_timestamp(text: &str) -> Option<Timestamp> {
     let mut rest = text.trim().as_bytes();
-    let year = number(&mut rest, 4)?;
-    let parted_by = *rest.first().filter(|byte| matches!(byte, b'-' | b'/'))?;
-    let month = after(&mut rest, &[parted_by])?;
-    let day = after(&mut rest, &[parted_by])?;
-    let hour = after(&mut rest, b"T t")?;
-    let minute = after(&mut rest, b":")?;
-    let second = if rest.first() == Some(&b':') { after(&mut rest, b":")? } else { 0 };
+    let year = take_digits(&mut rest, 4)?;
+    let separator = *rest.first().filter(|byte| matches!(byte, b'-' | b'/'))?;
+    let month = take_field(&mut rest, &[separator])?;
+    let day = take_field(&mut rest, &[separator])?;
+    let hour = take_field(&mut rest, b"T t")?;
+    let minute = take_field(&mut rest, b":")?;
+    let second = if rest.first() == Some(&b':') { take_field(&mut rest, b":")? } else { 0 };
     let fraction = fraction(&mut rest)?;
     let offset = zone(rest)?;
-    let is_sound = (1..=12).contains(&month)
-        && (1..=days_in(year, month)).contains(&day)
+    let is_valid = (1..=12).contains(&month)
+        && (1..=days_in_month(year, month)).contains(&day)
         && hour < 24
         && minute < 60
         // Allow 60 for a leap second.
         && second <= 60;
-    let seconds = days(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second - offset.unwrap_or(0);
+    let seconds = days_since_epoch(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second
+        - offset.unwrap_or(0);
     let ns = seconds.checked_mul(1_000_000_000)?.checked_add(fraction)?;
-    is_sound.then_some(Moment { ns, has_zone: offset.is_some() })
+    is_valid.then_some(Timestamp { ns, has_zone: offset.is_some() })
 }
 
 /// Consumes exactly `digits` decimal digits and returns their value.
-fn number(rest: &mut &[u8], digits: usize) -> Option<i64> {
-    let (own, behind) = rest.split_at_checked(digits)?;
-    *rest = behind;
-    own.iter().try_fold(0, |sum, byte| byte.is_ascii_digit().then(|| sum * 10 + i64::from(byte - b'0')))
+fn take_digits(rest: &mut &[u8], digits: usize) -> Option<i64> {
+    let (head, tail) = rest.split_at_checked(digits)?;
+    *rest = tail;
+    head.iter().try_fold(0, |sum, byte| byte.is_ascii_digit().then(|| sum * 10 + i64::from(byte - b'0')))
 }
 
 /// Consumes a separator from `signs` and two digits, and returns the value of the digits.
-fn after(rest: &mut &[u8], signs: &[u8]) -> Option<i64> {
-    let (sign, behind) = rest.split_first()?;
-    *rest = behind;
-    if signs.contains(sign) { number(rest, 2) } else { None }
+fn take_field(rest: &mut &[u8], signs: &[u8]) -> Option<i64> {
+    let (sign, tail) = rest.split_first()?;
+    *rest = tail;
+    if signs.contains(sign) { take_digits(rest, 2) } else { None }
 }
 
 /// Consumes fractional seconds and returns them as nanoseconds, or 0 if there are none. Ignores digits after the ninth.
 fn fraction(rest: &mut &[u8]) -> Option<i64> {
-    let Some(behind) = rest.strip_prefix(b".").or(rest.strip_prefix(b",")) else { return Some(0) };
-    let count = behind.iter().take_while(|byte| byte.is_ascii_digit()).count();
-    let (digits, behind) = behind.split_at(count);
-    *rest = behind;
-    let digit = |place: usize| digits.get(place).map_or(0, |byte| i64::from(byte - b'0'));
-    (count > 0).then(|| (0..9).fold(0, |sum, place| sum * 10 + digit(place)))
+    let Some(tail) = rest.strip_prefix(b".").or(rest.strip_prefix(b",")) else { return Some(0) };
+    let count = tail.iter().take_while(|byte| byte.is_ascii_digit()).count();
+    let (digits, tail) = tail.split_at(count);
+    *rest = tail;
+    let digit = |index: usize| digits.get(index).map_or(0, |byte| i64::from(byte - b'0'));
+    (count > 0).then(|| (0..9).fold(0, |sum, index| sum * 10 + digit(index)))
 }
 
 /// Parses a time zone into its UTC offset in seconds. Returns `Some(None)` if there is no zone, and `None` if it is
@@ -72,16 +73,16 @@ fn zone(rest: &[u8]) -> Option<Option<i64>> {
         (b'-', _) => -1,
         _ => return None,
     };
-    let hours = after(&mut rest, b"+-")?;
+    let hours = take_field(&mut rest, b"+-")?;
     let minutes = match rest {
         b"" => 0,
-        [b':', ..] => after(&mut rest, b":")?,
-        _ => number(&mut rest, 2)?,
+        [b':', ..] => take_field(&mut rest, b":")?,
+        _ => take_digits(&mut rest, 2)?,
     };
     (rest.is_empty() && hours < 24 && minutes < 60).then_some(Some(sign * (hours * 3_600 + minutes * 60)))
 }
 
-fn days_in(year: i64, month: i64) -> i64 {
+fn days_in_month(year: i64, month: i64) -> i64 {
     match month {
         2 if year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) => 29,
         2 => 28,
@@ -92,7 +93,7 @@ fn days_in(year: i64, month: i64) -> i64 {
 
 /// Returns the days from 1970-01-01 to a Gregorian date. Internally the year starts in March, so the leap day comes
 /// last.
-fn days(year: i64, month: i64, day: i64) -> i64 {
+fn days_since_epoch(year: i64, month: i64, day: i64) -> i64 {
     let year = if month <= 2 { year - 1 } else { year };
     let (month, leap_days) = ((month + 9) % 12, year / 4 - year / 100 + year / 400);
     // (153 * month + 2) / 5 is the days from March 1 to the month; 719_468 is the days from 0000-03-01 to 1970-01-01.
@@ -101,16 +102,16 @@ fn days(year: i64, month: i64, day: i64) -> i64 {
 
 /// Formats a Unix time in seconds as a UTC date, such as `2026-03-01`.
 #[must_use]
-pub fn day(seconds: u64) -> String {
-    let all = i64::try_from(seconds / 86_400).unwrap_or(i64::MAX).min(days(9999, 12, 31));
-    let year = (1970..).take_while(|year| days(*year, 1, 1) <= all).last().unwrap_or(1970);
-    let month = (1..=12).take_while(|month| days(year, *month, 1) <= all).last().unwrap_or(1);
-    format!("{year:04}-{month:02}-{:02}", all - days(year, month, 1) + 1)
+pub fn format_date(seconds: u64) -> String {
+    let all = i64::try_from(seconds / 86_400).unwrap_or(i64::MAX).min(days_since_epoch(9999, 12, 31));
+    let year = (1970..).take_while(|year| days_since_epoch(*year, 1, 1) <= all).last().unwrap_or(1970);
+    let month = (1..=12).take_while(|month| days_since_epoch(year, *month, 1) <= all).last().unwrap_or(1);
+    format!("{year:04}-{month:02}-{:02}", all - days_since_epoch(year, month, 1) + 1)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Moment, day, moment};
+    use super::{Timestamp, format_date, parse_timestamp};
 
     #[test]
     fn days_are_those_of_the_calendar() {
@@ -122,7 +123,7 @@ mod tests {
             (1_798_761_599, "2026-12-31"),
             (u64::MAX, "9999-12-31"),
         ] {
-            assert_eq!(day(seconds), expected);
+            assert_eq!(format_date(seconds), expected);
         }
     }
 
@@ -143,7 +144,7 @@ mod tests {
             ("2024-02-29T00:00:00Z", 1_709_164_800_000_000_000, true),
             ("2000-12-31T23:59:60Z", 978_307_200_000_000_000, true),
         ] {
-            assert_eq!(moment(text), Some(Moment { ns, has_zone }), "{text}");
+            assert_eq!(parse_timestamp(text), Some(Timestamp { ns, has_zone }), "{text}");
         }
     }
 
@@ -164,7 +165,7 @@ mod tests {
             "2026-03/01T12:00:00Z",
             "9999-03-01T12:00:00Z",
         ] {
-            assert_eq!(moment(text), None, "{text}");
+            assert_eq!(parse_timestamp(text), None, "{text}");
         }
     }
 }

@@ -5,17 +5,23 @@
 //! fix.
 
 mod abridge;
+mod arrival_times;
+#[doc(hidden)]
+mod compat;
 mod date;
-mod kind;
-mod lookalike;
+mod file_type;
+pub mod lookalike;
 mod number;
-mod seconds;
 mod table;
-mod text;
+pub mod text;
 
-pub use abridge::{abridged, abridged_lines, clipped};
-pub use date::{Moment, day, moment};
+pub use abridge::{abridged, abridged_lines, truncate_middle};
+pub use arrival_times::{ArrivalTimes, parse_arrival_times};
+pub use date::{Timestamp, format_date, parse_timestamp};
 pub use lookalike::lookalike;
-pub use seconds::{Seconds, seconds};
-pub use table::Misread;
+pub use table::TableError;
 pub use text::{line_and_column, read, text};
+
+#[doc(hidden)]
+#[deprecated]
+pub use crate::compat::*;

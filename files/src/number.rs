@@ -2,60 +2,60 @@
 
 /// The decimal separator of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sign {
+pub(crate) enum DecimalSeparator {
     Point,
     Comma,
 }
 
-impl Sign {
-    fn of(byte: char) -> Sign {
-        if byte == ',' { Sign::Comma } else { Sign::Point }
+impl DecimalSeparator {
+    fn of(byte: char) -> DecimalSeparator {
+        if byte == ',' { DecimalSeparator::Comma } else { DecimalSeparator::Point }
     }
 
-    fn own(self) -> char {
-        if self == Sign::Comma { ',' } else { '.' }
+    fn decimal(self) -> char {
+        if self == DecimalSeparator::Comma { ',' } else { '.' }
     }
 
-    fn other(self) -> char {
-        if self == Sign::Comma { '.' } else { ',' }
+    fn thousands(self) -> char {
+        if self == DecimalSeparator::Comma { '.' } else { ',' }
     }
 }
 
 /// Returns true if `text` starts with a digit, optionally after a sign or decimal separator. It need not be a valid
 /// number.
-pub(crate) fn is_meant(text: &str) -> bool {
+pub(crate) fn looks_numeric(text: &str) -> bool {
     text.trim_start_matches(['-', '+', '.', ',']).starts_with(|c: char| c.is_ascii_digit())
 }
 
 /// Infers the decimal separator from one number. Returns `None` if the number is ambiguous or has no separator.
-pub(crate) fn proof(text: &str) -> Option<Sign> {
+pub(crate) fn infer_separator(text: &str) -> Option<DecimalSeparator> {
     let last = text.rfind([',', '.'])?;
-    let sign = Sign::of(text[last..].chars().next()?);
+    let sign = DecimalSeparator::of(text[last..].chars().next()?);
     let before = &text[..last];
-    if before.contains(sign.own()) {
+    if before.contains(sign.decimal()) {
         // A character that occurs twice is the thousands separator.
-        return Some(Sign::of(sign.other()));
+        return Some(DecimalSeparator::of(sign.thousands()));
     }
     let is_group = text[last + 1..].bytes().take_while(u8::is_ascii_digit).count() == 3;
     let whole = before.trim_start_matches(['-', '+']);
     let is_certain =
-        before.contains(sign.other()) || !is_group || whole.len() > 3 || matches!(whole, "" | "0");
+        before.contains(sign.thousands()) || !is_group || whole.len() > 3 || matches!(whole, "" | "0");
     is_certain.then_some(sign)
 }
 
 /// Parses a number with the decimal separator `sign`. The other separator may group thousands.
-pub(crate) fn parse(text: &str, sign: Sign) -> Option<f64> {
-    let (whole, fraction) = match text.split_once(sign.own()) {
-        Some((_, "")) if sign == Sign::Comma => return None,
+pub(crate) fn parse(text: &str, sign: DecimalSeparator) -> Option<f64> {
+    let (whole, fraction) = match text.split_once(sign.decimal()) {
+        Some((_, "")) if sign == DecimalSeparator::Comma => return None,
         Some((whole, fraction)) => (whole, Some(fraction)),
         None => (text, None),
     };
-    let groups: Vec<&str> = whole.trim_start_matches(['-', '+']).split(sign.other()).collect();
+    let groups: Vec<&str> = whole.trim_start_matches(['-', '+']).split(sign.thousands()).collect();
     let is_group = |group: &&str| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit());
     if groups.len() > 1 && !((1..=3).contains(&groups[0].len()) && groups[1..].iter().all(is_group)) {
         return None;
     }
-    let mut plain = whole.replace(sign.other(), "");
+    let mut plain = whole.replace(sign.thousands(), "");
     if let Some(fraction) = fraction {
         plain.push('.');
         plain.push_str(fraction);
@@ -67,8 +67,8 @@ pub(crate) fn parse(text: &str, sign: Sign) -> Option<f64> {
 
 #[cfg(test)]
 mod tests {
-    use super::Sign::{Comma, Point};
-    use super::{parse, proof};
+    use super::DecimalSeparator::{Comma, Point};
+    use super::{infer_separator, parse};
 
     #[test]
     fn signs_are_proved_or_left_open() {
@@ -83,7 +83,7 @@ mod tests {
             ("1,200", None),
             ("12", None),
         ] {
-            assert_eq!(proof(text), sign, "{text}");
+            assert_eq!(infer_separator(text), sign, "{text}");
         }
     }
 

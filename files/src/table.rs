@@ -6,7 +6,7 @@ use crate::number;
 
 /// A table parse error and its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Misread {
+pub struct TableError {
     /// Line number, starting at 1.
     pub line: usize,
     /// Column in characters, starting at 1.
@@ -15,7 +15,7 @@ pub struct Misread {
     pub reason: String,
 }
 
-impl fmt::Display for Misread {
+impl fmt::Display for TableError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}, column {}: {}", self.line, self.column, self.reason)
     }
@@ -34,9 +34,9 @@ pub(crate) fn separator(lines: &[&str]) -> (u8, usize) {
     if let Some(&[separator]) = lines.first().and_then(|line| line.strip_prefix("sep=")).map(str::as_bytes) {
         return (separator, 1);
     }
-    let begins = |line: &&&str| number::is_meant(line.trim_start().trim_start_matches('"'));
+    let begins = |line: &&&str| number::looks_numeric(line.trim_start().trim_start_matches('"'));
     let next = match lines.iter().find(begins).map(|line| line.trim_start()) {
-        Some(line) if is_date(line) => behind_date(line),
+        Some(line) if is_date(line) => char_after_date(line),
         Some(line) => match line.strip_prefix('"').and_then(|line| line.split_once('"')) {
             Some((_, rest)) => rest.chars().next(),
             None => {
@@ -57,7 +57,7 @@ fn is_date(line: &str) -> bool {
 
 /// Returns the character after the timestamp that starts `line`. Skips a decimal comma if another delimiter follows its
 /// digits.
-fn behind_date(line: &str) -> Option<char> {
+fn char_after_date(line: &str) -> Option<char> {
     let rest = line.trim_start_matches(|c: char| c.is_ascii_digit() || "-/: TtZz.+UGMC".contains(c));
     let decimals = rest.strip_prefix(',').map(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()));
     let behind = decimals.and_then(|rest| rest.chars().next()).filter(|c| [';', '\t', '|'].contains(c));
@@ -86,8 +86,8 @@ fn clean(cell: &str) -> String {
 }
 
 /// Builds an error that points at `cell` in the given line.
-pub(crate) fn at(line: usize, cell: &str, lines: &[&str], reason: String) -> Misread {
+pub(crate) fn error_at(line: usize, cell: &str, lines: &[&str], reason: String) -> TableError {
     let text = lines.get(line - 1).copied().unwrap_or("");
     let column = text.find(cell).map_or(1, |before| text[..before].chars().count() + 1);
-    Misread { line, column, reason }
+    TableError { line, column, reason }
 }

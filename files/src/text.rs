@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::io::{Error, ErrorKind, Read, Result};
 use std::path::Path;
 
-use crate::kind;
+use crate::file_type;
 
 /// Reads a file as text.
 ///
@@ -46,10 +46,10 @@ pub fn line_and_column(text: &[u8], at: usize) -> (usize, usize) {
 }
 
 fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
-    if let Some(told) = kind::of(bytes) {
-        return Err(unreadable(told.to_owned()));
+    if let Some(message) = file_type::detect(bytes) {
+        return Err(unreadable(message.to_owned()));
     }
-    let text = if let Some((name, unit)) = utf_16(bytes) {
+    let text = if let Some((name, unit)) = detect_utf_16(bytes) {
         let (pairs, rest) = bytes.as_chunks();
         let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
         let text = String::from_utf16(units.strip_prefix(&[0xfeff]).unwrap_or(&units)).ok();
@@ -57,9 +57,9 @@ fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
         Cow::Owned(text.filter(|_| rest.is_empty()).ok_or_else(broken)?)
     } else {
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-        Cow::Borrowed(std::str::from_utf8(bytes).map_err(|error| legacy(bytes, error.valid_up_to()))?)
+        Cow::Borrowed(std::str::from_utf8(bytes).map_err(|error| encoding_error(bytes, error.valid_up_to()))?)
     };
-    Ok(with_plain_line_ends(text))
+    Ok(normalize_newlines(text))
 }
 
 /// A UTF-16 byte order: its name, and the function that turns two bytes into a code unit.
@@ -71,7 +71,7 @@ const UTF_16BE: Utf16 = ("UTF-16BE", u16::from_be_bytes);
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
 /// Detects UTF-16 by its byte-order mark or, without a mark, by the zero in every second byte of ASCII text.
-fn utf_16(bytes: &[u8]) -> Option<Utf16> {
+fn detect_utf_16(bytes: &[u8]) -> Option<Utf16> {
     match bytes {
         [0xff, 0xfe, ..] => return Some(UTF_16LE),
         [0xfe, 0xff, ..] => return Some(UTF_16BE),
@@ -90,15 +90,15 @@ fn utf_16(bytes: &[u8]) -> Option<Utf16> {
 
 /// Builds the error for invalid UTF-8 at offset `at`. The file most likely uses a Windows code page, but we cannot tell
 /// which.
-fn legacy(bytes: &[u8], at: usize) -> Error {
+fn encoding_error(bytes: &[u8], at: usize) -> Error {
     // Text in a code page never contains zero bytes.
     if bytes.iter().take(1 << 13).any(|&byte| byte == 0) {
         return unreadable("this is a binary file; name a text file".to_owned());
     }
     let (line, column) = line_and_column(bytes, at);
     let byte = bytes[at];
-    let own = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.chars().nth(index.into()));
-    let character = own.unwrap_or(byte.into());
+    let mapped = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.chars().nth(index.into()));
+    let character = mapped.unwrap_or(byte.into());
     unreadable(format!(
         "line {line}, column {column}: byte 0x{byte:02X} is not UTF-8 (in the code page Windows-1252 it is \
          \"{character}\"); save the file as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8"
@@ -110,7 +110,7 @@ fn unreadable(reason: String) -> Error {
 }
 
 /// Replaces `\r\n` with `\n`. Also replaces `\r` if the text has no other line endings.
-fn with_plain_line_ends(text: Cow<'_, str>) -> Cow<'_, str> {
+fn normalize_newlines(text: Cow<'_, str>) -> Cow<'_, str> {
     if !text.contains('\r') {
         text
     } else if text.contains('\n') {
@@ -148,14 +148,17 @@ mod tests {
 
     #[test]
     fn a_code_page_is_named_with_its_place() {
-        let told = text(b"(\n  about: \"caf\xe9\")").expect_err("no UTF-8").to_string();
-        assert!(told.starts_with("line 2, column 14: byte 0xE9") && told.contains("\"é\""), "{told}");
+        let message = text(b"(\n  about: \"caf\xe9\")").expect_err("no UTF-8").to_string();
+        assert!(
+            message.starts_with("line 2, column 14: byte 0xE9") && message.contains("\"é\""),
+            "{message}"
+        );
         for (byte, character) in [(0x80, "\"€\""), (0x93, "\"“\""), (0x9f, "\"Ÿ\""), (0xa3, "\"£\"")] {
             assert!(text(&[b'a', byte]).is_err_and(|why| why.to_string().contains(character)), "{character}");
         }
         assert!(text(b"\xff\xfea\0b").is_err(), "half a character");
-        let told = text(&[0x1f, 0x8b, 8, 0, 0]).expect_err("half a file").to_string();
-        assert!(told.contains("gzip") && told.contains("cut off"), "{told}");
+        let message = text(&[0x1f, 0x8b, 8, 0, 0]).expect_err("half a file").to_string();
+        assert!(message.contains("gzip") && message.contains("cut off"), "{message}");
     }
 
     #[test]

@@ -2,21 +2,16 @@
 //! `cargo run --release -p squall-models --example bench_service`. Add `-- N` for N thousand requests. It prints only
 //! counts; use the shell's `time` to time it.
 
-use models::model::{Cluster, Model};
-use models::service::Service;
-use models::service::config::{Edge, ServiceSpec, Step};
-use sim_core::client::load::{Arrivals, Load};
-use sim_core::client::retry::{Backoff, RetryConfig};
-use sim_core::client::workload::{Ask, Mix, Popularity, Values};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::disk::DiskConfig;
-use sim_core::network::link::LinkConfig;
-use sim_core::network::{Draws, NetworkConfig};
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::units::Rate;
-use sim_core::world::{ClockConfig, Schedule, World, WorldConfig};
+use models::services::config::{Edge, ServiceSpec, Step};
+use models::{Cluster, Model, Service};
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::{Backoff, RetryConfig};
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::env::network::LinkRngScope;
+use sim_core::{
+    ClientConfig, ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, ProcessorConfig,
+    Rate, Routing, Schedule, SimDuration, Time, WorkloadConfig, World, WorldConfig,
+};
 
 fn edge(to: &str) -> Edge {
     ron::from_str(&format!("(to: \"{to}\")")).expect("an edge")
@@ -25,7 +20,7 @@ fn edge(to: &str) -> Edge {
 fn main() {
     let spec = |i: usize| -> ServiceSpec {
         let mut spec: ServiceSpec = ron::from_str("(workers: 64, steps: [])").expect("a service");
-        spec.steps.push(Step::Work(Distribution::Fixed(Span::us(50))));
+        spec.steps.push(Step::Work(Distribution::Fixed(SimDuration::us(50))));
         if i < 9 {
             spec.steps.push(Step::Call(edge(&format!("s{}", i + 1))));
         }
@@ -39,17 +34,21 @@ fn main() {
         clock: ClockConfig::default(),
         places: Vec::new(),
     };
-    let mix = Mix {
-        operations: vec![(Ask::Invoke(0), 1.0)],
+    let mix = WorkloadConfig {
+        operations: vec![(OperationKind::Invoke(0), 1.0)],
         keys: 0,
-        popularity: Popularity::Uniform,
+        popularity: KeyDistribution::Uniform,
         values: Values::Unique,
         value_bytes: 0,
     };
     let load = Load::Open { rate: Rate::per_second(10_000.0).expect("a rate"), arrivals: Arrivals::Poisson };
-    let retry =
-        RetryConfig { timeout: Span::secs(100_000), attempts: 1, backoff: Backoff::None, guards: Vec::new() };
-    let (start, stop, place, routing) = (Span::ZERO, None, None, Routing::Node(0));
+    let retry = RetryConfig {
+        timeout: SimDuration::secs(100_000),
+        attempts: 1,
+        backoff: Backoff::None,
+        guards: Vec::new(),
+    };
+    let (start, stop, place, routing) = (SimDuration::ZERO, None, None, Routing::Node(0));
     let clients = vec![ClientConfig {
         count: 1,
         load,
@@ -62,14 +61,14 @@ fn main() {
         stop,
         levels: Default::default(),
     }];
-    let link = LinkConfig::with_latency(Distribution::Fixed(Span::us(100)));
+    let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::us(100)));
     let tenths: u64 = std::env::args().nth(1).and_then(|n| n.parse().ok()).unwrap_or(1000);
-    let stop_at = Span::ms(100 * tenths);
-    let end_at = stop_at + Span::secs(1);
+    let stop_at = SimDuration::ms(100 * tenths);
+    let end_at = stop_at + SimDuration::secs(1);
     let config = WorldConfig {
         seed: 1,
         groups: service.groups(&cluster),
-        network: NetworkConfig { link, topology: None, draws: Draws::PerLink },
+        network: NetworkConfig { link, topology: None, draws: LinkRngScope::PerLink },
         clients,
         faults: Vec::new(),
         schedule: Schedule { heal_at: end_at, stop_at, end_at },

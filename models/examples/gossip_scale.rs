@@ -4,16 +4,13 @@
 //!
 //! Each size runs in a separate process to isolate its peak memory.
 
-use models::gossip::rumor::{Exchange, Feedback, Interest, Pace, Rumor};
-use models::model::{Cluster, Model};
-use sim_core::disk::DiskConfig;
-use sim_core::network::link::LinkConfig;
-use sim_core::network::{Draws, NetworkConfig};
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::units::Bytes;
-use sim_core::world::{ClockConfig, Schedule, World, WorldConfig};
+use models::epidemic::gossip::rumor::{CallSchedule, Exchange, Feedback, StopRule};
+use models::{Cluster, Model, Rumor};
+use sim_core::env::network::LinkRngScope;
+use sim_core::{
+    Bytes, ClockConfig, DiskConfig, Distribution, LinkConfig, NetworkConfig, ProcessorConfig, Schedule,
+    SimDuration, Time, World, WorldConfig,
+};
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -42,16 +39,19 @@ fn main() {
 
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures wall time")]
 fn one(nodes: u32, exchange: Exchange, freely: bool) {
-    let second = Span::secs(1);
+    let second = SimDuration::secs(1);
     let model = Rumor {
         exchange,
         pace: if freely {
-            Pace::Freely(Distribution::Uniform { min: Span::ms(500), max: Span::ms(1500) })
+            CallSchedule::Freely(Distribution::Uniform {
+                min: SimDuration::ms(500),
+                max: SimDuration::ms(1500),
+            })
         } else {
-            Pace::Cycles(second)
+            CallSchedule::Cycles(second)
         },
         feedback: Feedback::Blind,
-        interest: Interest::Kept,
+        interest: StopRule::Kept,
         origins: 1,
         fanout: 1,
         connections: None,
@@ -66,7 +66,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         places: Vec::new(),
     };
     let latency = if freely {
-        Distribution::Uniform { min: Span::ms(10), max: Span::ms(100) }
+        Distribution::Uniform { min: SimDuration::ms(10), max: SimDuration::ms(100) }
     } else {
         Distribution::ZERO
     };
@@ -77,11 +77,15 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         network: NetworkConfig {
             link: LinkConfig::with_latency(latency),
             topology: None,
-            draws: Draws::PerSender,
+            draws: LinkRngScope::PerSender,
         },
         clients: Vec::new(),
         faults: Vec::new(),
-        schedule: Schedule { heal_at: Span::secs(1000), stop_at: Span::secs(1000), end_at: Span::secs(1000) },
+        schedule: Schedule {
+            heal_at: SimDuration::secs(1000),
+            stop_at: SimDuration::secs(1000),
+            end_at: SimDuration::secs(1000),
+        },
         tie_break: None,
     })
     .expect("a sound configuration");

@@ -1,34 +1,94 @@
 //! Squall's models: protocols and services, written as state machines that run on the engine. Each has its own folder.
 //!
-//! A model depends only on the engine, never on scenarios, checkers or files.
+//! A model depends only on the engine, never on scenarios, checkers or files. To write one, implement [`Model`].
+//!
+//! Each family of models is a feature. All are on by default.
+//!
+//! | feature | models |
+//! |---|---|
+//! | `consensus` | Raft, Multi-Paxos, Zab, PBFT |
+//! | `stores` | Dynamo-style quorums, primary-backup, chain replication, a single server |
+//! | `epidemic` | rumors, anti-entropy, push-sum, Plumtree, SWIM, failure detectors, CRDTs |
+//! | `messaging` | a partitioned log, a task queue |
+//! | `coordination` | a lock service, atomic commit, optimistic concurrency |
+//! | `services` | a graph of services under load |
 
-pub mod agreement;
-pub mod chain;
-pub mod contention;
-pub mod crdt;
-pub mod detector;
-mod frozen;
-pub mod gossip;
-mod hash;
-pub mod kit;
-pub mod lease;
-mod life;
-pub mod lock;
-pub mod log;
-pub mod model;
-pub mod paxos;
-pub mod pbft;
-pub mod policy;
-pub mod queue;
-pub mod quorum;
-pub mod raft;
-pub mod replication;
-pub mod service;
-pub mod solo;
-pub mod spans;
-mod state_view;
-pub mod survivors;
-pub mod swim;
-pub mod transaction;
-pub mod wal;
-pub mod zab;
+#[doc(hidden)]
+mod compat;
+#[cfg(feature = "consensus")]
+#[doc(hidden)]
+pub mod consensus;
+#[cfg(feature = "coordination")]
+#[doc(hidden)]
+pub mod coordination;
+#[cfg(feature = "epidemic")]
+#[doc(hidden)]
+pub mod epidemic;
+#[doc(hidden)]
+pub mod interface;
+mod kit;
+#[cfg(feature = "messaging")]
+#[doc(hidden)]
+pub mod messaging;
+#[cfg(feature = "services")]
+#[doc(hidden)]
+pub mod services;
+#[cfg(feature = "stores")]
+#[doc(hidden)]
+pub mod stores;
+
+// Writing a model.
+pub use crate::interface::surviving_writes::SurvivingWrites;
+pub use crate::interface::{
+    Cluster, Delays, Model, NodeState, ObservedAt, ReplicaState, Replicas, StateView,
+};
+pub use crate::kit::KvStore;
+pub use crate::kit::wal::Wal;
+
+// The built-in models.
+#[cfg(feature = "consensus")]
+pub use crate::consensus::paxos::Paxos;
+#[cfg(feature = "consensus")]
+pub use crate::consensus::pbft::Pbft;
+#[cfg(feature = "consensus")]
+pub use crate::consensus::raft::Raft;
+#[cfg(feature = "consensus")]
+pub use crate::consensus::zab::Zab;
+#[cfg(feature = "coordination")]
+pub use crate::coordination::contention::Contention;
+#[cfg(feature = "coordination")]
+pub use crate::coordination::lock::LockService;
+#[cfg(feature = "coordination")]
+pub use crate::coordination::transaction::Transactions;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::crdt::Crdt;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::detector_benchmark::Detectors;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::gossip::anti_entropy::AntiEntropy;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::gossip::plumtree::Plumtree;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::gossip::push_sum::PushSum;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::gossip::rumor::Rumor;
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::swim::{Memberlist, Swim};
+#[cfg(feature = "messaging")]
+pub use crate::messaging::log::PartitionedLog;
+#[cfg(feature = "messaging")]
+pub use crate::messaging::queue::TaskQueue;
+#[cfg(feature = "services")]
+pub use crate::services::Service;
+#[cfg(feature = "stores")]
+pub use crate::stores::chain::Chain;
+#[cfg(feature = "stores")]
+pub use crate::stores::primary_backup::Replication;
+#[cfg(feature = "stores")]
+pub use crate::stores::quorum::Quorum;
+#[cfg(feature = "stores")]
+pub use crate::stores::solo::Solo;
+
+#[doc(hidden)]
+#[deprecated]
+pub use crate::compat::*;

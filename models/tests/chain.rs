@@ -1,10 +1,8 @@
 //! Tests of chain replication, organised by the sections of the paper.
 
-use models::chain::{Chain, Timer};
-use sim_core::node::Reply;
-use sim_core::peer::Peer;
-use sim_core::time::Span;
-use sim_core::value::Value;
+use models::Chain;
+use models::stores::chain::Timer;
+use sim_core::{Peer, Reply, SimDuration, Value};
 
 use crate::common::stage::{Stage, done};
 
@@ -17,9 +15,9 @@ fn chain(servers: u32) -> Stage<Chain> {
 }
 
 /// Advances by `time`, firing heartbeats and delivering all messages every 100 ms.
-fn pass(stage: &mut Stage<Chain>, nodes: u32, time: Span) {
-    for _ in 0..time.0 / Span::ms(100).0 {
-        stage.advance(Span::ms(100));
+fn pass(stage: &mut Stage<Chain>, nodes: u32, time: SimDuration) {
+    for _ in 0..time.0 / SimDuration::ms(100).0 {
+        stage.advance(SimDuration::ms(100));
         (0..nodes).filter(|node| stage.is_up(*node)).collect::<Vec<u32>>().into_iter().for_each(|node| {
             stage.fire(node, Timer::Heartbeat);
         });
@@ -53,14 +51,14 @@ fn section_3_1_failure_of_the_head_loses_what_it_has_not_forwarded() {
     let lost = stage.write(0, 7);
     stage.crash(0);
     stage.lose();
-    pass(&mut stage, 4, Span::secs(2));
+    pass(&mut stage, 4, SimDuration::secs(2));
     assert_eq!(stage.marks, ["server removed"]);
     let next = stage.write(1, 8);
     stage.deliver();
     assert_eq!(stage.replies_to(next), [(2, done(Value::Nil))]);
     // The old head returns, discards its update, and becomes the tail.
     stage.boot(0);
-    pass(&mut stage, 4, Span::secs(1));
+    pass(&mut stage, 4, SimDuration::secs(1));
     assert_eq!(stage.marks, ["server removed", "log rewound", "server added"]);
     let query = stage.read(0);
     assert_eq!((stage.replies_to(query), stage.replies_to(lost)), (vec![(0, done(8))], vec![]));
@@ -74,7 +72,7 @@ fn section_3_1_failure_of_the_tail_completes_what_its_predecessor_has() {
     stage.crash(2);
     let query = stage.read(1);
     assert_eq!((stage.replies_to(update), stage.replies_to(query)), (vec![], vec![(1, ask(2))]));
-    pass(&mut stage, 4, Span::secs(2));
+    pass(&mut stage, 4, SimDuration::secs(2));
     let query = stage.read(1);
     assert_eq!(stage.replies_to(update), [(1, done(Value::Nil))]);
     assert_eq!(stage.replies_to(query), [(1, done(7))]);
@@ -87,7 +85,7 @@ fn section_3_1_failure_of_another_server_has_its_predecessor_repeat_updates() {
     stage.deliver_if(|_, to, _| to == 1);
     stage.crash(1);
     stage.lose();
-    pass(&mut stage, 4, Span::secs(2));
+    pass(&mut stage, 4, SimDuration::secs(2));
     assert_eq!(stage.replies_to(update), [(2, done(Value::Nil))]);
 }
 
@@ -101,7 +99,7 @@ fn section_3_1_a_new_tail_answers_once_it_has_everything() {
     stage.crash(1);
     // The new server's acknowledgements are held back, so the old tail keeps serving.
     for _ in 0..20 {
-        stage.advance(Span::ms(100));
+        stage.advance(SimDuration::ms(100));
         [0, 2, 3, 4].into_iter().for_each(|node| stage.fire(node, Timer::Heartbeat));
         stage.deliver_if(|from, _, kind| from != 3 || kind != "ack");
     }
@@ -119,9 +117,9 @@ fn section_3_1_a_new_tail_answers_once_it_has_everything() {
 #[test]
 fn a_tail_that_hears_nothing_of_the_master_answers_no_queries() {
     let mut stage = chain(3);
-    stage.advance(Span::ms(899));
+    stage.advance(SimDuration::ms(899));
     let early = stage.read(2);
-    stage.advance(Span::ms(1));
+    stage.advance(SimDuration::ms(1));
     let late = stage.read(2);
     assert_eq!(stage.replies_to(early), [(2, done(Value::Nil))]);
     assert_eq!(stage.replies_to(late), [(2, Reply::Redirect(None))]);

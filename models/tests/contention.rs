@@ -1,23 +1,21 @@
 //! Reproduces the AWS study "Exponential Backoff and Jitter".
 
-use models::contention::{Contention, ContentionNode};
-use models::policy::{Backoff, Jitter};
-use sim_core::network::link::LinkConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::world::{World, WorldConfig};
+use models::Contention;
+use models::coordination::contention::ContentionNode;
+use models::services::policy::{Backoff, Jitter};
+use sim_core::{Distribution, LinkConfig, SimDuration, Time, World, WorldConfig};
 
 /// Returns the mean completion time in ms and the mean number of calls for ten contenders, over 1,000 seeds.
 fn study(backoff: Backoff) -> (f64, f64) {
     let (mut time, mut calls) = (0.0, 0.0);
     let runs = 1000;
     for seed in 0..runs {
-        let leg = Distribution::FoldedNormal { mean: Span::ms(10), deviation: Span::ms(2) };
+        let leg = Distribution::FoldedNormal { mean: SimDuration::ms(10), deviation: SimDuration::ms(2) };
         let link = LinkConfig::with_latency(leg);
         let mut config = WorldConfig::new(seed, 11, Contention { backoff }, link, Vec::new());
-        config.run_for(Span::secs(100));
+        config.run_for(SimDuration::secs(100));
         let mut world: World<ContentionNode> = World::new(config).expect("a sound world");
-        assert!(world.run(Time::ZERO + Span::secs(100), &mut ()).is_continue());
+        assert!(world.run(Time::ZERO + SimDuration::secs(100), &mut ()).is_continue());
         let record = world.finish();
         assert_eq!(record.marks["accepted"], 10);
         calls += record.marks["write"] as f64;
@@ -30,9 +28,13 @@ fn study(backoff: Backoff) -> (f64, f64) {
 fn jitter_does_what_the_study_says() {
     // The study counts attempts from 1 and waits base·2ⁿ, so its base of 5 ms is a first wait of 10 ms; decorrelated
     // jitter starts from the base itself.
-    let exponential = |jitter| Backoff::Exponential { base: Span::ms(10), cap: Span::ms(2000), jitter };
-    let decorrelated =
-        Backoff::Exponential { base: Span::ms(5), cap: Span::ms(2000), jitter: Jitter::Decorrelated };
+    let exponential =
+        |jitter| Backoff::Exponential { base: SimDuration::ms(10), cap: SimDuration::ms(2000), jitter };
+    let decorrelated = Backoff::Exponential {
+        base: SimDuration::ms(5),
+        cap: SimDuration::ms(2000),
+        jitter: Jitter::Decorrelated,
+    };
     for (name, backoff, ms, calls, tolerance) in [
         ("exponential", exponential(Jitter::None), 3418.0, 51.0, 0.12),
         ("decorrelated", decorrelated, 431.0, 38.0, 0.08),

@@ -2,25 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use models::model::{Cluster, Model};
-use models::replication::{Commit, Member, Replication};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::network::link::LinkConfig;
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::units::Rate;
-use sim_core::world::{ClockConfig, World, WorldConfig};
+use models::stores::primary_backup::{Commit, Member};
+use models::{Cluster, Model, Replication};
+use sim_core::faults::FaultLine;
+use sim_core::{
+    ClockConfig, Crash, DiskConfig, Distribution, Fault, LinkConfig, ProcessorConfig, Rate, SimDuration,
+    Target, Time, Trigger, World, WorldConfig,
+};
 
 use crate::common::{clients, network_chaos};
 
 /// Returns a fault that is injected into the primary every two seconds on average.
 fn strikes(fault: Fault) -> FaultLine {
     let rate = Rate::per_second(0.5).expect("a rate");
-    let when = Trigger::Randomly { rate, from: Span::ZERO, until: None };
+    let when = Trigger::Randomly { rate, from: SimDuration::ZERO, until: None };
     let mut line = FaultLine::new(when, Target::Role("primary".into()), fault);
-    line.lasts = Some(Distribution::Uniform { min: Span::ms(100), max: Span::secs(2) });
+    line.lasts = Some(Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::secs(2) });
     line
 }
 
@@ -28,10 +25,10 @@ fn strikes(fault: Fault) -> FaultLine {
 fn primaries(seed: u64) -> BTreeSet<u32> {
     let model = Replication {
         commit: Commit::Synchronous { replicas: 1 },
-        ttl: Span::ms(900),
-        loop_wait: Span::ms(200),
-        retry_timeout: Span::ms(300),
-        safety_margin: Span::ms(10),
+        ttl: SimDuration::ms(900),
+        loop_wait: SimDuration::ms(200),
+        retry_timeout: SimDuration::ms(300),
+        safety_margin: SimDuration::ms(10),
         ..Replication::default()
     };
     let cluster = Cluster {
@@ -42,7 +39,7 @@ fn primaries(seed: u64) -> BTreeSet<u32> {
         places: Vec::new(),
     };
     model.validate(&cluster).expect("sound settings");
-    let latency = Distribution::Uniform { min: Span::us(200), max: Span::ms(4) };
+    let latency = Distribution::Uniform { min: SimDuration::us(200), max: SimDuration::ms(4) };
     let usual = WorldConfig::new(seed, 4, (), LinkConfig::with_latency(latency), vec![clients(4, 5.0)]);
     let mut faults = network_chaos();
     faults.extend([strikes(Fault::Pause), strikes(Fault::Crash(Crash::LoseUnsynced))]);
@@ -55,13 +52,13 @@ fn primaries(seed: u64) -> BTreeSet<u32> {
         schedule: usual.schedule,
         tie_break: None,
     };
-    let end = Time::ZERO + Span::secs(20);
-    config.run_for(Span::secs(20));
+    let end = Time::ZERO + SimDuration::secs(20);
+    config.run_for(SimDuration::secs(20));
     let mut world: World<Member> = World::new(config).expect("a sound world");
     let mut found = BTreeSet::new();
     let mut now = Time::ZERO;
     while now < end {
-        now += Span::ms(1);
+        now += SimDuration::ms(1);
         assert!(world.run(now, &mut ()).is_continue());
         let leads = |member: &Member| match member {
             Member::Database(database) => database.leads_until().is_some_and(|until| until > now),

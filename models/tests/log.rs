@@ -1,10 +1,9 @@
 //! Tests of the partitioned log against Kafka's documentation and improvement proposals (KIPs).
 
-use models::log::cleanup::config::Cleanup;
-use models::log::{Acks, PartitionedLog, Timer, Truncation};
-use sim_core::node::Reply;
-use sim_core::time::Span;
-use sim_core::value::Value;
+use models::PartitionedLog;
+use models::messaging::log::cleanup::config::Cleanup;
+use models::messaging::log::{Acks, Timer, Truncation};
+use sim_core::{Reply, SimDuration, Value};
 
 use crate::common::stage::{Stage, done};
 
@@ -26,14 +25,14 @@ fn cluster(settings: &PartitionedLog) -> Cluster {
 /// Appends a record and makes the producer send it. Returns the request number.
 fn append(stage: &mut Cluster, value: i64) -> u32 {
     let request = stage.append(APPLICATION, value);
-    stage.advance(Span::ms(5));
+    stage.advance(SimDuration::ms(5));
     stage.fire(APPLICATION, Timer::Send(0));
     request
 }
 
 /// Makes each running follower fetch again.
 fn poll(stage: &mut Cluster) {
-    stage.advance(Span::ms(500));
+    stage.advance(SimDuration::ms(500));
     (0..3).filter(|node| stage.is_up(*node)).collect::<Vec<u32>>().into_iter().for_each(|node| {
         stage.fire(node, Timer::Fetch(0));
     });
@@ -43,7 +42,7 @@ fn poll(stage: &mut Cluster) {
 /// Advances time, with heartbeats, until the sessions of crashed brokers expire.
 fn fail_over(stage: &mut Cluster) {
     for _ in 0..6 {
-        stage.advance(Span::secs(2));
+        stage.advance(SimDuration::secs(2));
         (0..3).filter(|node| stage.is_up(*node)).collect::<Vec<u32>>().into_iter().for_each(|node| {
             stage.fire(node, Timer::Heartbeat);
         });
@@ -126,7 +125,7 @@ fn two_failovers(truncation: Truncation) -> Cluster {
     assert_eq!(stage.replies_to(request), [(APPLICATION, done(0))]);
     stage.crash(0);
     for _ in 0..5 {
-        stage.advance(Span::secs(2));
+        stage.advance(SimDuration::secs(2));
         [1, 2].into_iter().for_each(|node| stage.fire(node, Timer::Heartbeat));
         stage.deliver();
     }
@@ -178,7 +177,7 @@ fn a_repeated_batch_is_in_the_log_once_if_the_producer_is_idempotent() {
         let request = append(&mut stage, 7);
         stage.deliver_if(|_, _, kind| kind != "produced");
         stage.lose();
-        stage.advance(Span::secs(30));
+        stage.advance(SimDuration::secs(30));
         stage.fire(APPLICATION, Timer::Send(0));
         stage.deliver();
         poll(&mut stage);
@@ -218,8 +217,11 @@ fn only_an_unclean_election_prefers_availability() {
 
 #[test]
 fn a_follower_begins_where_its_leader_has_removed_what_it_lacks() {
-    let cleanup =
-        Cleanup { retention: Some(Span::secs(60)), segment_time: Span::secs(1), ..Cleanup::default() };
+    let cleanup = Cleanup {
+        retention: Some(SimDuration::secs(60)),
+        segment_time: SimDuration::secs(1),
+        ..Cleanup::default()
+    };
     let mut stage = cluster(&PartitionedLog { cleanup: Some(cleanup), ..PartitionedLog::default() });
     stage.crash(2);
     fail_over(&mut stage);
@@ -255,9 +257,15 @@ fn settings_that_cannot_work_are_refused_by_name() {
     assert_eq!(check(PartitionedLog { applications: u32::MAX, ..usual() }, 5), "applications");
     assert_eq!(check(PartitionedLog { min_insync_replicas: 4, ..usual() }, 5), "min_insync_replicas");
     assert_eq!(check(PartitionedLog { partitions: 0, ..usual() }, 5), "partitions");
-    assert_eq!(check(PartitionedLog { delivery_timeout: Span::secs(30), ..usual() }, 5), "delivery_timeout");
+    assert_eq!(
+        check(PartitionedLog { delivery_timeout: SimDuration::secs(30), ..usual() }, 5),
+        "delivery_timeout"
+    );
     let cleanup = Some(Cleanup::default());
     assert_eq!(check(PartitionedLog { cleanup, ..usual() }, 5), "cleanup.retention");
-    assert_eq!(check(PartitionedLog { linger: Span::FOREVER, ..usual() }, 5), "delivery_timeout");
-    assert_eq!(check(PartitionedLog { session_timeout: Span::secs(3), ..usual() }, 5), "session_timeout");
+    assert_eq!(check(PartitionedLog { linger: SimDuration::FOREVER, ..usual() }, 5), "delivery_timeout");
+    assert_eq!(
+        check(PartitionedLog { session_timeout: SimDuration::secs(3), ..usual() }, 5),
+        "session_timeout"
+    );
 }

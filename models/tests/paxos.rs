@@ -1,9 +1,8 @@
 //! Tests of Multi-Paxos, organised by the sections of "Paxos Made Simple".
 
-use models::paxos::{Bug, Paxos, Proposers, Timer};
-use sim_core::node::Reply;
-use sim_core::peer::Peer;
-use sim_core::value::Value;
+use models::Paxos;
+use models::consensus::paxos::{Bug, Proposers, Timer};
+use sim_core::{Peer, Reply, Value};
 
 use crate::common::stage::{Stage, done};
 

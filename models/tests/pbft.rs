@@ -1,14 +1,13 @@
 //! Tests of PBFT, organised by the sections of the paper. The first 3f + 1 nodes are replicas, and the next node runs
 //! the client library.
 
-use models::pbft::{Liar, Lie, Pbft, Timer};
-use sim_core::node::Reply;
-use sim_core::peer::Peer;
-use sim_core::value::Value;
+use models::Pbft;
+use models::consensus::pbft::{ByzantineBehavior, Liar, Timer};
+use sim_core::{Peer, Reply, Value};
 
 use crate::common::stage::{Stage, done};
 
-fn stage(faulty: u32, liars: &[(u32, Lie)]) -> Stage<Pbft> {
+fn stage(faulty: u32, liars: &[(u32, ByzantineBehavior)]) -> Stage<Pbft> {
     let liars = liars.iter().map(|(replica, lie)| Liar { replica: *replica, lie: *lie }).collect();
     Stage::new(&Pbft { faulty, liars, checkpoint: 8, ..Pbft::default() }, 3 * faulty + 2)
 }
@@ -44,7 +43,7 @@ fn section_4_2_each_request_takes_three_phases() {
 #[test]
 fn section_4_1_a_client_believes_what_f_plus_1_replicas_say() {
     let read = |liars: &[u32]| {
-        let liars: Vec<_> = liars.iter().map(|replica| (*replica, Lie::WrongAnswers)).collect();
+        let liars: Vec<_> = liars.iter().map(|replica| (*replica, ByzantineBehavior::WrongAnswers)).collect();
         let mut stage = stage(1, &liars);
         stage.write(LIBRARY, 7);
         stage.deliver();
@@ -60,7 +59,7 @@ fn section_4_1_a_client_believes_what_f_plus_1_replicas_say() {
 
 #[test]
 fn section_4_4_replicas_replace_a_silent_primary() {
-    let mut stage = stage(1, &[(0, Lie::Silence)]);
+    let mut stage = stage(1, &[(0, ByzantineBehavior::Silence)]);
     let write = stage.write(LIBRARY, 7);
     change_view(&mut stage, write, &[1, 2, 3]);
     assert_eq!(stage.replies_to(write), [(LIBRARY, done(Value::Nil))]);
@@ -99,7 +98,7 @@ fn section_4_4_one_replica_alone_changes_no_view() {
 
 #[test]
 fn section_4_2_a_primary_that_equivocates_delays_requests() {
-    let mut stage = stage(1, &[(0, Lie::Equivocation)]);
+    let mut stage = stage(1, &[(0, ByzantineBehavior::Equivocation)]);
     stage.write(LIBRARY, 1);
     stage.deliver();
     // Replicas 1 and 3 get the first request again.

@@ -3,16 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use models::policy::bulkhead::BulkheadConfig;
-use models::policy::hedge::{After, HedgeConfig};
-use models::policy::retry::RetryConfig;
-use models::policy::{
-    Act, Acts, Backoff, BreakerConfig, BudgetConfig, Call, Layer, LeakyBucketConfig, Outcome, Stack, Token,
-    Trip, Twin, Why,
+use models::services::policy::{
+    Backoff, BreakerConfig, BudgetConfig, Call, CancelReason, Layer, LeakyBucketConfig, Outcome,
+    PolicyAction, PolicyActions, Stack, TiedRequest, Token, TripCondition,
 };
-use sim_core::random::Rng;
-use sim_core::time::{Span, Time};
-use sim_core::units::Rate;
+use sim_core::policy::bulkhead::BulkheadConfig;
+use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
+use sim_core::policy::retry::RetryConfig;
+use sim_core::{Rate, Rng, SimDuration, Time};
 
 enum Due {
     Answer(Token, Outcome),
@@ -24,7 +22,7 @@ enum Due {
 /// `script`; the last item repeats.
 fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) -> String {
     let script: Vec<&str> = script.split_whitespace().collect();
-    let (mut stack, mut rng, mut acts) = (Stack::new(layers), Rng::from_key(1), Acts::default());
+    let (mut stack, mut rng, mut acts) = (Stack::new(layers), Rng::from_key(1), PolicyActions::default());
     let mut due: BTreeMap<(Time, u32), Due> = BTreeMap::new();
     let (mut number, mut sent, mut told) = (0, 0, Vec::new());
     for (tag, (ms, key)) in calls.iter().enumerate() {
@@ -43,16 +41,16 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
             let ms = now.0 / 1_000_000;
             number += 1;
             match act {
-                Act::Send { attempt, tag, number: n, deadline, twin } => {
+                PolicyAction::Send { attempt, tag, number: n, deadline, twin } => {
                     let tells = if deadline == Time::NEVER {
                         String::new()
                     } else {
                         format!("<{}", deadline.0 / 1_000_000)
                     };
                     let tied = match twin {
-                        Twin::None => "",
-                        Twin::Awaited => " alone",
-                        Twin::Of(_) => " twin",
+                        TiedRequest::None => "",
+                        TiedRequest::Awaited => " alone",
+                        TiedRequest::Of(_) => " twin",
                     };
                     told.push(format!("{ms}:send{tag}.{n}{tells}{tied}"));
                     let item = script[sent.min(script.len() - 1)];
@@ -65,22 +63,22 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
                             "b" => Outcome::TakenBack,
                             _ => Outcome::Failed,
                         };
-                        let at = now + Span::ms(after.parse().expect("a number"));
+                        let at = now + SimDuration::ms(after.parse().expect("a number"));
                         due.insert((at, number), Due::Answer(attempt, outcome));
                     }
                 }
-                Act::Cancel { why, .. } => {
+                PolicyAction::Cancel { why, .. } => {
                     let word = match why {
-                        Why::Late => "late",
-                        Why::Lost => "lost",
-                        Why::Tied => "take back",
-                        Why::Left => "leave",
+                        CancelReason::Late => "late",
+                        CancelReason::Lost => "lost",
+                        CancelReason::Tied => "take back",
+                        CancelReason::Left => "leave",
                     };
                     told.push(format!("{ms}:{word}"));
                 }
-                Act::Wake { at, token } => drop(due.insert((at, number), Due::Wake(token))),
-                Act::Done { tag, outcome } => told.push(format!("{ms}:end{tag} {}", outcome.word())),
-                Act::Mark(mark) => told.push(format!("{ms}:({mark})")),
+                PolicyAction::Wake { at, token } => drop(due.insert((at, number), Due::Wake(token))),
+                PolicyAction::Done { tag, outcome } => told.push(format!("{ms}:end{tag} {}", outcome.word())),
+                PolicyAction::Mark(mark) => told.push(format!("{ms}:({mark})")),
             }
         }
     }
@@ -89,16 +87,16 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
 }
 
 fn retry(attempts: u32, wait: u64) -> Layer {
-    Layer::Retry(RetryConfig { attempts, backoff: Backoff::Fixed(Span::ms(wait)), budget: None })
+    Layer::Retry(RetryConfig { attempts, backoff: Backoff::Fixed(SimDuration::ms(wait)), budget: None })
 }
 
 fn timeout(ms: u64) -> Layer {
-    Layer::Timeout(Span::ms(ms))
+    Layer::Timeout(SimDuration::ms(ms))
 }
 
 fn breaker() -> Layer {
-    let trips = Trip::Consecutive(2);
-    Layer::Breaker(BreakerConfig { trips, open_for: Span::ms(50), probes: 1 })
+    let trips = TripCondition::Consecutive(2);
+    Layer::Breaker(BreakerConfig { trips, open_for: SimDuration::ms(50), probes: 1 })
 }
 
 fn check(layers: &[Layer], calls: &[(u64, u64)], script: &str, expected: &str) {
@@ -126,7 +124,7 @@ fn a_timeout_means_what_it_stands_before() {
 
 #[test]
 fn a_deadline_is_told_and_kept() {
-    let layers = [timeout(100), Layer::Deadline { margin: Span::ms(10) }, retry(2, 0), timeout(30)];
+    let layers = [timeout(100), Layer::Deadline { margin: SimDuration::ms(10) }, retry(2, 0), timeout(30)];
     check(&layers, &[(0, 0)], "? 1+", "0:send0.1<30 30:late 30:send0.2<60 31:end0 ok");
 }
 
@@ -140,7 +138,7 @@ fn a_callers_own_deadline_goes_on_and_ends_the_call() {
     let expected = "0:send0.1<30 30:late 35:send0.2<50 50:late 50:end0 timeout";
     check_until(50, &[retry(5, 5), timeout(30)], one, "?", expected);
     check_until(50, &[retry(5, 25)], one, "10- 10- 10-", "0:send0.1<50 35:send0.2<50 45:end0 failed");
-    let margin = Layer::Deadline { margin: Span::ms(20) };
+    let margin = Layer::Deadline { margin: SimDuration::ms(20) };
     check_until(50, &[margin], one, "?", "0:send0.1<30 50:late 50:end0 timeout");
     // A call queued in the bulkhead also times out at its deadline.
     let one_place = Layer::Bulkhead(BulkheadConfig { places: 1, waiting: 5 });
@@ -169,7 +167,8 @@ fn a_breaker_counts_calls_or_attempts() {
 
 #[test]
 fn a_hedge_takes_the_first_answer() {
-    let hedge = |tied| Layer::Hedge(HedgeConfig { after: After::Fixed(Span::ms(10)), copies: 1, tied });
+    let hedge =
+        |tied| Layer::Hedge(HedgeConfig { after: HedgeDelay::Fixed(SimDuration::ms(10)), copies: 1, tied });
     check(&[hedge(false)], &[(0, 0)], "50+ 5+", "0:send0.1 10:send0.2 10:(hedged) 15:lost 15:end0 ok");
     let two = "0:send0.1 alone 10:send0.2 twin 10:(hedged)";
     check(&[hedge(true)], &[(0, 0)], "50+ 5+", &format!("{two} 15:take back 15:end0 ok"));
@@ -183,7 +182,8 @@ fn a_hedge_takes_the_first_answer() {
 #[test]
 fn what_is_called_off_is_no_failure() {
     // An inner breaker or limit does not count a cancelled hedge, so the third call still passes.
-    let hedge = Layer::Hedge(HedgeConfig { after: After::Fixed(Span::ms(1)), copies: 1, tied: true });
+    let hedge =
+        Layer::Hedge(HedgeConfig { after: HedgeDelay::Fixed(SimDuration::ms(1)), copies: 1, tied: true });
     let calls = [(0, 0), (20, 0), (40, 0)];
     let told = play(&[hedge, breaker()], &calls, Time::NEVER, "5b 4+");
     assert!(!told.contains("breaker opened") && told.ends_with("end2 ok"), "{told}");

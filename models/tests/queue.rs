@@ -1,9 +1,8 @@
 //! Tests of the task queue against the RabbitMQ and Amazon SQS guides.
 
-use models::queue::{Acknowledge, Promote, Queue, TaskQueue, Timer};
-use sim_core::node::Reply;
-use sim_core::time::Span;
-use sim_core::value::Value;
+use models::TaskQueue;
+use models::messaging::queue::{Acknowledge, Promote, Queue, Timer};
+use sim_core::{Reply, SimDuration, Value};
 
 use crate::common::stage::{Stage, done};
 
@@ -19,7 +18,7 @@ fn delivery(task: u64, epoch: u64, number: u64) -> (u64, u64) {
 }
 
 fn classic() -> TaskQueue {
-    let queue = Queue::Classic { promote: Promote::Always, synchronise: false, tick: Span::secs(4) };
+    let queue = Queue::Classic { promote: Promote::Always, synchronise: false, tick: SimDuration::secs(4) };
     TaskQueue { queue, workers: 2, ..TaskQueue::default() }
 }
 
@@ -75,11 +74,11 @@ fn an_automatic_acknowledgement_loses_the_task_of_a_worker_that_restarts() {
 #[test]
 fn two_workers_carry_out_a_task_that_takes_longer_than_its_visibility_timeout() {
     for (idempotent, expected) in [(false, &[7, 7][..]), (true, &[7])] {
-        let timeout = Some(Span::secs(30));
+        let timeout = Some(SimDuration::secs(30));
         let mut stage = cluster(&TaskQueue { visibility_timeout: timeout, idempotent, ..classic() });
         stage.enqueue(0, 7);
         stage.deliver();
-        stage.advance(Span::secs(30));
+        stage.advance(SimDuration::secs(30));
         stage.fire(0, Timer::Due);
         stage.deliver();
         work(&mut stage, WORKERS[0], delivery(0, 1, 1));
@@ -111,7 +110,7 @@ fn mirrored(settings: TaskQueue) -> Cluster {
 /// Advances `count` seconds, firing the brokers' tick timers each second.
 fn ticks(stage: &mut Cluster, count: u32) {
     for _ in 0..count {
-        stage.advance(Span::secs(1));
+        stage.advance(SimDuration::secs(1));
         (0..2).filter(|node| stage.is_up(*node)).collect::<Vec<u32>>().into_iter().for_each(|node| {
             stage.fire(node, Timer::Tick);
         });
@@ -132,7 +131,7 @@ fn a_mirror_confirms_before_the_publisher_hears_of_it() {
 #[test]
 fn a_mirror_that_restarted_lacks_the_tasks_that_were_there() {
     for (synchronise, expected) in [(false, 0), (true, 1)] {
-        let queue = Queue::Classic { promote: Promote::Always, synchronise, tick: Span::secs(4) };
+        let queue = Queue::Classic { promote: Promote::Always, synchronise, tick: SimDuration::secs(4) };
         let mut stage = mirrored(TaskQueue { queue, ..classic() });
         stage.enqueue(0, 7);
         stage.deliver();
@@ -149,7 +148,7 @@ fn a_mirror_that_restarted_lacks_the_tasks_that_were_there() {
         stage.boot(2);
         // The worker looks for the leader.
         (0..70).for_each(|_| {
-            stage.advance(Span::secs(1));
+            stage.advance(SimDuration::secs(1));
             stage.fire(2, Timer::Report);
             stage.deliver();
         });

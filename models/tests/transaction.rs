@@ -1,8 +1,8 @@
 //! Tests of transactions across services, with crashes between protocol steps.
 
-use models::transaction::{Answers, Protocol, Publish, Timer, Transactions};
-use sim_core::node::Reply;
-use sim_core::value::Value;
+use models::Transactions;
+use models::coordination::transaction::{Protocol, Publish, ReplyPoint, Timer};
+use sim_core::{Reply, Value};
 
 use crate::common::stage::{Stage, done};
 
@@ -65,7 +65,7 @@ fn services_wait_for_a_coordinator_that_died_between_the_phases() {
 #[test]
 fn an_event_survives_a_restart_in_the_outbox_alone() {
     for (publish, expected) in [(Publish::Outbox, &[7][..]), (Publish::DualWrite, &[][..])] {
-        let mut stage = cluster(Protocol::Events { publish, reply: Answers::AtOnce });
+        let mut stage = cluster(Protocol::Events { publish, reply: ReplyPoint::AtOnce });
         let request = stage.append(0, 7);
         stage.deliver_if(|_, to, _| to != SERVICES[1]);
         assert_eq!(stage.replies_to(request), [(0, Reply::done())]);

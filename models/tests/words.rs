@@ -3,19 +3,10 @@
 
 use std::path::{Path, PathBuf};
 
-use models::chain::Chain;
-use models::contention::Contention;
-use models::crdt::Crdt;
-use models::lock::LockService;
-use models::log::PartitionedLog;
-use models::model::Model;
-use models::paxos::Paxos;
-use models::pbft::Pbft;
-use models::queue::TaskQueue;
-use models::quorum::Quorum;
-use models::replication::Replication;
-use models::transaction::Transactions;
-use models::zab::Zab;
+use models::{
+    Chain, Contention, Crdt, LockService, Model, PartitionedLog, Paxos, Pbft, Quorum, Replication, TaskQueue,
+    Transactions, Zab,
+};
 
 /// Collects the source files under `folder`, excluding tests. `folder` may also be a single file.
 fn sources(folder: &Path, found: &mut Vec<PathBuf>) {

@@ -1,8 +1,8 @@
 //! Tests of Zab, organised by the phases of the paper, and of ZooKeeper's read modes.
 
-use models::zab::{Reads, Timer, Zab};
-use sim_core::node::{Reply, Token};
-use sim_core::value::Value;
+use models::Zab;
+use models::consensus::zab::{Reads, Timer};
+use sim_core::{Reply, Token, Value};
 
 use crate::common::stage::Stage;
 

@@ -3,14 +3,15 @@
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof, proptest};
-use reports::page::run_page;
-use reports::plots::distributions::distributions;
-use reports::{Distributions, Failure, Finding, MetricOverSeeds, Run, run_pictures};
-use sim_core::history::{Answer, Entry, Outcome, Reason};
-use sim_core::peer::Peer;
-use sim_core::record::{Injection, Life, LifeChange, NodeInfo, Record, StatusChange, Violation};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use reports::charts::run_charts::run_pictures;
+use reports::charts::studies::distributions::distributions;
+use reports::pages::run::run_page;
+use reports::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+use sim_core::records::{NodeInfo, ProcessChange, ProcessEvent};
+use sim_core::{
+    Answer, Call, Entry, Injection, Key, MicroOp, Operation, Outcome, Peer, Reason, Record, StatusChange,
+    Time, Value, Violation,
+};
 
 fn time() -> impl Strategy<Value = Time> {
     prop_oneof![
@@ -37,9 +38,15 @@ fn node() -> impl Strategy<Value = Peer> {
     prop_oneof![9 => (0..40u32).prop_map(Peer::node), 1 => (0..5u32).prop_map(Peer::client)]
 }
 
-fn life() -> impl Strategy<Value = LifeChange> {
-    let all = [Life::Up, Life::Crashed, Life::Halted, Life::Paused, Life::Resumed];
-    (time(), node(), 0..all.len()).prop_map(move |(at, node, i)| LifeChange { at, node, life: all[i] })
+fn life() -> impl Strategy<Value = ProcessChange> {
+    let all = [
+        ProcessEvent::Up,
+        ProcessEvent::Crashed,
+        ProcessEvent::Halted,
+        ProcessEvent::Paused,
+        ProcessEvent::Resumed,
+    ];
+    (time(), node(), 0..all.len()).prop_map(move |(at, node, i)| ProcessChange { at, node, life: all[i] })
 }
 
 fn status() -> impl Strategy<Value = StatusChange> {
@@ -70,7 +77,7 @@ fn entry() -> impl Strategy<Value = Entry> {
     let call = prop_oneof![
         Just(Call::Read),
         value().prop_map(Call::Write),
-        (any::<u64>(), value()).prop_map(|(k, v)| Call::Txn(vec![Micro::Append(Key(k), v)])),
+        (any::<u64>(), value()).prop_map(|(k, v)| Call::Txn(vec![MicroOp::Append(Key(k), v)])),
     ];
     let outcome = prop_oneof![
         value().prop_map(|v| Outcome::Ok(Answer::Value(v))),

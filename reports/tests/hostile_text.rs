@@ -2,18 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::metrics::direction::Better;
+use checks::metric::direction::Better;
 use checks::verdict::{Verdict, Witness};
-use reports::plots::phases::{Mean, Measure, PhaseTable, Unit};
-use reports::{
-    ComparedMetric, ComparedPolicy, Comparison, Distributions, Failure, Finding, Fleet, FleetFailure,
-    LoadPoint, MetricOverSeeds, Played, ReportError, Run, Sensitivity, Source, Stability, Sweep,
-    SweepParameter, SweepPoint, Tipping,
-};
-use sim_core::peer::Peer;
-use sim_core::record::Violation;
-use sim_core::recording::Recording;
-use sim_core::time::{Span, Time};
+use reports::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
+use reports::data::stability::{LoadPoint, Stability, TriggerThreshold};
+use reports::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sensitivity, Sweep};
+use reports::pages::fleet::{Fleet, FleetFailure};
+use reports::pages::player::PlayerData;
+use reports::pages::player::source::Source;
+use reports::{Distributions, Failure, Finding, MetricOverSeeds, ReportError, Run};
+use sim_core::records::recording::Recording;
+use sim_core::{Peer, SimDuration, Time, Violation};
 
 /// Closes an attribute, opens an element, and has an entity, a control character and a bidirectional override.
 const HOSTILE: &str = "\"><evil>&evil;\u{1}\u{202e}";
@@ -56,8 +56,12 @@ fn run_pages_with_and_without_the_player() {
     let (metrics, texts) = ([(hostile(), 1.0)], [hostile()]);
     let run =
         Run { findings: &findings, metrics: &metrics, replay: HOSTILE, about: HOSTILE, ..Run::of(&record) };
-    let played =
-        Played { recording: &Recording::default(), notes: &texts, fault_lines: &[], duration: Span::secs(1) };
+    let played = PlayerData {
+        recording: &Recording::default(),
+        notes: &texts,
+        fault_lines: &[],
+        duration: SimDuration::secs(1),
+    };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
     check("run", |folder| reports::write_run(&run, folder));
     check("live", |folder| reports::write_live(&run, &played, &source, folder));
@@ -92,7 +96,7 @@ fn comparison_page() {
         replay: hostile(),
         phases: Some(PhaseTable { systems: vec![hostile()], phases: vec![hostile()], measures, seeds: 2 }),
     };
-    check("comparison", |folder| reports::write_comparison(&input, folder));
+    check("comparison", |folder| reports::pages::write_reports::write_comparison(&input, folder));
 }
 
 #[test]
@@ -118,7 +122,7 @@ fn sweep_page() {
         sensitivity: vec![Sensitivity { metric: hostile(), r_squared: None, parameters }],
         conclusions: vec![hostile()],
     };
-    check("sweep", |folder| reports::write_sweep(&input, folder));
+    check("sweep", |folder| reports::pages::write_reports::write_sweep(&input, folder));
 }
 
 #[test]
@@ -134,11 +138,11 @@ fn stability_page() {
         loads: vec![LoadPoint {
             label: hostile(),
             region: hostile(),
-            sizes: vec![Tipping::Shortest { stuck: 1e6 }; 2],
+            sizes: vec![TriggerThreshold::Shortest { stuck: 1e6 }; 2],
         }],
         conclusions: vec![hostile()],
     };
-    check("stability", |folder| reports::write_stability(&input, folder));
+    check("stability", |folder| reports::pages::write_reports::write_stability(&input, folder));
 }
 
 #[test]
@@ -148,5 +152,5 @@ fn fleet_page() {
         FleetFailure { cause, detail, replay, player, commits: vec![hostile()], runs: 1, events: 1 };
     let fleet =
         Fleet { days: vec![(hostile(), 1, 1)], failures: vec![failure], commits: vec![(hostile(), 1, 1, 1)] };
-    assert_inert("the fleet page", &reports::fleet_page(&fleet));
+    assert_inert("the fleet page", &reports::pages::fleet::fleet_page(&fleet));
 }

@@ -1,37 +1,38 @@
 //! Snapshot tests of the charts of small runs. Every chart must also be well-formed and deterministic, with no clipped
 //! or overlapping labels.
 
-use crate::toy::Setting;
 use checks::verdict::{Verdict, Witness};
-use reports::plots::distributions::distributions;
-use reports::plots::timeline::timeline;
-use reports::{Finding, Run, run_pictures, write_exploration, write_run};
-use sim_core::fault::{Crash, Fault, FaultLine, Shape, Target, Trigger};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::{Record, Violation};
-use sim_core::time::{Span, Time};
-use sim_core::units::Ratio;
+use reports::charts::run_charts::run_pictures;
+use reports::charts::studies::distributions::distributions;
+use reports::charts::timeline::timeline;
+use reports::{Finding, Run, write_exploration, write_run};
+use sim_core::faults::FaultLine;
+use sim_core::{
+    Crash, Distribution, Fault, PartitionShape, Peer, Ratio, Record, SimDuration, Target, Time, Trigger,
+    Violation,
+};
 
-fn minority(at: Span, lasts: Span) -> FaultLine {
-    let shape = Shape::Minority;
+use crate::toy::Setting;
+
+fn minority(at: SimDuration, lasts: SimDuration) -> FaultLine {
+    let shape = PartitionShape::Minority;
     let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None };
     FaultLine::new(Trigger::At(at), Target::Role("leader".into()), fault).lasting(lasts)
 }
 
-fn crashes(gap: Span, lasts: Span) -> FaultLine {
+fn crashes(gap: SimDuration, lasts: SimDuration) -> FaultLine {
     let gap = Distribution::Exponential { mean: gap };
-    let when = Trigger::Every { gap, from: Span::ZERO, until: None };
+    let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
     FaultLine::new(when, Target::One, Fault::Crash(Crash::LoseUnsynced)).lasting(lasts)
 }
 
 fn small() -> Record {
-    let faults = vec![minority(Span::ms(800), Span::ms(900))];
+    let faults = vec![minority(SimDuration::ms(800), SimDuration::ms(900))];
     crate::toy::run(Setting {
         name: "toy/minority",
         seed: 7,
         nodes: 3,
-        end: Span::secs(3),
+        end: SimDuration::secs(3),
         rate: 4.0,
         faults,
     })
@@ -78,7 +79,7 @@ fn cases() -> Vec<(&'static str, Record)> {
     let run = |name, seed, nodes, end, rate, faults| {
         crate::toy::run(Setting { name, seed, nodes, end, rate, faults })
     };
-    let (s, ms) = (Span::secs, Span::ms);
+    let (s, ms) = (SimDuration::secs, SimDuration::ms);
     let many =
         vec![minority(s(4), s(5)), crashes(ms(900), ms(700)), crashes(s(3), s(2)), minority(s(6), s(4))];
     let mut named = run("x", 1, 3, s(10), 3.0, vec![minority(s(8), s(1))]);
@@ -130,12 +131,12 @@ fn every_picture_is_well_formed_and_no_label_lies_on_another() {
 #[test]
 fn a_timeline_shows_who_is_cut_off() {
     for nodes in [22, 200] {
-        let faults = vec![minority(Span::secs(8), Span::secs(9))];
+        let faults = vec![minority(SimDuration::secs(8), SimDuration::secs(9))];
         let record = crate::toy::run(Setting {
             name: "parted",
             seed: 7,
             nodes,
-            end: Span::secs(30),
+            end: SimDuration::secs(30),
             rate: 5.0,
             faults,
         });
@@ -163,7 +164,7 @@ fn a_timeline_shows_who_is_cut_off() {
 #[test]
 fn what_stopped_a_run_is_said_once() {
     let mut record = small();
-    let (at, node) = (Time::ZERO + Span::secs(2), Peer::node(0));
+    let (at, node) = (Time::ZERO + SimDuration::secs(2), Peer::node(0));
     let property = "leader completeness".to_string();
     record.violation = Some(Violation { at, node, property: property.clone(), detail: String::new() });
     let finding = |check: &str, anomaly: String| {

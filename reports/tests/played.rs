@@ -1,9 +1,12 @@
 //! Tests of the player page: it must be self-contained, and its explanation must start with the failure.
 
+use reports::Run;
+use reports::data::summary::story;
+use reports::pages::player::PlayerData;
+use reports::write_played;
+use sim_core::records::recording::Recording;
+
 use crate::made::{findings, record, stale_read};
-use reports::story::story;
-use reports::{Played, Run, write_played};
-use sim_core::recording::Recording;
 
 #[test]
 fn a_violation_is_told_first() {
@@ -29,11 +32,11 @@ fn the_page_is_one_file_and_the_same_each_time() {
     record.scenario = "</script><script>alert(1)</script>".into();
     let (recording, notes) = (Recording::default(), vec!["<b>notes</b>".to_string()]);
     let write = || {
-        let played = Played {
+        let played = PlayerData {
             recording: &recording,
             notes: &notes,
             fault_lines: &[],
-            duration: sim_core::time::Span::secs(1),
+            duration: sim_core::SimDuration::secs(1),
         };
         let paths = write_played(&Run::of(&record), &played, &folder).expect("written");
         std::fs::read_to_string(&paths[0]).expect("the page")

@@ -1,11 +1,11 @@
 //! Tests of the dissemination, failure detection and infection curve charts, on hand-built records.
 
-use checks::metrics::spread::{Curve, News};
-use reports::plots::infection::infection;
-use reports::{Distributions, Run, run_pictures};
-use sim_core::peer::Peer;
-use sim_core::record::{Injection, Life, LifeChange, Measure, Record};
-use sim_core::time::Time;
+use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
+use reports::charts::gossip::infection::infection;
+use reports::charts::run_charts::run_pictures;
+use reports::{Distributions, Run};
+use sim_core::records::{ProcessChange, ProcessEvent};
+use sim_core::{Injection, Measure, Peer, Record, Time};
 
 fn at(ms: u64) -> Time {
     Time(ms * 1_000_000)
@@ -44,8 +44,8 @@ fn updates() -> Record {
             );
         }
     }
-    for (ms, life) in [(5_000, Life::Crashed), (9_000, Life::Up)] {
-        record.lives.push(LifeChange { at: at(ms), node: Peer::node(1), life });
+    for (ms, life) in [(5_000, ProcessEvent::Crashed), (9_000, ProcessEvent::Up)] {
+        record.lives.push(ProcessChange { at: at(ms), node: Peer::node(1), life });
     }
     record
 }
@@ -57,7 +57,7 @@ fn members() -> Record {
     (0..12).for_each(|node| tell(&mut record, "watches", 0, node, -1));
     tell(&mut record, "suspected", 2_000, 0, 5);
     tell(&mut record, "trusted", 4_000, 0, 5);
-    record.lives.push(LifeChange { at: at(10_000), node: Peer::node(3), life: Life::Crashed });
+    record.lives.push(ProcessChange { at: at(10_000), node: Peer::node(3), life: ProcessEvent::Crashed });
     record.faults.push(Injection {
         at: at(10_000),
         until: Some(at(30_000)),
@@ -113,7 +113,7 @@ fn who_is_suspected_and_who_knows() {
 #[test]
 fn curves_over_seeds_have_a_story() {
     let curve = |step: u64, reached: u64| Curve {
-        news: News::Rumor,
+        news: SpreadKind::Rumor,
         reached_ns: (1..=reached).map(|i| i * step * 1_000_000).collect(),
     };
     let mut input = Distributions {

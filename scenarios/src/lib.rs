@@ -1,77 +1,65 @@
-//! Squall's scenario file format, the built-in scenario library, and the code that runs scenarios.
+//! Squall's scenario file format, the built-in library of scenarios, and the code that runs them.
 //!
-//! [`load()`] reads a scenario from a file or the library and applies overrides. [`run`] runs it once, [`campaign`]
-//! runs it with many seeds, and [`determinism`] checks that runs are repeatable. [`replay`] prints a run event by
-//! event, [`inspect`] shows its nodes at an instant, and [`recording`] records it for the player. [`capsule`] saves a
-//! reproducible run to a file, and [`regressions`] stores failing runs next to their scenario.
+//! [`load()`] reads a scenario from a file or the library and applies overrides. [`commands`] has one function for each
+//! way to run it. A [`Capsule`] stores one reproducible run in a file.
+//!
+//! ```
+//! let scenario = scenarios::load("solo/restart", &["run.duration=5s".into()])?;
+//! let outcome = scenarios::commands::run(&scenario, 7, &scenarios::RunOptions::default());
+//! assert!(outcome.as_expected);
+//! # Ok::<(), scenarios::ScenarioError>(())
+//! ```
+//!
+//! Each family of built-in models is a feature, as in the crate `models`.
 
-pub mod advise;
-#[cfg(test)]
-mod alias_tests;
-mod assemble;
-pub mod campaign;
-pub mod capsule;
-pub mod catalogue;
-pub mod compare;
-mod cut;
-pub mod determinism;
-pub mod diagnose;
-mod drive;
-mod erased;
-pub mod error;
-pub mod explore;
-pub mod export;
-mod failure;
-pub mod found;
-mod frozen;
-pub mod hunt;
-pub mod inspect;
-mod involved;
-mod judge;
-#[cfg(test)]
-mod laws;
-pub mod library;
-pub mod limits;
-pub mod load;
-pub mod memory;
-mod message_labels;
-pub mod metastable;
-pub mod objectives;
-pub mod one_request;
-mod open;
-pub mod opening;
-pub mod options;
-pub mod panics;
-pub mod parallel;
-pub mod past;
-pub mod paths;
-pub mod plain;
-pub mod presets;
-pub mod recording;
-pub mod regressions;
-pub mod repeat;
-pub mod replay;
-mod replicas;
-pub mod run;
-pub mod schema;
-pub mod shard;
-pub mod shrink;
-pub mod story;
-pub mod sweep;
-pub mod text;
-mod version;
-mod versions;
-mod words;
-mod workload;
+#[doc(hidden)]
+pub mod campaigns;
+#[doc(hidden)]
+pub mod catalog;
+#[doc(hidden)]
+pub mod compat;
+#[doc(hidden)]
+pub mod debug;
+#[doc(hidden)]
+pub mod format;
+mod resolve;
+#[doc(hidden)]
+pub mod runner;
+#[doc(hidden)]
+pub mod studies;
 
-pub use checks::verdict;
-pub use sim_core::{change, client, time, units};
 pub use {checks, models, sim_core};
 
-pub use error::ScenarioError;
-pub use load::Loaded;
-pub use open::load;
-pub use schema::{Scenario, registry};
-pub use version::{build, program};
+// Loading a scenario.
+pub use crate::format::capsule::Capsule;
+pub use crate::format::error::ScenarioError;
+pub use crate::format::schema::Scenario;
+pub use crate::format::schema::registry::register;
+pub use crate::format::validated::ValidScenario;
+pub use crate::resolve::load;
 
-pub use self::message_labels::label_messages;
+// The identity of this program.
+pub use crate::format::build_id::{build, program};
+
+// The options and results of the commands.
+pub use crate::campaigns::Campaign;
+pub use crate::campaigns::seeds::Seeds;
+pub use crate::debug::diagnose::Diagnosis;
+pub use crate::debug::shrink::Shrunk;
+pub use crate::format::run_checks::CheckResult;
+pub use crate::runner::{Outcome, RunOptions};
+pub use crate::studies::explore::Exploration;
+pub use crate::studies::hunt::{Bug, Hunt};
+
+/// The functions behind the commands of the same names.
+pub mod commands {
+    pub use crate::debug::diagnose::diagnose;
+    pub use crate::debug::shrink::shrink;
+    pub use crate::runner::run;
+    pub use crate::studies::explore::explore;
+    pub use crate::studies::hunt::hunt;
+}
+
+#[doc(hidden)]
+#[deprecated]
+pub use crate::compat::*;

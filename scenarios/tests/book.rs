@@ -23,11 +23,13 @@ mod vocabulary;
 use std::fs;
 use std::path::Path;
 
-use scenarios::checks::foreign::{Question, Words};
-use scenarios::checks::format::{ReadOptions, read_file};
-use scenarios::opening::{Action, Opening};
-use scenarios::{Loaded, library, load};
-use sim_core::fault::Fault;
+use checks::query::{Query, QueryArgs};
+use checks::{ReadOptions, read_file};
+use scenarios::ValidScenario;
+use scenarios::format::header_comment::{Action, Header};
+use scenarios::format::library;
+use scenarios::load;
+use sim_core::Fault;
 
 use page::{Figure, Material};
 
@@ -82,7 +84,7 @@ fn filled(fragment: &str) -> String {
 }
 
 fn complaint(text: &str, overrides: &[String]) -> Option<String> {
-    Loaded::parse("page", text, overrides).err().map(|error| format!("{text}{overrides:?}\n{error}"))
+    ValidScenario::parse("page", text, overrides).err().map(|error| format!("{text}{overrides:?}\n{error}"))
 }
 
 #[test]
@@ -123,7 +125,7 @@ fn the_page_on_checkers_shows_what_they_say() {
         let read = read_file(&folder.join(file), &ReadOptions::default());
         let foreign = read.unwrap_or_else(|error| panic!("{error}"));
         let initial = (model == "register").then(Default::default);
-        let question = Question::new(&Words { model, initial, ..Words::default() }).expect("a question");
+        let question = Query::new(&QueryArgs { model, initial, ..QueryArgs::default() }).expect("a question");
         let answer = question.ask(&foreign).answer();
         assert_eq!(answer.verdict.word().to_uppercase(), word, "{file}");
         let told = format!("{word} {file} ({} operations)\n{answer}", foreign.history.entries.len());
@@ -153,8 +155,8 @@ fn refused(name: &str, action: &Action) -> Option<String> {
 fn what_the_comments_suggest_can_be_typed() {
     let mut complaints = Vec::new();
     for name in library::names().into_iter().chain(library::comparisons()) {
-        let comment = Opening::of_library(name);
-        complaints.extend(comment.lacks().map(|why| format!("{name}: {why}")));
+        let comment = Header::of_library(name);
+        complaints.extend(comment.first_problem().map(|why| format!("{name}: {why}")));
         let found = comment.changes.iter().filter_map(|change| refused(name, &change.action));
         complaints.extend(found.map(|why| format!("{name}: {why}")));
     }
@@ -205,7 +207,7 @@ fn every_fault_has_a_test_that_the_book_names() {
 fn the_tables_of_the_format_come_from_the_types() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/scenario-format.md");
     let page = fields::with_tables(&fs::read_to_string(page).expect("a page")).expect("known paths");
-    for model in scenarios::catalogue::list(scenarios::catalogue::Kind::Models) {
+    for model in scenarios::catalog::list(scenarios::catalog::Kind::Models) {
         assert!(page.contains(&format!("| `{}` |", model.name)), "{} is missing", model.name);
     }
     assert!(page.contains("| `tie_break` | `Option<u64>` | Seed that shuffles"));

@@ -1,23 +1,18 @@
 //! Tests that constructors in code give the same defaults as a file that omits the optional fields.
 
 use indexmap::IndexMap;
-use models::quorum::Quorum;
-use models::service::config::{Edge, Service, ServiceSpec, Step, Subscription, TopicSpec};
+use models::services::config::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
+use models::{Quorum, Service};
 use scenarios::Scenario;
-use sim_core::client::ClientConfig;
-use sim_core::client::level::Level;
-use sim_core::client::load::Load;
-use sim_core::client::policy::Layer;
-use sim_core::client::policy::bulkhead::BulkheadConfig;
-use sim_core::client::policy::concurrency::{LimitConfig, Rule};
-use sim_core::client::policy::hedge::{After, HedgeConfig};
-use sim_core::client::policy::retry::RetryConfig as Retries;
-use sim_core::client::retry::RetryConfig;
-use sim_core::client::script::Scripted;
-use sim_core::client::workload::{Ask, Mix};
-use sim_core::disk::DiskConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::Span;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::policy::Layer;
+use sim_core::policy::bulkhead::BulkheadConfig;
+use sim_core::policy::concurrency::{LimitConfig, Rule};
+use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
+use sim_core::policy::retry::RetryConfig as Retries;
+use sim_core::{ClientConfig, ConsistencyLevel, DiskConfig, Distribution, Load, SimDuration, WorkloadConfig};
 
 fn check(built: &Scenario, text: &str) {
     let read = Scenario::parse(text, "text").unwrap_or_else(|why| panic!("{why}"));
@@ -26,13 +21,14 @@ fn check(built: &Scenario, text: &str) {
 
 #[test]
 fn a_scenario_with_scripted_clients() {
-    let latency = Distribution::Fixed(Span::ms(1));
-    let quorum = Quorum::new(3, Level::Quorum, Level::Replicas(2));
-    let mut built = Scenario::new("a test", quorum, 3, latency, Span::secs(5));
-    built.cluster.disk = DiskConfig::new(Distribution::Fixed(Span::ms(2)));
-    let script = vec![Scripted::new(Span::secs(1))];
-    let mut clients = ClientConfig::new(2, Load::Script(script), Mix::new(vec![(Ask::Read, 1.0)], 4));
-    clients.retry = RetryConfig::new(Span::secs(2), 3);
+    let latency = Distribution::Fixed(SimDuration::ms(1));
+    let quorum = Quorum::new(3, ConsistencyLevel::Quorum, ConsistencyLevel::Replicas(2));
+    let mut built = Scenario::new("a test", quorum, 3, latency, SimDuration::secs(5));
+    built.cluster.disk = DiskConfig::new(Distribution::Fixed(SimDuration::ms(2)));
+    let script = vec![Scripted::new(SimDuration::secs(1))];
+    let mut clients =
+        ClientConfig::new(2, Load::Script(script), WorkloadConfig::new(vec![(OperationKind::Read, 1.0)], 4));
+    clients.retry = RetryConfig::new(SimDuration::secs(2), 3);
     built.clients.push(clients);
     check(
         &built,
@@ -48,13 +44,13 @@ fn services_with_policies() {
     let mut call = Edge::new("shop");
     let rule = Rule::Gradient { tolerance: 1.5, smoothing: 0.2 };
     call.policies = vec![
-        Layer::Timeout(Span::secs(1)),
+        Layer::Timeout(SimDuration::secs(1)),
         Layer::Retry(Retries::new(3)),
         Layer::Bulkhead(BulkheadConfig::new(10)),
         Layer::Concurrency(LimitConfig::new(rule, 20, 100)),
-        Layer::Hedge(HedgeConfig::new(After::Fixed(Span::ms(50)))),
+        Layer::Hedge(HedgeConfig::new(HedgeDelay::Fixed(SimDuration::ms(50)))),
     ];
-    let work = Step::Work(Distribution::Fixed(Span::ms(5)));
+    let work = Step::Work(Distribution::Fixed(SimDuration::ms(5)));
     let shop = ServiceSpec::new(4, vec![work, Step::Publish(Edge::new("orders"))]);
     let audit = ServiceSpec::new(1, Vec::new());
     let services = IndexMap::from([("shop".to_string(), shop), ("audit".to_string(), audit)]);
@@ -62,7 +58,8 @@ fn services_with_policies() {
     let topic =
         TopicSpec::new(vec![Subscription { attempts: Some(3), ..Subscription::new(Edge::new("audit"), 1) }]);
     service.topics.insert("orders".into(), topic);
-    let built = Scenario::new("a test", service, 4, Distribution::Fixed(Span::ms(1)), Span::secs(5));
+    let built =
+        Scenario::new("a test", service, 4, Distribution::Fixed(SimDuration::ms(1)), SimDuration::secs(5));
     check(
         &built,
         "(about: \"a test\", model: Service(\

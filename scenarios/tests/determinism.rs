@@ -2,15 +2,11 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use models::model::{Cluster, Model};
-use scenarios::determinism::{check, check_model};
+use models::{Cluster, Model};
 use scenarios::load;
+use scenarios::runner::determinism::{check, check_model};
 use serde::{Deserialize, Serialize};
-use sim_core::describe::Describe;
-use sim_core::node::{Context, Node, Reply, Request};
-use sim_core::peer::Peer;
-use sim_core::time::Span;
-use sim_core::world::NodeGroup;
+use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
 
 /// Global state that leaks from one run into the next.
 static LEAK: AtomicU64 = AtomicU64::new(0);
@@ -32,7 +28,7 @@ impl Node for LeakyNode {
     type Timer = u8;
 
     fn boot(leaks: &bool, ctx: &mut Context<'_, u64, u8>) -> LeakyNode {
-        ctx.arm(0, Span::ms(10));
+        ctx.arm(0, SimDuration::ms(10));
         LeakyNode { leaks: *leaks, sent: 0 }
     }
     fn on_message(&mut self, _: Peer, _: u64, _: &mut Context<'_, u64, u8>) {}
@@ -41,7 +37,7 @@ impl Node for LeakyNode {
         let leaks = self.leaks && ctx.me() == Peer::node(2) && self.sent == 3;
         let content = if leaks { 1000 + LEAK.fetch_add(1, Ordering::Relaxed) } else { self.sent };
         ctx.send(Peer::node(0), content);
-        ctx.arm(0, Span::ms(10));
+        ctx.arm(0, SimDuration::ms(10));
     }
     fn on_request(&mut self, request: Request, ctx: &mut Context<'_, u64, u8>) {
         ctx.reply(request.id, Reply::Rejected);
@@ -76,7 +72,7 @@ fn a_leak_from_run_to_run_is_caught_and_named() {
 /// Golden fingerprints compare whole runs; here the start of each is compared event by event.
 #[test]
 fn the_library_is_deterministic() {
-    for name in scenarios::library::names() {
+    for name in scenarios::format::library::names() {
         let loaded = load(name, &["run.limits.events=100000".to_string()]).expect(name);
         if let Err(difference) = check(&loaded, loaded.seed()) {
             panic!("{name}: {difference}");

@@ -1,7 +1,7 @@
 //! Tests of scenario error messages and their source positions. The tables below list invalid edits, and the resulting
 //! messages are kept in a snapshot for review.
 
-use scenarios::load::Loaded;
+use scenarios::ValidScenario;
 
 /// A valid scenario. Each table entry below breaks one part of it.
 const GOOD: &str = r#"(
@@ -34,7 +34,7 @@ const GOOD: &str = r#"(
 
 fn message(text: &str, overrides: &[&str]) -> String {
     let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
-    match Loaded::parse("test.ron", text, &overrides) {
+    match ValidScenario::parse("test.ron", text, &overrides) {
         Ok(_) => panic!("this should be refused: {overrides:?}\n{text}"),
         Err(error) => error.to_string(),
     }
@@ -205,7 +205,7 @@ fn what_does_not_fit_a_cluster_is_told() {
 fn overrides_reach_everything() {
     let set = |lines: &[&str]| {
         let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-        match Loaded::parse("test.ron", GOOD, &lines) {
+        match ValidScenario::parse("test.ron", GOOD, &lines) {
             Ok(loaded) => loaded.scenario,
             Err(error) => panic!("{lines:?}: {error}"),
         }
@@ -275,5 +275,5 @@ fn layers_that_mean_nothing_to_a_client_are_refused_with_the_reason() {
         assert!(told.contains(says), "{instead}\n{told}");
     }
     let layers = "policies: [Coalesce, Timeout(\"1s\"), Deadline(margin: \"1ms\"), Retry((attempts: 3)), Timeout(\"200ms\")],";
-    assert!(Loaded::parse("test.ron", &GOOD.replace(patience, layers), &[]).is_ok());
+    assert!(ValidScenario::parse("test.ron", &GOOD.replace(patience, layers), &[]).is_ok());
 }

@@ -3,14 +3,16 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaign::Campaign;
-use scenarios::campaign::part::Seeds;
-use scenarios::explore::{Exploration, SeedSummary, explore};
-use scenarios::replay::{Form, TellOptions, tell};
-use scenarios::run::{RunOptions, run};
-use scenarios::schema::{CheckSpec, Expect};
-use scenarios::time::{Span, Time};
-use scenarios::{Loaded, library, load};
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::format::library;
+use scenarios::format::schema::{CheckSpec, Expect};
+use scenarios::load;
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
+use scenarios::runner::run;
+use scenarios::studies::explore::{SeedSummary, explore};
+use scenarios::{Exploration, RunOptions, ValidScenario};
+use sim_core::{SimDuration, Time};
 
 /// Uses each scenario's default seed. The golden fingerprints cover other seeds.
 #[test]
@@ -29,7 +31,7 @@ fn every_scenario_goes_as_it_says() {
 
 /// Returns the problems with the scenario's default seed, which `squall run` uses. These are a missing expected
 /// violation, a check that does not pass, or a missing mark that a check or the header comment names.
-fn unshown(loaded: &Loaded, found: &Exploration) -> Vec<String> {
+fn unshown(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
     let (seed, scenario) = (loaded.seed(), &loaded.scenario);
     let known = found.runs.iter().find(|run| run.seed == seed).and_then(|run| run.result.clone().ok());
     let own = known.unwrap_or_else(|| SeedSummary::of(run(loaded, seed, &RunOptions::default())));
@@ -42,7 +44,7 @@ fn unshown(loaded: &Loaded, found: &Exploration) -> Vec<String> {
     };
     let comment = library::comment(&loaded.name).unwrap_or_default();
     let quoted = found.marks.keys().filter(|mark| comment.contains(&format!("`{mark}`")));
-    let asked = scenario.judged().filter_map(|check| match check {
+    let asked = scenario.all_checks().filter_map(|check| match check {
         CheckSpec::Reaches(mark) | CheckSpec::Sometimes(mark) => Some(mark),
         _ => None,
     });
@@ -79,10 +81,10 @@ fn people_are_told_in_words() {
             continue;
         }
         let mut told = Vec::new();
-        let until = Time::ZERO + Span::ms(1200);
-        let options = TellOptions { until, ..TellOptions::whole(Form::Text) };
-        tell(&loaded, loaded.seed(), &options, &mut told).expect("written");
-        let nodes = scenarios::inspect::inspect(&loaded, loaded.seed(), until).to_string();
+        let until = Time::ZERO + SimDuration::ms(1200);
+        let options = ReplayOptions { until, ..ReplayOptions::whole(TraceFormat::Text) };
+        write_trace(&loaded, loaded.seed(), &options, &mut told).expect("written");
+        let nodes = scenarios::debug::inspect::inspect(&loaded, loaded.seed(), until).to_string();
         let told = String::from_utf8(told).expect("text");
         complaints.extend(
             told.lines().chain(nodes.lines()).find(|l| holds_rust(l)).map(|l| format!("{name}: {l}")),
@@ -130,7 +132,7 @@ fn every_metric_of_a_run_is_declared() {
         let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
         let outcome = run(&loaded, loaded.seed(), &RunOptions::default());
         let unknown: Vec<&String> =
-            outcome.metrics.keys().filter(|metric| !scenarios::checks::metrics::is_known(metric)).collect();
+            outcome.metrics.keys().filter(|metric| !checks::metric::is_known(metric)).collect();
         assert!(unknown.is_empty(), "{name}: {unknown:?}");
     }
 }

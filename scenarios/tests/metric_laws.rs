@@ -1,9 +1,8 @@
 //! Properties that the metrics of every model must satisfy, with regression cases.
 
-use scenarios::Loaded;
-use scenarios::catalogue;
-use scenarios::run::{Outcome, RunOptions, run};
-use scenarios::verdict::Verdict;
+use checks::verdict::Verdict;
+use scenarios::runner::run;
+use scenarios::{Outcome, RunOptions, ValidScenario, catalog};
 
 /// Each model that serves clients: its settings, its number of nodes, and an update that it supports.
 const SYSTEMS: [(&str, u32, &str); 14] = [
@@ -28,7 +27,7 @@ const SYSTEMS: [(&str, u32, &str); 14] = [
 ];
 
 /// Returns a scenario with one client that starts at 5 s.
-fn system((model, nodes, update): (&str, u32, &str), rate: f64, set: &[&str]) -> Loaded {
+fn system((model, nodes, update): (&str, u32, &str), rate: f64, set: &[&str]) -> ValidScenario {
     let routing = if update == "Invoke(0)" { "Node(0)" } else { "Sticky" };
     let text = format!(
         r#"(about: "a law", model: {model}, cluster: (nodes: {nodes}), network: (link: (latency: "500us")),
@@ -37,10 +36,10 @@ fn system((model, nodes, update): (&str, u32, &str), rate: f64, set: &[&str]) ->
         run: (duration: "45s"), checks: [])"#
     );
     let set: Vec<String> = set.iter().map(|line| line.to_string()).collect();
-    Loaded::parse(model, &text, &set).unwrap_or_else(|why| panic!("{model}: {why}"))
+    ValidScenario::parse(model, &text, &set).unwrap_or_else(|why| panic!("{model}: {why}"))
 }
 
-fn outcome(loaded: &Loaded, seed: u64) -> Outcome {
+fn outcome(loaded: &ValidScenario, seed: u64) -> Outcome {
     run(loaded, seed, &RunOptions::default())
 }
 
@@ -55,7 +54,7 @@ fn lost(outcome: &Outcome) -> f64 {
 
 #[test]
 fn the_laws_cover_every_model_with_clients() {
-    for name in scenarios::library::names() {
+    for name in scenarios::format::library::names() {
         let scenario = scenarios::load(name, &[]).expect(name).scenario;
         let is_covered =
             SYSTEMS.iter().any(|(model, ..)| model.starts_with(&format!("{}(", scenario.model.name())));
@@ -149,7 +148,7 @@ fn a_healthy_run_has_no_outage_failover_loss_or_failure() {
             r#"(about: "a law", model: {model}, cluster: (nodes: 8), network: (link: (latency: "500us")),
             run: (duration: "60s"), checks: [])"#
         );
-        assert_harmless(model, &outcome(&Loaded::parse(model, &text, &[]).expect(model), 1));
+        assert_harmless(model, &outcome(&ValidScenario::parse(model, &text, &[]).expect(model), 1));
     }
 }
 
@@ -201,7 +200,7 @@ fn a_backlog_is_late_and_not_lost() {
                     retry: (timeout: "1s", attempts: 5), start: "1s", stop: Some("5s"))],
                 run: (duration: "5s", settle: "{settle}"), checks: [{check}])"#
             );
-            outcome(&Loaded::parse(model, &text, &[]).unwrap_or_else(|why| panic!("{why}")), 1)
+            outcome(&ValidScenario::parse(model, &text, &[]).unwrap_or_else(|why| panic!("{why}")), 1)
         });
         let detail = &short.checks[0].detail;
         assert!(detail.starts_with("late") && detail.contains(words), "{detail}");
@@ -267,7 +266,7 @@ fn topics_have_a_backlog_and_no_job_metrics() {
     // For 40 s, jobs arrive at 40 per second and the worker completes 10 per second.
     assert!((1_190.0..1_210.0).contains(&found["backlog"]), "{found:?}");
     assert!(found.keys().all(|name| !name.starts_with("job")), "{found:?}");
-    assert!(catalogue::explain("backlog").is_ok());
+    assert!(catalog::explain("backlog").is_ok());
 }
 
 #[test]

@@ -3,9 +3,9 @@
 
 use proptest::prelude::{Strategy, any, prop_oneof};
 use proptest::proptest;
-use scenarios::error::ScenarioError;
-use scenarios::load::Loaded;
-use scenarios::{library, load};
+use scenarios::format::library;
+use scenarios::load;
+use scenarios::{ScenarioError, ValidScenario};
 
 /// A text mutation. Positions are fractions of the text's length.
 #[derive(Clone, Debug)]
@@ -86,8 +86,8 @@ fn apply(text: &str, change: &Change) -> String {
 }
 
 /// Parses `text`, and asserts that any error has a position and a message.
-fn read(text: &str, overrides: &[String]) -> Option<Loaded> {
-    match Loaded::parse("mutant.ron", text, overrides) {
+fn read(text: &str, overrides: &[String]) -> Option<ValidScenario> {
+    match ValidScenario::parse("mutant.ron", text, overrides) {
         Ok(loaded) => Some(loaded),
         Err(ScenarioError::Invalid(wrong)) => {
             assert!(wrong.line >= 1 && wrong.column >= 1 && wrong.width >= 1 && !wrong.message.is_empty());
@@ -125,7 +125,7 @@ fn what_is_written_out_reads_back_the_same() {
     for name in library::names() {
         let loaded = load(name, &[]).expect(name);
         let text = loaded.scenario.to_text();
-        let again = Loaded::parse(name, &text, &[]).unwrap_or_else(|error| panic!("{name}:\n{error}"));
+        let again = ValidScenario::parse(name, &text, &[]).unwrap_or_else(|error| panic!("{name}:\n{error}"));
         assert_eq!(again.scenario, loaded.scenario, "{name}");
         assert_eq!(again.hash, loaded.hash, "{name}");
     }

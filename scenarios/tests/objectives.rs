@@ -1,8 +1,8 @@
 //! Tests of error budget attribution, on scenarios where each cause's share is known.
 
-use scenarios::Loaded;
-use scenarios::objectives::objectives;
-use scenarios::run::{RunOptions, run};
+use scenarios::runner::objectives::objectives;
+use scenarios::runner::run;
+use scenarios::{RunOptions, ValidScenario};
 
 /// Ten requests a second for 100 s. The database is down for 5 s, and an instance of the service is replaced later.
 const SHOP: &str = r#"(
@@ -28,7 +28,7 @@ const SHOP: &str = r#"(
 
 #[test]
 fn the_crash_and_the_deployment_have_their_shares() {
-    let loaded = Loaded::parse("inline", SHOP, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("inline", SHOP, &[]).unwrap_or_else(|why| panic!("{why}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
     let [own] = &objectives(&loaded.scenario, &outcome.record)[..] else { panic!("one objective") };
     // The budget is 200 failures per 1,000 requests, and the run covers half the period. The deployment causes 100

@@ -5,40 +5,39 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::path::PathBuf;
 
-use models::contention::Contention;
-use models::policy::Layer;
-use models::policy::cache::CacheConfig;
-use models::policy::shed::ShedConfig;
-use models::service::Service;
-use models::service::config::{Edge, ServiceSpec, Step};
-use scenarios::opening::{Action, Opening};
-use sim_core::client::ClientConfig;
-use sim_core::client::policy::Guard;
-use sim_core::client::policy::breaker::BreakerConfig;
-use sim_core::client::retry::Backoff;
-use sim_core::describe::{Describe as _, Member};
+use models::services::config::{Edge, ServiceSpec, Step};
+use models::services::policy::Layer;
+use models::services::policy::cache::CacheConfig;
+use models::services::policy::shed::ShedConfig;
+use models::{Contention, Service};
+use scenarios::format::header_comment::{Action, Header};
+use sim_core::clients::retry::Backoff;
+use sim_core::policy::Guard;
+use sim_core::policy::breaker::BreakerConfig;
+use sim_core::types::describe::Member;
+use sim_core::{ClientConfig, Describe as _};
 
 /// The policy enums, each with the source text that declares it.
 const ENUMS: &[(&str, &str)] = &[
-    ("Layer", include_str!("../../sim-core/src/client/policy/layer.rs")),
-    ("BudgetConfig", include_str!("../../sim-core/src/client/policy/budget.rs")),
-    ("Trip", include_str!("../../sim-core/src/client/policy/breaker.rs")),
-    ("Rule", include_str!("../../sim-core/src/client/policy/concurrency.rs")),
-    ("ConcurrencyLimits", include_str!("../../sim-core/src/client/policy/concurrency_limits.rs")),
-    ("After", include_str!("../../sim-core/src/client/policy/hedge.rs")),
-    ("Backoff", include_str!("../../sim-core/src/client/retry.rs")),
-    ("Jitter", include_str!("../../sim-core/src/client/retry.rs")),
-    ("Choice", include_str!("../../models/src/service/balance_config.rs")),
-    ("Discipline", include_str!("../../models/src/policy/queue.rs")),
-    ("ShedConfig", include_str!("../../models/src/policy/shed.rs")),
-    ("Evict", include_str!("../../models/src/policy/eviction/mod.rs")),
-    ("Threads", include_str!("../../models/src/service/config.rs")),
-    ("Abandoned", include_str!("../../models/src/service/config.rs")),
-    ("Probe", include_str!("../../models/src/service/config.rs")),
-    ("Step", include_str!("../../models/src/service/steps.rs")),
-    ("Strategy", include_str!("../../models/src/service/rollout/config.rs")),
-    ("DisruptionBudget", include_str!("../../models/src/service/rollout/config.rs")),
-    ("ScaleRule", include_str!("../../models/src/service/scale/config.rs")),
+    ("Layer", include_str!("../../sim-core/src/policy/layer.rs")),
+    ("BudgetConfig", include_str!("../../sim-core/src/policy/budget.rs")),
+    ("TripCondition", include_str!("../../sim-core/src/policy/breaker.rs")),
+    ("Rule", include_str!("../../sim-core/src/policy/concurrency.rs")),
+    ("ConcurrencyLimits", include_str!("../../sim-core/src/policy/concurrency_limits.rs")),
+    ("HedgeDelay", include_str!("../../sim-core/src/policy/hedge.rs")),
+    ("Backoff", include_str!("../../sim-core/src/clients/retry.rs")),
+    ("Jitter", include_str!("../../sim-core/src/clients/retry.rs")),
+    ("Choice", include_str!("../../models/src/services/config/balancer.rs")),
+    ("Discipline", include_str!("../../models/src/services/policy/queue.rs")),
+    ("ShedConfig", include_str!("../../models/src/services/policy/shed.rs")),
+    ("Evict", include_str!("../../models/src/services/policy/eviction/mod.rs")),
+    ("Threads", include_str!("../../models/src/services/config/mod.rs")),
+    ("OnCancel", include_str!("../../models/src/services/config/mod.rs")),
+    ("Probe", include_str!("../../models/src/services/config/mod.rs")),
+    ("Step", include_str!("../../models/src/services/config/steps.rs")),
+    ("Strategy", include_str!("../../models/src/services/platform/rollout/config.rs")),
+    ("DisruptionBudget", include_str!("../../models/src/services/platform/rollout/config.rs")),
+    ("ScaleRule", include_str!("../../models/src/services/platform/autoscaling/config.rs")),
 ];
 
 /// Policies that are struct fields, not enum variants.
@@ -124,7 +123,7 @@ impl Uses {
     }
 
     fn breaker(&mut self, breaker: &BreakerConfig) {
-        self.variant("Trip", &breaker.trips);
+        self.variant("TripCondition", &breaker.trips);
     }
 
     fn layer(&mut self, layer: &Layer) {
@@ -135,7 +134,7 @@ impl Uses {
                 retry.budget.iter().for_each(|budget| self.variant("BudgetConfig", budget));
             }
             Layer::Hedge(hedge) => {
-                self.variant("After", &hedge.after);
+                self.variant("HedgeDelay", &hedge.after);
                 self.field("Hedge.tied", hedge.tied);
             }
             Layer::Breaker(breaker) => self.breaker(breaker),
@@ -226,7 +225,7 @@ impl Uses {
             }
         }
         self.variant("Threads", &spec.threads);
-        self.variant("Abandoned", &spec.abandoned);
+        self.variant("OnCancel", &spec.abandoned);
         self.variant("Probe", &spec.probe);
         self.field("Service.queue_capacity", spec.room.is_some());
         self.field("Service.dedup", spec.dedup.is_some());
@@ -270,13 +269,13 @@ impl Uses {
 /// by nearly all scenarios.
 fn used() -> BTreeMap<String, Vec<&'static str>> {
     let mut used: BTreeMap<String, Vec<&'static str>> = BTreeMap::new();
-    for name in scenarios::library::names() {
+    for name in scenarios::format::library::names() {
         uses(name, &[]).into_iter().for_each(|policy| used.entry(policy).or_default().push(name));
     }
     // Some policies appear only in a fix that a scenario suggests.
     let written: BTreeSet<String> = used.keys().cloned().collect();
-    for name in scenarios::library::names() {
-        for change in Opening::of_library(name).changes {
+    for name in scenarios::format::library::names() {
+        for change in Header::of_library(name).changes {
             let Action::Set(set) = change.action else { continue };
             for policy in uses(name, &set).into_iter().filter(|policy| !written.contains(policy)) {
                 let names = used.entry(policy).or_default();
@@ -306,7 +305,7 @@ const NAMED: usize = 3;
 /// A policy under the name that files use: `Abandoned::Continue` for `Abandoned::GoesOn`.
 fn standard_name(policy: &str) -> String {
     let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
-    let types = scenarios::catalogue::types_in(&[scenarios::Scenario::SHAPE]);
+    let types = scenarios::catalog::types_in(&[scenarios::Scenario::SHAPE]);
     let member =
         types.iter().filter(|own| own.name == of).find_map(|own| Member::find(&own.members, variant));
     format!("{of}::{}", member.map_or(variant, |member| member.name))

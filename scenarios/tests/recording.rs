@@ -1,9 +1,10 @@
 //! Tests of recordings for the player: every model exposes node state, and a long run reports which part was recorded.
 
+use scenarios::RunOptions;
 use scenarios::load;
-use scenarios::recording::{Recording, record};
-use scenarios::run::{RunOptions, run};
-use scenarios::time::{Span, Time};
+use scenarios::runner::recording::{Recording, record};
+use scenarios::runner::run;
+use sim_core::{SimDuration, Time};
 
 fn recorded(name: &str, overrides: &[&str], from: Option<Time>) -> (Recording, Time) {
     let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
@@ -34,7 +35,7 @@ fn every_model_shows_its_nodes() {
 
 #[test]
 fn a_part_can_be_chosen() {
-    let from = Time::ZERO + Span::secs(5);
+    let from = Time::ZERO + SimDuration::secs(5);
     let (recording, _) = recorded("solo/restart", &[], Some(from));
     assert_eq!(recording.from, from);
     assert!(recording.events.at[0] >= from.0);

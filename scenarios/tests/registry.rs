@@ -6,22 +6,19 @@ mod workloads;
 
 use std::ops::ControlFlow;
 
-use checks::check::{Check, Finished};
-use checks::metrics::{About, MetricSet, Metrics, Phases};
-use checks::verdict::{self, Judged};
-use models::model::{Cluster, Model};
-use scenarios::catalogue::{self, Kind};
-use scenarios::run::{RunOptions, run};
-use scenarios::schema::ModelSpec;
-use scenarios::{Scenario, registry};
+use checks::verdict::{self, DetailedVerdict};
+use checks::{Check, Finished, MetricDescriptor, MetricSet, Metrics, Phases};
+use models::{Cluster, Model};
+use scenarios::catalog::{self, Kind};
+use scenarios::format::schema::{ModelSpec, registry};
+use scenarios::runner::run;
+use scenarios::{RunOptions, Scenario};
 use serde::{Deserialize, Serialize};
-use sim_core::describe::Describe;
-use sim_core::node::{Context, Effect, Node, Reply, Request, Words};
-use sim_core::observer::{Observer, Step};
-use sim_core::peer::Peer;
-use sim_core::record::{Record, Violation};
-use sim_core::value::Value;
-use sim_core::world::NodeGroup;
+use sim_core::nodes::Effect;
+use sim_core::{
+    Context, Describe, Node, NodeGroup, Observer, Peer, Record, Reply, Request, Step, Value, Violation,
+    Vocabulary,
+};
 
 /// Nodes that answer every request with one number.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
@@ -39,7 +36,8 @@ impl Node for OracleNode {
     type Config = i64;
     type Message = ();
     type Timer = ();
-    const WORDS: Option<Words> = Some(Words { roles: &["oracle"], marks: &["asked"], messages: &[] });
+    const WORDS: Option<Vocabulary> =
+        Some(Vocabulary { roles: &["oracle"], marks: &["asked"], messages: &[] });
     fn boot(answer: &i64, ctx: &mut Context<'_, (), ()>) -> OracleNode {
         ctx.status("oracle", 0);
         OracleNode(*answer)
@@ -97,7 +95,7 @@ impl Check for Curious {
     fn validate(&self) -> Result<(), String> {
         if self.least > 0 { Ok(()) } else { Err("least: 0 questions are always enough".into()) }
     }
-    fn judge(&self, run: &Finished<'_>) -> Judged {
+    fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         let asked = run.metrics["questions"];
         let line = format!("{asked} questions (required: {})", self.least);
         if asked >= self.least as f64 { verdict::pass(line) } else { verdict::fail("bored", line, vec![0]) }
@@ -111,7 +109,7 @@ pub struct Silent;
 impl Check for Silent {
     const NAME: &'static str = "Silent";
     const SUMMARY: &'static str = "nodes send each other nothing";
-    fn judge(&self, run: &Finished<'_>) -> Judged {
+    fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         assert!(run.record.violation.is_none());
         verdict::pass("not a word")
     }
@@ -121,7 +119,8 @@ impl Check for Silent {
 pub struct Questions;
 
 impl MetricSet for Questions {
-    const METRICS: &'static [About] = &[About::more("questions", "questions that nodes were asked")];
+    const METRICS: &'static [MetricDescriptor] =
+        &[MetricDescriptor::more("questions", "questions that nodes were asked")];
     fn measure(record: &Record, _: &Phases, metrics: &mut Metrics) {
         metrics.insert("questions".into(), record.marks.get("asked").copied().unwrap_or(0) as f64);
     }
@@ -143,8 +142,8 @@ fn error(text: &str) -> String {
 fn a_model_of_another_crate_is_read_run_and_explained() {
     registry::add::<Oracle>();
     registry::add::<Oracle>();
-    let loaded =
-        scenarios::Loaded::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[]).expect("a scenario");
+    let loaded = scenarios::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[])
+        .expect("a scenario");
     assert_eq!(loaded.scenario.model.settings().map(|own: &Oracle| own.answer), Some(42));
     assert_eq!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 42 }));
     assert_ne!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 43 }));
@@ -152,10 +151,10 @@ fn a_model_of_another_crate_is_read_run_and_explained() {
     assert_eq!((again.hash(), &again), (loaded.hash.clone(), &loaded.scenario));
     let outcome = run(&loaded, 1, &RunOptions::default());
     assert!(outcome.as_expected && outcome.record.marks["asked"] > 0);
-    assert!(catalogue::list(Kind::Models).iter().any(|item| item.name == "Oracle"));
-    let explained = catalogue::explain("Oracle").expect("an explanation");
+    assert!(catalog::list(Kind::Models).iter().any(|item| item.name == "Oracle"));
+    let explained = catalog::explain("Oracle").expect("an explanation");
     assert!(explained.contains("answer: i64 — Number that every reply holds."), "{explained}");
-    assert!(catalogue::explain("model.Oracle.answer").is_ok_and(|text| text.contains("every reply")));
+    assert!(catalog::explain("model.Oracle.answer").is_ok_and(|text| text.contains("every reply")));
 }
 
 #[test]
@@ -173,9 +172,9 @@ fn errors_in_its_settings_have_a_place_and_the_nearest_name() {
 #[test]
 fn a_panic_in_a_node_has_a_node_and_a_time() {
     registry::add::<Oracle>();
-    let loaded =
-        scenarios::Loaded::parse("mine.ron", &scenario("Oracle(answer: 13)"), &[]).expect("a scenario");
-    let (message, line) = scenarios::replay::panic(&loaded, 1).expect("a panic");
+    let loaded = scenarios::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 13)"), &[])
+        .expect("a scenario");
+    let (message, line) = scenarios::runner::replay::panic(&loaded, 1).expect("a panic");
     let line = line.expect("an event");
     assert_eq!((message.as_str(), line.what), ("an unlucky number", "request"));
     assert!(["n0", "n1"].contains(&line.who.as_str()) && line.at.0 > 0, "{line:?}");
@@ -185,10 +184,10 @@ fn a_panic_in_a_node_has_a_node_and_a_time() {
 fn a_violation_of_an_invariant_of_ones_own_has_a_story() {
     registry::add::<Oracle>();
     let text = scenario("Oracle(answer: 12)").replace("checks: [", "checks: [Invariants, ");
-    let loaded = scenarios::Loaded::parse("mine.ron", &text, &[]).expect("a scenario");
+    let loaded = scenarios::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
     let outcome = run(&loaded, 1, &RunOptions::default());
     let failed = outcome.checks.iter().find(|check| check.verdict.is_fail()).expect("a violation");
-    let story = scenarios::story::story(&loaded, 1, &outcome, failed);
+    let story = scenarios::debug::explanation::story(&loaded, 1, &outcome, failed);
     let told: Vec<&str> = story.steps.iter().map(|step| step.text.as_str()).collect();
     assert!(told.last().is_some_and(|last| last.ends_with(" acts for c0")), "{told:?}");
 }
@@ -201,7 +200,7 @@ fn with_checks(checks: &str) -> String {
 fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
     registry::add::<Oracle>();
     let text = with_checks("Curious(least: 2), Silent, Metric(\"questions\", 1, 100)");
-    let loaded = scenarios::Loaded::parse("mine.ron", &text, &[]).expect("a scenario");
+    let loaded = scenarios::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
     for written in [loaded.scenario.to_text(), loaded.scenario.to_brief_text()] {
         assert!(written.contains("Silent,"), "{written}");
         assert_eq!(Scenario::parse(&written, "written").expect("what was written"), loaded.scenario);
@@ -215,22 +214,22 @@ fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
     );
     assert_eq!(json["metrics"]["questions"], outcome.record.marks["asked"] as f64);
 
-    let more = scenarios::Loaded::parse("mine.ron", &text, &["checks[0].Curious.least=99".into()]);
+    let more = scenarios::ValidScenario::parse("mine.ron", &text, &["checks[0].Curious.least=99".into()]);
     let outcome = run(&more.expect("a scenario"), 1, &RunOptions::default());
     assert_eq!((outcome.verdict(), outcome.as_expected), ("fail", false));
     assert!(outcome.blamed().is_some(), "the witness names an operation");
 
     for (kind, name) in [(Kind::Checks, "Curious"), (Kind::Metrics, "questions")] {
-        assert!(catalogue::list(kind).iter().any(|item| item.name == name), "{name}");
+        assert!(catalog::list(kind).iter().any(|item| item.name == name), "{name}");
     }
-    assert!(!catalogue::list(Kind::Checks).iter().any(|item| item.name == "Own"));
-    let explained = catalogue::explain("Curious").expect("an explanation");
+    assert!(!catalog::list(Kind::Checks).iter().any(|item| item.name == "Own"));
+    let explained = catalog::explain("Curious").expect("an explanation");
     for part in ["check Curious(Curious) — Clients ask enough questions.", "least: u64 — Number of questions"]
     {
         assert!(explained.contains(part), "{part}: {explained}");
     }
-    assert!(catalogue::explain("questions").is_ok_and(|text| text.contains("nodes were asked")));
-    assert_eq!(checks::metrics::direction::better("questions"), checks::metrics::direction::Better::More);
+    assert!(catalog::explain("questions").is_ok_and(|text| text.contains("nodes were asked")));
+    assert_eq!(checks::metric::direction::better("questions"), checks::metric::direction::Better::More);
 }
 
 #[test]
@@ -261,7 +260,7 @@ fn a_check_cannot_take_the_name_of_a_built_in_one() {
     impl Check for Fresh {
         const NAME: &'static str = "Fresh";
         const SUMMARY: &'static str = "something else";
-        fn judge(&self, _: &Finished<'_>) -> Judged {
+        fn judge(&self, _: &Finished<'_>) -> DetailedVerdict {
             verdict::pass("")
         }
     }

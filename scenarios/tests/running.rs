@@ -2,17 +2,17 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaign::Campaign;
-use scenarios::campaign::part::Seeds;
-use scenarios::explore::explore;
-use scenarios::inspect::inspect;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::debug::inspect::inspect;
 use scenarios::load;
-use scenarios::load::Loaded;
-use scenarios::replay::{Form, TellOptions, command, tell};
-use scenarios::run::{RunOptions, run};
-use sim_core::time::{Span, Time};
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, command, write_trace};
+use scenarios::runner::run;
+use scenarios::studies::explore::explore;
+use scenarios::{RunOptions, ValidScenario};
+use sim_core::{SimDuration, Time};
 
-fn solo(overrides: &[&str]) -> Loaded {
+fn solo(overrides: &[&str]) -> ValidScenario {
     let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
     load("solo/restart", &overrides).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -40,7 +40,8 @@ fn watching_a_run_does_not_change_it() {
     let loaded = solo(&[]);
     let plain = run(&loaded, 3, &RunOptions::default());
     let mut text = Vec::new();
-    let told = tell(&loaded, 3, &TellOptions::whole(Form::Text), &mut text).expect("memory takes all");
+    let told = write_trace(&loaded, 3, &ReplayOptions::whole(TraceFormat::Text), &mut text)
+        .expect("memory takes all");
     assert_eq!(told.record, plain.record);
     assert_eq!(told.to_json(), plain.to_json());
     let text = String::from_utf8(text).expect("text");
@@ -51,10 +52,10 @@ fn watching_a_run_does_not_change_it() {
 
 #[test]
 fn a_replay_can_tell_a_part() {
-    let (from, until) = (Time::ZERO + Span::secs(1), Time::ZERO + Span::ms(1100));
+    let (from, until) = (Time::ZERO + SimDuration::secs(1), Time::ZERO + SimDuration::ms(1100));
     let mut text = Vec::new();
-    let options = TellOptions { form: Form::JsonLines, from, until };
-    let told = tell(&solo(&[]), 3, &options, &mut text).expect("memory takes all");
+    let options = ReplayOptions { form: TraceFormat::JsonLines, from, until };
+    let told = write_trace(&solo(&[]), 3, &options, &mut text).expect("memory takes all");
     assert_eq!(told.record.ended, until);
     let lines = String::from_utf8(text).expect("text");
     assert!(lines.lines().count() > 10);
@@ -71,7 +72,8 @@ fn a_replay_can_tell_a_part() {
 #[test]
 fn a_violation_that_is_expected_is_as_expected() {
     let stop = AtomicBool::new(false);
-    let explore = |loaded: Loaded| explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(1, &(), &stop));
+    let explore =
+        |loaded: ValidScenario| explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(1, &(), &stop));
     let found = explore(solo(&FORGETFUL));
     assert!(found.failed() >= 4 && found.as_expected, "{:?}", found.unexpected);
     let json = found.to_json();
@@ -101,7 +103,7 @@ fn commands_survive_the_shell() {
 #[test]
 fn a_node_is_seen_in_its_protocols_own_terms_at_any_instant() {
     let loaded = load("raft/leader-crash", &[]).expect("it is in the library");
-    let at = |ms: u64| inspect(&loaded, 1, Time::ZERO + Span::ms(ms));
+    let at = |ms: u64| inspect(&loaded, 1, Time::ZERO + SimDuration::ms(ms));
     // The first leader is down from second 3 to second 4.
     let before = at(2_900);
     let leader =
@@ -109,7 +111,7 @@ fn a_node_is_seen_in_its_protocols_own_terms_at_any_instant() {
     assert!(before.faults.is_empty() && before.nodes.iter().all(|node| node.is_up));
     let during = at(3_500);
     assert!(!during.nodes[leader].is_up && during.nodes[leader].json.is_none());
-    assert_eq!((during.faults.len(), during.at), (1, Time::ZERO + Span::ms(3_500)));
+    assert_eq!((during.faults.len(), during.at), (1, Time::ZERO + SimDuration::ms(3_500)));
     let after = at(4_500);
     let view = after.nodes[leader].json.as_ref().expect("it is up again");
     assert_eq!((view["role"].as_str(), after.nodes[leader].boots), (Some("follower"), 2));
@@ -128,7 +130,7 @@ fn the_disk_of_a_node_that_is_down_tells_what_it_comes_back_with() {
     for (set, members) in [(&joins[..0], None), (&joins, Some("{n0 n1 n2 n3 n4}"))] {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();
         let loaded = load("raft/leader-crash", &set).expect("it is in the library");
-        let seen = inspect(&loaded, 1, Time::ZERO + Span::ms(3_500));
+        let seen = inspect(&loaded, 1, Time::ZERO + SimDuration::ms(3_500));
         let down = seen.nodes.iter().find(|node| !node.is_up).expect("the leader is down");
         let disk = down.stored.as_ref().expect("it has a disk");
         assert!(disk["term"].as_u64() >= Some(1) && disk["log"]["last_index"].as_u64() > Some(1), "{disk}");
@@ -142,7 +144,7 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     let look = |at: Time| inspect(&loaded, 1, at);
     let lease = |at: Time, node: usize| look(at).nodes[node].json.clone().expect("it is up")["lease"].clone();
     // Before any fault, the clock is accurate. The lease is the minimum election timeout, reduced by the drift bound.
-    let early = Time::ZERO + Span::ms(2_900);
+    let early = Time::ZERO + SimDuration::ms(2_900);
     let seen = look(early);
     let leader = seen.nodes.iter().position(|node| node.view.contains(" leader in term")).expect("one leads");
     let good = lease(early, leader);
@@ -162,7 +164,7 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     assert_eq!((good["runs"].as_bool(), good["within_bound"].as_bool()), (Some(true), Some(true)));
     assert!((0..5).filter(|node| *node != leader).all(|node| lease(early, node).is_null()));
     // The leader's clock has run at a fifth of the true rate since 3 s, and its lease has not been renewed since 4 s.
-    let late = Time::ZERO + Span::ms(4_200);
+    let late = Time::ZERO + SimDuration::ms(4_200);
     let slow = lease(late, leader);
     assert_eq!(number(&slow, "clock_ns"), 3_240_000_000);
     assert_eq!(
@@ -177,10 +179,13 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     }
     let told = look(late).nodes[leader].view.clone();
     assert!(told.contains("on its own clock, which reads 3.24s and runs 800000 ppm slow"), "{told}");
-    assert!(told.contains("safe while no clock drifts by more than 200 ppm, which the leader's clock exceeds"), "{told}");
+    assert!(
+        told.contains("safe while no clock drifts by more than 200 ppm, which the leader's clock exceeds"),
+        "{told}"
+    );
     // The partitioned leader serves lease reads until the lease expires, and no longer.
     let mut text = Vec::new();
-    tell(&loaded, 1, &TellOptions::whole(Form::Text), &mut text).expect("memory takes all");
+    write_trace(&loaded, 1, &ReplayOptions::whole(TraceFormat::Text), &mut text).expect("memory takes all");
     let name = format!("n{leader}");
     let reads: Vec<f64> = String::from_utf8(text)
         .expect("text")
@@ -226,7 +231,7 @@ fn an_effect_that_another_instance_repeats_is_counted() {
         clients: [(count: 1, load: Open(rate: \"10/s\", arrivals: Even), mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Node(0),
                    retry: (timeout: \"100s\", attempts: 1))],
         run: (duration: \"3s\", drain: \"2s\"), checks: [])";
-    let loaded = scenarios::Loaded::parse("inline", text, &[]).expect("a scenario");
+    let loaded = scenarios::ValidScenario::parse("inline", text, &[]).expect("a scenario");
     let marks = run(&loaded, 1, &RunOptions::default()).record.marks;
     assert!(marks["effect"] > 20 && marks["effect"] == marks["effect repeated"], "{marks:?}");
 }

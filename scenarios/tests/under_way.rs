@@ -1,7 +1,7 @@
 //! Tests that a fault affects work already in progress: a disk sync, a CPU task or a service step.
 
-use scenarios::Loaded;
-use scenarios::run::{RunOptions, run};
+use scenarios::runner::run;
+use scenarios::{RunOptions, ValidScenario};
 
 /// Returns the latency in ms of an operation whose 2 s of work start 0.5 s before a 2 s fault.
 fn takes(model: &str, cluster: &str, ask: &str, fault: &str) -> f64 {
@@ -13,7 +13,7 @@ fn takes(model: &str, cluster: &str, ask: &str, fault: &str) -> f64 {
           faults: [(when: At(\"1s\"), target: All, fault: {fault}, lasts: \"2s\")],
           run: (duration: \"20s\", drain: \"20s\"), checks: [Available(\"100%\")])"
     );
-    let loaded = Loaded::parse("inline", &text, &[]).unwrap_or_else(|error| panic!("{error}"));
+    let loaded = ValidScenario::parse("inline", &text, &[]).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
     assert_eq!(outcome.verdict(), "pass", "{:?}", outcome.checks);
     let entry = &outcome.record.history.entries[0];

@@ -1,7 +1,9 @@
 //! Tests of mixed versions: nodes with their own model settings, from the start or after a restart.
 
-use scenarios::run::{Record, RunOptions, run};
-use scenarios::{Loaded, load};
+use scenarios::load;
+use scenarios::runner::run;
+use scenarios::{RunOptions, ValidScenario};
+use sim_core::Record;
 
 fn record(set: &[&str]) -> Record {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
@@ -70,7 +72,7 @@ fn answered(calls: &str) -> f64 {
         service(r#"Call((to: "db", route: "good"))"#),
         service(calls)
     );
-    let loaded = Loaded::parse("versions", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("versions", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
     run(&loaded, 1, &RunOptions::default()).metrics["availability"]
 }
 

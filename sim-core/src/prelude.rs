@@ -1,10 +1,14 @@
 //! The items needed to write a node: `use sim_core::prelude::*;`. None of them shadows Rust's prelude.
 
-pub use crate::carried::Carried;
-pub use crate::disk::{SyncId, SyncResult};
-pub use crate::history::Reason;
-pub use crate::node::{Context, Node, Reply, Request, RequestId, Words};
-pub use crate::peer::Peer;
-pub use crate::time::{Span, Time};
-pub use crate::value::{Call, Key, Operation, Value};
-pub use crate::world::{NodeGroup, World, WorldConfig};
+pub use crate::engine::{NodeGroup, World, WorldConfig};
+pub use crate::env::disk::{SyncId, SyncResult};
+pub use crate::nodes::payload::PayloadItem;
+pub use crate::nodes::{Context, Node, Reply, Request, RequestId, Vocabulary};
+pub use crate::records::history::Reason;
+pub use crate::types::peer::Peer;
+pub use crate::types::time::{SimDuration, Time};
+pub use crate::types::value::{Call, Key, Operation, Value};
+
+#[doc(hidden)]
+#[deprecated]
+pub use crate::compat::prelude::*;

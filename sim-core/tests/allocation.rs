@@ -3,14 +3,8 @@
 
 use std::alloc::System;
 
-use sim_core::network::Draws;
-use sim_core::network::link::LinkConfig;
-use sim_core::node::{Context, Node};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::units::Ratio;
-use sim_core::world::{World, WorldConfig};
+use sim_core::env::network::LinkRngScope;
+use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, Time, World, WorldConfig};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 
 #[global_allocator]
@@ -36,7 +30,7 @@ impl Node for Passer {
     fn boot(nodes: &u32, ctx: &mut Context<'_, u64, bool>) -> Passer {
         let passer = Passer { nodes: *nodes };
         passer.pass(ctx);
-        ctx.arm(false, Span::ms(20));
+        ctx.arm(false, SimDuration::ms(20));
         passer
     }
     fn on_message(&mut self, from: Peer, _: u64, ctx: &mut Context<'_, u64, bool>) {
@@ -47,16 +41,17 @@ impl Node for Passer {
         }
         self.pass(ctx);
         if self.nodes < 1_000 {
-            ctx.arm(true, Span::ms(50));
+            ctx.arm(true, SimDuration::ms(50));
         }
     }
     fn on_timer(&mut self, timer: bool, ctx: &mut Context<'_, u64, bool>) {
-        ctx.arm(timer, Span::ms(20));
+        ctx.arm(timer, SimDuration::ms(20));
     }
 }
 
-fn world(nodes: u32, draws: Draws, loss: bool) -> World<Passer> {
-    let mut link = LinkConfig::with_latency(Distribution::Uniform { min: Span::ms(1), max: Span::ms(10) });
+fn world(nodes: u32, draws: LinkRngScope, loss: bool) -> World<Passer> {
+    let mut link =
+        LinkConfig::with_latency(Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(10) });
     if loss {
         // Too rare to occur, but still costs a random draw per message.
         (link.loss, link.duplicate) =
@@ -75,10 +70,10 @@ fn run(world: &mut World<Passer>, until_ms: u64) -> u64 {
 #[test]
 fn a_warm_world_allocates_nothing_and_a_node_takes_little() {
     for (nodes, draws, loss, [warm_ms, end_ms]) in [
-        (5, Draws::PerLink, false, [20_000, 40_000]),
-        (5, Draws::PerLink, true, [20_000, 40_000]),
-        (300, Draws::PerLink, true, [8_000, 9_000]),
-        (20_000, Draws::PerSender, true, [200, 220]),
+        (5, LinkRngScope::PerLink, false, [20_000, 40_000]),
+        (5, LinkRngScope::PerLink, true, [20_000, 40_000]),
+        (300, LinkRngScope::PerLink, true, [8_000, 9_000]),
+        (20_000, LinkRngScope::PerSender, true, [200, 220]),
     ] {
         let mut world = world(nodes, draws, loss);
         let before = run(&mut world, warm_ms);
@@ -96,7 +91,7 @@ fn a_warm_world_allocates_nothing_and_a_node_takes_little() {
     }
 
     let region = Region::new(ALLOCATOR);
-    let mut world = world(200_000, Draws::PerSender, true);
+    let mut world = world(200_000, LinkRngScope::PerSender, true);
     run(&mut world, 100);
     let stats = region.change();
     let bytes = stats.bytes_allocated as i64 - stats.bytes_deallocated as i64;

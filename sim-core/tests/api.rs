@@ -3,16 +3,13 @@
 
 use std::time::Duration;
 
-use sim_core::client::ClientConfig;
-use sim_core::client::load::Load;
-use sim_core::client::workload::{Ask, Mix};
-use sim_core::fault::{Event, Fault, FaultLine, Shape, Target, Trigger};
-use sim_core::network::link::LinkConfig;
-use sim_core::prelude::{Context, Node, Peer, Reply, Request, Span, Time, Words, World, WorldConfig};
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::units::Ratio;
-use sim_core::world::ConfigError;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::{FaultLine, TriggerCondition};
+use sim_core::{
+    ClientConfig, ConfigError, Context, Distribution, Fault, LinkConfig, Load, Node, PartitionShape, Peer,
+    Ratio, Record, Reply, Request, SimDuration, Target, Time, Trigger, Vocabulary, WorkloadConfig, World,
+    WorldConfig,
+};
 
 #[derive(Clone, Debug, Hash)]
 enum Message {
@@ -27,10 +24,11 @@ impl Node for Asker {
     type Config = ();
     type Message = Message;
     type Timer = ();
-    const WORDS: Option<Words> = Some(Words { roles: &["asker"], marks: &["heard"], messages: &[] });
+    const WORDS: Option<Vocabulary> =
+        Some(Vocabulary { roles: &["asker"], marks: &["heard"], messages: &[] });
 
     fn boot((): &(), ctx: &mut Context<'_, Message, ()>) -> Asker {
-        ctx.arm((), Span::ms(10));
+        ctx.arm((), SimDuration::ms(10));
         Asker
     }
     fn on_message(&mut self, _: Peer, _: Message, ctx: &mut Context<'_, Message, ()>) {
@@ -49,8 +47,8 @@ impl Node for Answerer {
     type Message = Message;
     type Timer = ();
     const MESSAGE_KINDS: &'static [&'static str] = &["question", "answer"];
-    const WORDS: Option<Words> =
-        Some(Words { roles: &["answerer"], marks: &["asked"], messages: Answerer::MESSAGE_KINDS });
+    const WORDS: Option<Vocabulary> =
+        Some(Vocabulary { roles: &["answerer"], marks: &["asked"], messages: Answerer::MESSAGE_KINDS });
 
     fn boot((): &(), _: &mut Context<'_, Message, ()>) -> Answerer {
         Answerer
@@ -95,9 +93,9 @@ fn a_cluster_has_what_any_of_its_kinds_defines() {
 }
 
 fn config() -> WorldConfig<EitherConfig> {
-    let load = Load::Closed { think: Distribution::Fixed(Span::ms(100)) };
-    let clients = ClientConfig::new(1, load, Mix::new(vec![(Ask::Increment, 1.0)], 0));
-    let link = LinkConfig::with_latency(Distribution::Fixed(Span::ms(1)));
+    let load = Load::Closed { think: Distribution::Fixed(SimDuration::ms(100)) };
+    let clients = ClientConfig::new(1, load, WorkloadConfig::new(vec![(OperationKind::Increment, 1.0)], 0));
+    let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::ms(1)));
     let mut config = WorldConfig::new(1, 1, EitherConfig::Asker(()), link, vec![clients]);
     let mut answerers = config.groups[0].clone();
     answerers.config = EitherConfig::Answerer(());
@@ -110,8 +108,8 @@ fn a_cut_strikes_the_messages_of_one_kind() {
     let marks = |only: &str| {
         let mut config = config();
         let (clients, share, only) = (false, Ratio::ONE, Some(only.to_string()));
-        let cut = Fault::Partition { shape: Shape::Isolate, clients, share, only };
-        config.faults.push(FaultLine::new(Trigger::At(Span::ZERO), Target::One, cut));
+        let cut = Fault::Partition { shape: PartitionShape::Isolate, clients, share, only };
+        config.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::One, cut));
         let world = World::<Either>::new(config)?;
         Ok(world.run_to_end().marks.keys().cloned().collect::<Vec<String>>())
     };
@@ -129,14 +127,23 @@ fn a_role_or_a_mark_that_no_node_has_is_refused() {
         config.faults.push(FaultLine::new(when, target, Fault::Pause));
         World::<Either>::new(config).err().map(|error| error.path)
     };
-    let on = |event: Event| Trigger::On { event, after: Span::ZERO, skip: 0, times: 1, from: Span::ZERO };
-    assert_eq!(refusal(Trigger::At(Span::ZERO), Target::Role("asker".into())), None);
+    let on = |event: TriggerCondition| Trigger::On {
+        event,
+        after: SimDuration::ZERO,
+        skip: 0,
+        times: 1,
+        from: SimDuration::ZERO,
+    };
+    assert_eq!(refusal(Trigger::At(SimDuration::ZERO), Target::Role("asker".into())), None);
     assert_eq!(
-        refusal(Trigger::At(Span::ZERO), Target::Role("leader".into())),
+        refusal(Trigger::At(SimDuration::ZERO), Target::Role("leader".into())),
         Some("faults[0].target".into())
     );
-    assert_eq!(refusal(on(Event::Mark("heard".into())), Target::One), None);
-    assert_eq!(refusal(on(Event::Mark("herd".into())), Target::One), Some("faults[0].when".into()));
+    assert_eq!(refusal(on(TriggerCondition::Mark("heard".into())), Target::One), None);
+    assert_eq!(
+        refusal(on(TriggerCondition::Mark("herd".into())), Target::One),
+        Some("faults[0].when".into())
+    );
 }
 
 #[test]
@@ -150,9 +157,9 @@ fn a_run_ends_where_its_schedule_does() {
 
 #[test]
 fn durations_convert() {
-    assert_eq!(Span::from(Duration::from_millis(3)), Span::ms(3));
-    assert_eq!(Duration::from(Span::us(7)), Duration::from_micros(7));
-    assert_eq!(Span::from(Duration::MAX), Span::FOREVER);
+    assert_eq!(SimDuration::from(Duration::from_millis(3)), SimDuration::ms(3));
+    assert_eq!(Duration::from(SimDuration::us(7)), Duration::from_micros(7));
+    assert_eq!(SimDuration::from(Duration::MAX), SimDuration::FOREVER);
 }
 
 #[test]

@@ -1,17 +1,16 @@
 //! Tests that each manual intervention (`Change`) affects its target and nothing else.
 
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::FaultLine;
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::records::ProcessEvent;
+use sim_core::{
+    Call, Crash, Distribution, Fault, Key, Load, Peer, Record, SimDuration, Target, Time, Trigger, Value,
+    World, WorldConfig,
+};
+
 use crate::common::{Beater, Config, at, clients, config, record};
-use sim_core::change::{Change, Entity};
-use sim_core::client::load::Load;
-use sim_core::client::script::Scripted;
-use sim_core::client::workload::Ask;
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::{Life, Record};
-use sim_core::time::{Span, Time};
-use sim_core::value::{Call, Key, Value};
-use sim_core::world::{World, WorldConfig};
 
 /// The number and arrival time of each heartbeat from n0 to n1.
 type Arrivals = Vec<(u64, Time)>;
@@ -31,7 +30,7 @@ fn message(number: u64) -> (String, String, String, u64) {
 
 #[test]
 fn one_message_is_lost_late_or_doubled_and_the_others_are_as_before() {
-    let five = || config(3, Span::ms(100));
+    let five = || config(3, SimDuration::ms(100));
     let (plain, before) = changed(five(), &[]);
     let arrival = |of: &Arrivals, number| -> Vec<Time> {
         of.iter().filter(|(own, _)| *own == number).map(|(_, when)| *when).collect()
@@ -39,13 +38,13 @@ fn one_message_is_lost_late_or_doubled_and_the_others_are_as_before() {
     let (from, to, kind, number) = message(4);
     let drop = Change::Drop { from, to, kind, number };
     let (from, to, kind, number) = message(7);
-    let delay = Change::Delay { from, to, kind, number, by: Span::ms(250) };
+    let delay = Change::Delay { from, to, kind, number, by: SimDuration::ms(250) };
     let (from, to, kind, number) = message(9);
-    let double = Change::Duplicate { from, to, kind, number, after: Span::ms(5) };
+    let double = Change::Duplicate { from, to, kind, number, after: SimDuration::ms(5) };
     let (seen, after) = changed(five(), &[drop, delay, double]);
     assert!(arrival(&seen, 4).is_empty());
-    assert_eq!(arrival(&seen, 7), [arrival(&plain, 7)[0] + Span::ms(250)]);
-    assert_eq!(arrival(&seen, 9), [arrival(&plain, 9)[0], arrival(&plain, 9)[0] + Span::ms(5)]);
+    assert_eq!(arrival(&seen, 7), [arrival(&plain, 7)[0] + SimDuration::ms(250)]);
+    assert_eq!(arrival(&seen, 9), [arrival(&plain, 9)[0], arrival(&plain, 9)[0] + SimDuration::ms(5)]);
     for other in (1..=90).filter(|number| ![4, 7, 9].contains(number)) {
         assert_eq!(arrival(&seen, other), arrival(&plain, other), "beat {other}");
     }
@@ -60,7 +59,8 @@ fn one_message_is_lost_late_or_doubled_and_the_others_are_as_before() {
 #[test]
 fn what_never_happens_is_in_no_record() {
     let (from, to, kind, _) = message(1);
-    let (_, record) = changed(config(3, Span::ms(100)), &[Change::Drop { from, to, kind, number: 5000 }]);
+    let (_, record) =
+        changed(config(3, SimDuration::ms(100)), &[Change::Drop { from, to, kind, number: 5000 }]);
     assert!(record.faults.is_empty());
 }
 
@@ -68,29 +68,30 @@ fn what_never_happens_is_in_no_record() {
 fn other_luck_from_an_instant_on_leaves_what_was_before() {
     let of = |entity, from| [Change::Reseed { entity, from, seed: 99 }];
     let link = || Entity::Link("n0".into(), "n1".into());
-    let (plain, _) = changed(config(3, Span::ms(100)), &[]);
-    let (seen, _) = changed(config(3, Span::ms(100)), &of(link(), Span::secs(5)));
+    let (plain, _) = changed(config(3, SimDuration::ms(100)), &[]);
+    let (seen, _) = changed(config(3, SimDuration::ms(100)), &of(link(), SimDuration::secs(5)));
     let parted = plain.iter().zip(&seen).position(|(a, b)| a != b).expect("latencies are others");
     assert!((48..=51).contains(&parted), "the 50th beat is the first after 5 s: {parted}");
     // Reseeding a node does not affect the random draws of its links.
-    let (seen, _) = changed(config(3, Span::ms(100)), &of(Entity::Node("n0".into()), Span::ZERO));
+    let (seen, _) =
+        changed(config(3, SimDuration::ms(100)), &of(Entity::Node("n0".into()), SimDuration::ZERO));
     assert_eq!(seen, plain);
     // Reseeding everything at time 0 gives the same run as the other seed.
-    let (seen, _) = changed(config(3, Span::ms(100)), &of(Entity::All, Span::ZERO));
-    let other = WorldConfig { seed: 99, ..config(3, Span::ms(100)) };
+    let (seen, _) = changed(config(3, SimDuration::ms(100)), &of(Entity::All, SimDuration::ZERO));
+    let other = WorldConfig { seed: 99, ..config(3, SimDuration::ms(100)) };
     assert_eq!(seen, changed(other, &[]).0);
 }
 
 #[test]
 fn a_fault_lines_luck_belongs_to_its_identity() {
     let line = |gap: u64| {
-        let gap = Distribution::Uniform { min: Span::ms(gap), max: Span::ms(2 * gap) };
-        let fault = Fault::Delay(Distribution::Uniform { min: Span::ms(1), max: Span::ms(50) });
-        let when = Trigger::Every { gap, from: Span::ZERO, until: None };
-        FaultLine::new(when, Target::One, fault).lasting(Span::ms(300))
+        let gap = Distribution::Uniform { min: SimDuration::ms(gap), max: SimDuration::ms(2 * gap) };
+        let fault = Fault::Delay(Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(50) });
+        let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
+        FaultLine::new(when, Target::One, fault).lasting(SimDuration::ms(300))
     };
     let run = |lines: &[(u32, u64)]| {
-        let mut config = config(3, Span::ms(100));
+        let mut config = config(3, SimDuration::ms(100));
         config.faults = lines.iter().map(|(_, gap)| line(*gap)).collect();
         let mut world: World<Beater> = World::new(config).expect("a sound configuration");
         world.name_faults(&lines.iter().map(|(id, _)| *id).collect::<Vec<_>>());
@@ -106,45 +107,46 @@ fn a_fault_lines_luck_belongs_to_its_identity() {
 
 #[test]
 fn one_message_takes_the_latency_that_is_written() {
-    let (plain, _) = changed(config(3, Span::ms(100)), &[]);
+    let (plain, _) = changed(config(3, SimDuration::ms(100)), &[]);
     let (from, to, kind, number) = message(2);
-    let deliver = Change::Deliver { from, to, kind, number, after: Span::us(30) };
-    let (mut hastened, _) = changed(config(3, Span::ms(100)), &[deliver]);
-    assert_eq!(hastened[1].1, Time::ZERO + Span::ms(200) + Span::us(30));
+    let deliver = Change::Deliver { from, to, kind, number, after: SimDuration::us(30) };
+    let (mut hastened, _) = changed(config(3, SimDuration::ms(100)), &[deliver]);
+    assert_eq!(hastened[1].1, Time::ZERO + SimDuration::ms(200) + SimDuration::us(30));
     hastened[1] = plain[1];
     assert_eq!(hastened, plain);
 }
 
 #[test]
 fn the_next_timer_fires_early_and_once() {
-    let (plain, _) = changed(config(3, Span::ms(100)), &[]);
-    let timeout = Change::Timeout { node: "n0".into(), at: Span::ms(130) };
-    let (hastened, record) = changed(config(3, Span::ms(100)), &[timeout]);
+    let (plain, _) = changed(config(3, SimDuration::ms(100)), &[]);
+    let timeout = Change::Timeout { node: "n0".into(), at: SimDuration::ms(130) };
+    let (hastened, record) = changed(config(3, SimDuration::ms(100)), &[timeout]);
     // Each message keeps its latency, and every heartbeat after the first is 70 ms early.
-    let later: Arrivals = hastened[1..9].iter().map(|(number, at)| (*number, *at + Span::ms(70))).collect();
+    let later: Arrivals =
+        hastened[1..9].iter().map(|(number, at)| (*number, *at + SimDuration::ms(70))).collect();
     assert_eq!((hastened[0], later.as_slice()), (plain[0], &plain[1..9]));
     assert_eq!(
         (record.faults[0].fault.as_str(), record.faults[0].at),
-        ("Timeout", Time::ZERO + Span::ms(130))
+        ("Timeout", Time::ZERO + SimDuration::ms(130))
     );
 }
 
 #[test]
 fn a_fault_ends_before_its_time() {
     let run = |changes: &[Change]| {
-        let mut config = config(3, Span::ms(100));
+        let mut config = config(3, SimDuration::ms(100));
         let crash = FaultLine::new(
-            Trigger::At(Span::secs(2)),
+            Trigger::At(SimDuration::secs(2)),
             Target::Nodes(vec!["n2".into()]),
             Fault::Crash(Crash::LoseUnsynced),
         );
-        config.faults = vec![crash.lasting(Span::secs(5))];
+        config.faults = vec![crash.lasting(SimDuration::secs(5))];
         let (_, record) = changed(config, changes);
-        let boots = record.lives.iter().filter(|life| life.life == Life::Up && life.at > Time::ZERO);
+        let boots = record.lives.iter().filter(|life| life.life == ProcessEvent::Up && life.at > Time::ZERO);
         (record.faults[0].until, boots.map(|life| life.at).collect::<Vec<_>>())
     };
     assert_eq!(run(&[]), (Some(at(7)), vec![at(7)]));
-    let end = |secs| [Change::End { fault: 0, at: Span::secs(secs) }];
+    let end = |secs| [Change::End { fault: 0, at: SimDuration::secs(secs) }];
     assert_eq!(run(&end(3)), (Some(at(3)), vec![at(3)]));
     // Ending a fault before it is injected has no effect.
     assert_eq!(run(&end(1)), run(&[]));
@@ -152,10 +154,10 @@ fn a_fault_ends_before_its_time() {
 
 #[test]
 fn scripted_clients_ask_what_is_written() {
-    let mut config = config(3, Span::ZERO);
-    config.clients = vec![clients(2, 1.0, Span::secs(1), 1)];
+    let mut config = config(3, SimDuration::ZERO);
+    config.clients = vec![clients(2, 1.0, SimDuration::secs(1), 1)];
     let step = |ms, client, ask, key, value| Scripted {
-        at: Span::ms(ms),
+        at: SimDuration::ms(ms),
         client,
         ask: Some(ask),
         key,
@@ -163,16 +165,16 @@ fn scripted_clients_ask_what_is_written() {
         draws: None,
     };
     config.clients[0].load = Load::Script(vec![
-        step(100, 1, Ask::Write, Some(3), Some(42)),
-        step(100, 0, Ask::Read, Some(3), None),
-        step(2_500, 1, Ask::Read, Some(5), None),
+        step(100, 1, OperationKind::Write, Some(3), Some(42)),
+        step(100, 0, OperationKind::Read, Some(3), None),
+        step(2_500, 1, OperationKind::Read, Some(5), None),
     ]);
     let entries = record(config).history.entries;
     let told: Vec<_> = entries
         .iter()
         .map(|entry| (entry.invoked.0 / 1_000_000, entry.process % 2, entry.operation.clone()))
         .collect();
-    let operation = |key, call| sim_core::value::Operation { key: Some(Key(key)), call };
+    let operation = |key, call| sim_core::Operation { key: Some(Key(key)), call };
     assert_eq!(
         told,
         [
@@ -185,7 +187,8 @@ fn scripted_clients_ask_what_is_written() {
 
 #[test]
 fn changes_of_what_does_not_exist_are_refused() {
-    let mut world: World<Beater> = World::new(config(3, Span::ms(100))).expect("a sound configuration");
+    let mut world: World<Beater> =
+        World::new(config(3, SimDuration::ms(100))).expect("a sound configuration");
     let (from, to, kind, _) = message(1);
     let drop = |from: &str, to: &str, kind: &str, number| Change::Drop {
         from: from.into(),
@@ -198,9 +201,9 @@ fn changes_of_what_does_not_exist_are_refused() {
         (drop(&from, "n0", &kind, 1), "changes[0].to"),
         (drop(&from, &to, "append", 1), "changes[0].kind"),
         (drop(&from, &to, &kind, 0), "changes[0].number"),
-        (Change::Reseed { entity: Entity::Fault(0), from: Span::ZERO, seed: 1 }, "changes[0].entity"),
-        (Change::End { fault: 0, at: Span::ZERO }, "changes[0].fault"),
-        (Change::Timeout { node: "c0".into(), at: Span::ZERO }, "changes[0].node"),
+        (Change::Reseed { entity: Entity::Fault(0), from: SimDuration::ZERO, seed: 1 }, "changes[0].entity"),
+        (Change::End { fault: 0, at: SimDuration::ZERO }, "changes[0].fault"),
+        (Change::Timeout { node: "c0".into(), at: SimDuration::ZERO }, "changes[0].node"),
     ] {
         assert_eq!(world.change(&[change]).expect_err(path).path, path);
     }

@@ -1,38 +1,33 @@
 //! Tests of client policy layers and of the effect of their order.
 
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::faults::FaultLine;
+use sim_core::policy::Layer;
+use sim_core::{
+    Call, ClientConfig, Context, Crash, Distribution, Entry, Fault, LinkConfig, Load, Node, Outcome, Peer,
+    Rate, Ratio, Reason, Record, Reply, Request, RequestId, Routing, SimDuration, Target, Trigger, Value,
+    WorkloadConfig, World, WorldConfig,
+};
+
 use crate::common::{at, clients};
-use sim_core::client::load::{Arrivals, Load};
-use sim_core::client::policy::Layer;
-use sim_core::client::retry::RetryConfig;
-use sim_core::client::workload::{Ask, Mix, Popularity, Values};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::history::{Entry, Outcome, Reason};
-use sim_core::network::link::LinkConfig;
-use sim_core::node::{Context, Node, Reply, Request, RequestId};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::Span;
-use sim_core::units::{Rate, Ratio};
-use sim_core::value::{Call, Value};
-use sim_core::world::{World, WorldConfig};
 
 /// A node that replies with its write count after a delay. Node 0 takes one second longer.
 struct Counter {
     writes: i64,
-    takes: Span,
+    takes: SimDuration,
 }
 
 type Ctx<'a> = Context<'a, (), RequestId>;
 
 impl Node for Counter {
-    type Config = Span;
+    type Config = SimDuration;
     type Message = ();
     type Timer = RequestId;
 
-    fn boot(takes: &Span, ctx: &mut Ctx<'_>) -> Counter {
-        let takes = if ctx.me() == Peer::node(0) { Span(takes.0 + 1_000_000_000) } else { *takes };
+    fn boot(takes: &SimDuration, ctx: &mut Ctx<'_>) -> Counter {
+        let takes = if ctx.me() == Peer::node(0) { SimDuration(takes.0 + 1_000_000_000) } else { *takes };
         Counter { writes: 0, takes }
     }
     fn on_message(&mut self, _: Peer, (): (), _: &mut Ctx<'_>) {}
@@ -53,23 +48,23 @@ fn layers(text: &str) -> Vec<Layer> {
         .unwrap_or_else(|error| panic!("{text}: {error}"))
 }
 
-fn group(rate: f64, ask: Ask, routing: Routing, text: &str) -> ClientConfig {
+fn group(rate: f64, ask: OperationKind, routing: Routing, text: &str) -> ClientConfig {
     let load = Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Arrivals::Even };
-    let (keys, popularity, values) = (1, Popularity::Uniform, Values::Unique);
-    let mix = Mix { operations: vec![(ask, 1.0)], keys, popularity, values, value_bytes: 0 };
-    let base = clients(1, rate, Span::secs(1), 1);
+    let (keys, popularity, values) = (1, KeyDistribution::Uniform, Values::Unique);
+    let mix = WorkloadConfig { operations: vec![(ask, 1.0)], keys, popularity, values, value_bytes: 0 };
+    let base = clients(1, rate, SimDuration::secs(1), 1);
     ClientConfig { load, mix, routing, retry: RetryConfig::absent(), policies: layers(text), ..base }
 }
 
-fn config(group: ClientConfig, loss: f64) -> WorldConfig<Span> {
-    let mut link = LinkConfig::with_latency(Distribution::Fixed(Span::ms(1)));
+fn config(group: ClientConfig, loss: f64) -> WorldConfig<SimDuration> {
+    let mut link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::ms(1)));
     link.loss = Ratio::new(loss).expect("a share");
-    let mut config = WorldConfig::new(5, 2, Span::ms(20), link, vec![group]);
-    config.schedule.end_at = Span::secs(20);
+    let mut config = WorldConfig::new(5, 2, SimDuration::ms(20), link, vec![group]);
+    config.schedule.end_at = SimDuration::secs(20);
     config
 }
 
-fn run(config: WorldConfig<Span>) -> Record {
+fn run(config: WorldConfig<SimDuration>) -> Record {
     let mut world: World<Counter> = World::new(config).expect("sound");
     assert!(world.run(at(20), &mut ()).is_continue());
     world.finish()
@@ -77,7 +72,7 @@ fn run(config: WorldConfig<Span>) -> Record {
 
 /// Runs one client that reads from the fast node at `rate`, with the policies in `text`.
 fn asks(rate: f64, text: &str) -> Record {
-    run(config(group(rate, Ask::Read, Routing::Node(1), text), 0.0))
+    run(config(group(rate, OperationKind::Read, Routing::Node(1), text), 0.0))
 }
 
 fn attempts(record: &Record) -> u32 {
@@ -95,7 +90,7 @@ fn ms(entry: &Entry) -> u64 {
 #[test]
 fn a_timeout_means_what_it_stands_before() {
     // Node 0 takes a second. The 300 ms timeout covers either the whole call or each of three attempts.
-    let slow = |text: &str| run(config(group(2.0, Ask::Read, Routing::Node(0), text), 0.0));
+    let slow = |text: &str| run(config(group(2.0, OperationKind::Read, Routing::Node(0), text), 0.0));
     let whole = slow("[Timeout(\"300ms\"), Retry((attempts: 3))]");
     assert!(whole.history.entries.iter().all(|e| e.attempts == 1 && ms(e) == 300), "one attempt, and 300 ms");
     let each = slow("[Retry((attempts: 3)), Timeout(\"300ms\")]");
@@ -108,7 +103,7 @@ fn a_timeout_means_what_it_stands_before() {
 
 #[test]
 fn what_may_have_landed_ends_unknown_and_a_late_answer_still_answers() {
-    let writes = |text: &str| run(config(group(2.0, Ask::Write, Routing::Node(0), text), 0.0));
+    let writes = |text: &str| run(config(group(2.0, OperationKind::Write, Routing::Node(0), text), 0.0));
     let given_up = writes("[Timeout(\"300ms\")]");
     let unknown = |e: &Entry| e.outcome == Outcome::Unknown(Reason::Timeout);
     assert!(given_up.history.entries.iter().all(unknown), "a write may have landed");
@@ -120,11 +115,13 @@ fn what_may_have_landed_ends_unknown_and_a_late_answer_still_answers() {
 
 #[test]
 fn a_rejected_attempt_is_tried_again_and_did_nothing() {
-    let mut config =
-        config(group(10.0, Ask::Write, Routing::Node(1), "[Retry((attempts: 4)), Timeout(\"1s\")]"), 0.0);
+    let mut config = config(
+        group(10.0, OperationKind::Write, Routing::Node(1), "[Retry((attempts: 4)), Timeout(\"1s\")]"),
+        0.0,
+    );
     let crash = Fault::Crash(Crash::LoseUnsynced);
-    config.faults.push(FaultLine::new(Trigger::At(Span::ZERO), Target::All, crash));
-    config.schedule.heal_at = Span::secs(5);
+    config.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
+    config.schedule.heal_at = SimDuration::secs(5);
     let record = run(config);
     let rejected = |e: &&Entry| e.outcome == Outcome::Failed(Reason::Rejected);
     let count = record.history.entries.iter().filter(rejected).count();
@@ -149,7 +146,8 @@ fn gates_hold_back_what_is_too_much() {
     assert!((100..=106).contains(&leaks), "ten a second: {leaks}");
     assert_eq!(sent("[Bulkhead((places: 1)), Timeout(\"1s\")]"), 200, "22 ms are over before the next comes");
     // With the slow node, the single bulkhead slot frees up once per second.
-    let slow = |text: &str| attempts(&run(config(group(20.0, Ask::Read, Routing::Node(0), text), 0.0)));
+    let slow =
+        |text: &str| attempts(&run(config(group(20.0, OperationKind::Read, Routing::Node(0), text), 0.0)));
     assert!((9..=10).contains(&slow("[Bulkhead((places: 1)), Timeout(\"2s\")]")));
     assert!((19..=20).contains(&slow(
         "[Concurrency((rule: Vegas(alpha: 3, beta: 6), initial: 2, most: 2)), Timeout(\"2s\")]"
@@ -162,10 +160,10 @@ fn gates_hold_back_what_is_too_much() {
 #[test]
 fn a_breaker_stops_attempts_and_a_budget_retries() {
     let down = |text: &str| {
-        let mut config = config(group(20.0, Ask::Read, Routing::Node(1), text), 0.0);
+        let mut config = config(group(20.0, OperationKind::Read, Routing::Node(1), text), 0.0);
         let crash = Fault::Crash(Crash::LoseUnsynced);
-        config.faults.push(FaultLine::new(Trigger::At(Span::ZERO), Target::All, crash));
-        config.schedule.heal_at = Span::secs(20);
+        config.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
+        config.schedule.heal_at = SimDuration::secs(20);
         run(config)
     };
     let broken = down("[Breaker((trips: Consecutive(5), open_for: \"1s\", probes: 1)), Timeout(\"1s\")]");
@@ -180,7 +178,7 @@ fn a_breaker_stops_attempts_and_a_budget_retries() {
 #[test]
 fn a_hedge_asks_the_other_node_and_takes_the_first_answer() {
     let text = "[Timeout(\"5s\"), Hedge((after: Fixed(\"50ms\")))]";
-    let record = run(config(group(20.0, Ask::Read, Routing::RoundRobin, text), 0.0));
+    let record = run(config(group(20.0, OperationKind::Read, Routing::RoundRobin, text), 0.0));
     let slowest = record.history.entries.iter().map(ms).max();
     assert_eq!(slowest, Some(72), "50 ms, and then the other node");
     assert!(mark(&record, "hedged") > 60);
@@ -195,7 +193,7 @@ fn reads_share_an_answer_and_writes_do_not() {
     assert!(reads.history.entries.iter().all(Entry::is_ok));
     assert!((430..=480).contains(&sent), "one each 22 or 23 ms: {sent}");
     let text = "[Coalesce, Timeout(\"1s\")]";
-    let writes = run(config(group(100.0, Ask::Write, Routing::Node(1), text), 0.0));
+    let writes = run(config(group(100.0, OperationKind::Write, Routing::Node(1), text), 0.0));
     assert_eq!(attempts(&writes) as usize, writes.history.entries.len());
 }
 
@@ -203,8 +201,8 @@ fn reads_share_an_answer_and_writes_do_not() {
 fn a_node_does_not_begin_with_what_is_too_late() {
     // Requests need 100 ms of CPU and arrive at 20 per second, so the queue grows.
     let busy = |text: &str| {
-        let mut config = config(group(20.0, Ask::Read, Routing::Node(1), text), 0.0);
-        config.groups[0].processor.request = Distribution::Fixed(Span::ms(100));
+        let mut config = config(group(20.0, OperationKind::Read, Routing::Node(1), text), 0.0);
+        config.groups[0].processor.request = Distribution::Fixed(SimDuration::ms(100));
         config.groups[0].processor.timers_apart = true;
         run(config)
     };
@@ -219,9 +217,9 @@ fn a_node_does_not_begin_with_what_is_too_late() {
 #[test]
 fn another_client_moves_nobodys_draws() {
     let text = "[Retry((attempts: 5, backoff: Exponential(base: \"10ms\", cap: \"1s\", jitter: Full))), Timeout(\"100ms\")]";
-    let one = config(group(20.0, Ask::Read, Routing::Random, text), 0.3);
-    let mut two = config(group(20.0, Ask::Read, Routing::Random, text), 0.3);
-    two.clients.push(group(50.0, Ask::Read, Routing::Random, text));
+    let one = config(group(20.0, OperationKind::Read, Routing::Random, text), 0.3);
+    let mut two = config(group(20.0, OperationKind::Read, Routing::Random, text), 0.3);
+    two.clients.push(group(50.0, OperationKind::Read, Routing::Random, text));
     let own = |record: Record, clients: u32| -> Vec<_> {
         let entries = record.history.entries.into_iter().filter(|e| e.process % clients == 0);
         entries.map(|e| (e.invoked, e.completed, e.attempts, e.answered_by)).collect()
@@ -246,17 +244,17 @@ fn any_layers_in_any_order_end_every_operation_once() {
         "LeakyBucket((rate: \"90/s\", holds: 20))",
         "Coalesce",
     ];
-    let mut rng = sim_core::random::Rng::from_key(7);
+    let mut rng = sim_core::Rng::from_key(7);
     for case in 0..60 {
         let mut chosen: Vec<&str> = all[1..].iter().copied().filter(|_| rng.chance(0.5)).collect();
         rng.shuffle(&mut chosen);
         // An outer timeout ensures that every operation ends, and an inner one bounds each attempt.
         let text = format!("[{}, {}, Timeout(\"200ms\")]", all[0], chosen.join(", ")).replace(", ,", ",");
-        let mut asked = group(100.0, Ask::Read, Routing::Random, &text);
-        asked.mix.operations.push((Ask::Write, 1.0));
+        let mut asked = group(100.0, OperationKind::Read, Routing::Random, &text);
+        asked.mix.operations.push((OperationKind::Write, 1.0));
         let mut config = config(asked, 0.2);
         config.seed = case;
-        config.schedule.stop_at = Span::secs(10);
+        config.schedule.stop_at = SimDuration::secs(10);
         let record = run(config);
         assert_eq!(record.history.entries.len(), 1000, "{text}");
         for entry in &record.history.entries {

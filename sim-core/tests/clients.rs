@@ -1,24 +1,19 @@
 //! Tests of clients: arrivals, retries and the ok, failed and unknown outcomes.
 
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::Backoff;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::FaultLine;
+use sim_core::{
+    Call, ClientConfig, Context, Crash, DiskConfig, Distribution, Fault, Load, Node, Outcome, PartitionShape,
+    Peer, Rate, Ratio, Reason, Record, Reply, Request, Routing, SimDuration, Target, Time, Trigger,
+    WorkloadConfig, World, WorldConfig,
+};
+
 use crate::common::{at, clients, config, record, world};
-use sim_core::client::load::{Arrivals, Load};
-use sim_core::client::retry::Backoff;
-use sim_core::client::workload::{Ask, Mix};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Crash, Fault, FaultLine, Shape, Target, Trigger};
-use sim_core::history::{Outcome, Reason};
-use sim_core::node::{Context, Node, Reply, Request};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Rate, Ratio};
-use sim_core::value::Call;
-use sim_core::world::{World, WorldConfig};
 
 fn asked(group: ClientConfig, change: impl FnOnce(&mut WorldConfig<crate::common::Config>)) -> Record {
-    let mut config = config(3, Span::ZERO);
+    let mut config = config(3, SimDuration::ZERO);
     config.clients = vec![group];
     change(&mut config);
     record(config)
@@ -26,22 +21,27 @@ fn asked(group: ClientConfig, change: impl FnOnce(&mut WorldConfig<crate::common
 
 #[test]
 fn an_open_loop_keeps_its_rate_whatever_the_answers() {
-    let plain = asked(clients(4, 100.0, Span::secs(1), 1), |_| ());
+    let plain = asked(clients(4, 100.0, SimDuration::secs(1), 1), |_| ());
     let count = plain.history.entries.len();
     assert!((3_600..=4_400).contains(&count), "{count}");
-    let slow = asked(clients(4, 100.0, Span::secs(1), 1), |config| {
-        config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(400)), bandwidth: None };
+    let slow = asked(clients(4, 100.0, SimDuration::secs(1), 1), |config| {
+        config.groups[0].disk =
+            DiskConfig { sync: Distribution::Fixed(SimDuration::ms(400)), bandwidth: None };
     });
     let times =
         |record: &Record| record.history.entries.iter().map(|entry| entry.invoked).collect::<Vec<_>>();
     assert_eq!(times(&plain), times(&slow));
     let even = ClientConfig {
         load: Load::Open { rate: Rate::per_second(10.0).expect("a rate"), arrivals: Arrivals::Even },
-        ..clients(1, 1.0, Span::secs(1), 1)
+        ..clients(1, 1.0, SimDuration::secs(1), 1)
     };
     let record = asked(even, |_| ());
     assert!(
-        record.history.entries.windows(2).all(|pair| pair[1].invoked.since(pair[0].invoked) == Span::ms(100))
+        record
+            .history
+            .entries
+            .windows(2)
+            .all(|pair| pair[1].invoked.since(pair[0].invoked) == SimDuration::ms(100))
     );
     assert_eq!(record.history.entries.len(), 100);
 }
@@ -49,34 +49,35 @@ fn an_open_loop_keeps_its_rate_whatever_the_answers() {
 #[test]
 fn a_closed_loop_waits_for_its_answers() {
     let closed = ClientConfig {
-        load: Load::Closed { think: Distribution::Fixed(Span::ms(100)) },
-        ..clients(1, 1.0, Span::secs(5), 1)
+        load: Load::Closed { think: Distribution::Fixed(SimDuration::ms(100)) },
+        ..clients(1, 1.0, SimDuration::secs(5), 1)
     };
     let record = asked(closed, |config| {
-        config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(300)), bandwidth: None };
-        config.network.link.latency = Distribution::Fixed(Span::ms(50));
+        config.groups[0].disk =
+            DiskConfig { sync: Distribution::Fixed(SimDuration::ms(300)), bandwidth: None };
+        config.network.link.latency = Distribution::Fixed(SimDuration::ms(50));
     });
     // Each cycle is 100 ms of think time, 50 ms for the request, 300 ms on disk and 50 ms for the reply.
     assert_eq!(record.history.entries.len(), 20);
     for (i, entry) in record.history.entries.iter().take(19).enumerate() {
         assert_eq!((entry.invoked, entry.process), (Time(100_000_000 + i as u64 * 500_000_000), 0));
-        assert_eq!(entry.completed.since(entry.invoked), Span::ms(400));
+        assert_eq!(entry.completed.since(entry.invoked), SimDuration::ms(400));
         assert!(entry.is_ok() && entry.attempts == 1);
     }
 }
 
 #[test]
 fn what_may_have_landed_ends_unknown_and_a_new_process_takes_over() {
-    let record = asked(clients(1, 10.0, Span::ms(200), 2), |config| {
+    let record = asked(clients(1, 10.0, SimDuration::ms(200), 2), |config| {
         let cut = Fault::Partition {
-            shape: Shape::Clients,
+            shape: PartitionShape::Clients,
             clients: true,
-            share: sim_core::units::Ratio::ONE,
+            share: sim_core::Ratio::ONE,
             only: None,
         };
-        config
-            .faults
-            .push(FaultLine::new(Trigger::At(Span::secs(2)), Target::All, cut).lasting(Span::secs(2)));
+        config.faults.push(
+            FaultLine::new(Trigger::At(SimDuration::secs(2)), Target::All, cut).lasting(SimDuration::secs(2)),
+        );
     });
     let during: Vec<_> = record
         .history
@@ -98,18 +99,19 @@ fn what_may_have_landed_ends_unknown_and_a_new_process_takes_over() {
             .history
             .entries
             .iter()
-            .filter(|e| e.invoked > Time(4_100_000_000) && record.ended.since(e.invoked) > Span::ms(18))
-            .all(sim_core::history::Entry::is_ok)
+            .filter(|e| e.invoked > Time(4_100_000_000) && record.ended.since(e.invoked) > SimDuration::ms(18))
+            .all(sim_core::Entry::is_ok)
     );
 }
 
 #[test]
 fn what_certainly_did_not_land_ends_failed() {
-    let record = asked(clients(1, 10.0, Span::ms(200), 3), |config| {
+    let record = asked(clients(1, 10.0, SimDuration::ms(200), 3), |config| {
         let crash = Fault::Crash(Crash::KeepAll);
-        config
-            .faults
-            .push(FaultLine::new(Trigger::At(Span::secs(2)), Target::All, crash).lasting(Span::secs(2)));
+        config.faults.push(
+            FaultLine::new(Trigger::At(SimDuration::secs(2)), Target::All, crash)
+                .lasting(SimDuration::secs(2)),
+        );
     });
     let during = record
         .history
@@ -127,27 +129,27 @@ fn what_certainly_did_not_land_ends_failed() {
 
 #[test]
 fn a_late_reply_to_an_earlier_attempt_answers_the_operation() {
-    let record = asked(clients(1, 1.0, Span::ms(150), 4), |config| {
-        config.network.link.latency = Distribution::Fixed(Span::ms(100));
+    let record = asked(clients(1, 1.0, SimDuration::ms(150), 4), |config| {
+        config.network.link.latency = Distribution::Fixed(SimDuration::ms(100));
     });
     let whole = record.history.entries.iter().filter(|e| e.invoked < at(9));
     for entry in whole {
         assert!(entry.is_ok());
-        assert_eq!((entry.completed.since(entry.invoked), entry.attempts), (Span::ms(200), 2));
+        assert_eq!((entry.completed.since(entry.invoked), entry.attempts), (SimDuration::ms(200), 2));
     }
 }
 
 #[test]
 fn waits_lie_between_the_attempts() {
-    let mut group = clients(4, 1.0, Span::ms(100), 4);
+    let mut group = clients(4, 1.0, SimDuration::ms(100), 4);
     group.retry.backoff = Backoff::Exponential {
-        base: Span::ms(200),
-        cap: Span::ms(300),
-        jitter: sim_core::client::retry::Jitter::None,
+        base: SimDuration::ms(200),
+        cap: SimDuration::ms(300),
+        jitter: sim_core::clients::retry::Jitter::None,
     };
     let record = asked(group, |config| {
-        config.network.link.loss = sim_core::units::Ratio::ONE;
-        config.schedule.end_at = Span::secs(20);
+        config.network.link.loss = sim_core::Ratio::ONE;
+        config.schedule.end_at = SimDuration::secs(20);
     });
     assert!(!record.history.entries.is_empty());
     for entry in &record.history.entries {
@@ -176,8 +178,8 @@ impl Node for Pointer {
 
 #[test]
 fn a_redirect_is_followed_and_remembered() {
-    let link = config(3, Span::ZERO).network.link;
-    let group = ClientConfig { routing: Routing::Sticky, ..clients(5, 20.0, Span::secs(1), 1) };
+    let link = config(3, SimDuration::ZERO).network.link;
+    let group = ClientConfig { routing: Routing::Sticky, ..clients(5, 20.0, SimDuration::secs(1), 1) };
     let mut world: World<Pointer> = World::new(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
     let record = world.finish();
@@ -207,9 +209,9 @@ impl Node for Replica {
 
 #[test]
 fn reads_stay_near_while_updates_go_to_their_leader() {
-    let link = config(3, Span::ZERO).network.link;
-    let mix = Mix::new(vec![(Ask::Read, 0.5), (Ask::Write, 0.5)], 10);
-    let group = ClientConfig { routing: Routing::Near, mix, ..clients(3, 20.0, Span::secs(1), 1) };
+    let link = config(3, SimDuration::ZERO).network.link;
+    let mix = WorkloadConfig::new(vec![(OperationKind::Read, 0.5), (OperationKind::Write, 0.5)], 10);
+    let group = ClientConfig { routing: Routing::Near, mix, ..clients(3, 20.0, SimDuration::secs(1), 1) };
     let mut world: World<Replica> = World::new(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
     let record = world.finish();
@@ -221,9 +223,9 @@ fn reads_stay_near_while_updates_go_to_their_leader() {
 
 #[test]
 fn operations_under_way_at_the_end_are_closed() {
-    let mut config = config(3, Span::ZERO);
-    config.clients = vec![clients(1, 50.0, Span::secs(60), 1)];
-    config.network.link.latency = Distribution::Fixed(Span::secs(30));
+    let mut config = config(3, SimDuration::ZERO);
+    config.clients = vec![clients(1, 50.0, SimDuration::secs(60), 1)];
+    config.network.link.latency = Distribution::Fixed(SimDuration::secs(30));
     let record = world(config).finish();
     assert!(record.history.entries.len() > 300);
     assert!(record.history.entries.iter().all(|e| e.outcome == Outcome::Unknown(Reason::EndOfRun)));
@@ -231,27 +233,28 @@ fn operations_under_way_at_the_end_are_closed() {
 
 #[test]
 fn guards_hold_back_what_a_client_would_send() {
-    use sim_core::client::policy::Guard;
-    use sim_core::client::policy::breaker::{BreakerConfig, Trip};
-    use sim_core::client::policy::budget::BudgetConfig;
+    use sim_core::policy::Guard;
+    use sim_core::policy::breaker::{BreakerConfig, TripCondition};
+    use sim_core::policy::budget::BudgetConfig;
     let attempts = |guards: Vec<Guard>| {
-        let mut config = config(1, Span::ZERO);
-        let mut asks = clients(1, 20.0, Span::ms(100), 10);
+        let mut config = config(1, SimDuration::ZERO);
+        let mut asks = clients(1, 20.0, SimDuration::ms(100), 10);
         asks.retry.guards = guards;
         config.clients.push(asks);
         config.faults.push(FaultLine::new(
-            Trigger::At(Span::ZERO),
+            Trigger::At(SimDuration::ZERO),
             Target::All,
-            Fault::Crash(sim_core::fault::Crash::LoseUnsynced),
+            Fault::Crash(sim_core::Crash::LoseUnsynced),
         ));
-        config.schedule.heal_at = Span::secs(10);
+        config.schedule.heal_at = SimDuration::secs(10);
         let record = record(config);
         let sent: u32 = record.history.entries.iter().map(|entry| entry.attempts).sum();
         (sent, record.history.entries.len() as u32)
     };
     let (plain, asked) = attempts(Vec::new());
     let (bounded, _) = attempts(vec![Guard::RetryBudget(BudgetConfig::Tokens { deposit: 0.1, size: 5.0 })]);
-    let breaker = BreakerConfig { trips: Trip::Consecutive(5), open_for: Span::secs(1), probes: 1 };
+    let breaker =
+        BreakerConfig { trips: TripCondition::Consecutive(5), open_for: SimDuration::secs(1), probes: 1 };
     let (broken, _) = attempts(vec![Guard::Breaker(breaker)]);
     assert!(plain > 9 * asked, "ten attempts each: {plain} for {asked}");
     assert!(bounded >= asked && bounded < asked + asked / 5 + 6, "a tenth of retries: {bounded} for {asked}");
@@ -260,13 +263,13 @@ fn guards_hold_back_what_a_client_would_send() {
 
 /// A node that replies immediately, except that node 0 takes a second.
 struct OneSlow {
-    waiting: Vec<sim_core::node::RequestId>,
+    waiting: Vec<sim_core::RequestId>,
 }
 
 impl Node for OneSlow {
     type Config = ();
     type Message = ();
-    type Timer = sim_core::node::RequestId;
+    type Timer = sim_core::RequestId;
 
     fn boot((): &(), _: &mut Context<'_, (), Self::Timer>) -> OneSlow {
         OneSlow { waiting: Vec::new() }
@@ -279,7 +282,7 @@ impl Node for OneSlow {
     fn on_request(&mut self, request: Request, ctx: &mut Context<'_, (), Self::Timer>) {
         if ctx.me() == Peer::node(0) {
             self.waiting.push(request.id);
-            ctx.arm(request.id, Span::secs(1));
+            ctx.arm(request.id, SimDuration::secs(1));
         } else {
             ctx.reply(request.id, Reply::done());
         }
@@ -288,9 +291,10 @@ impl Node for OneSlow {
 
 /// Runs a client with `guards`. Returns the latencies in ms (highest first), the number of attempts and the number of
 /// rejected calls.
-fn with_guards(guards: Vec<sim_core::client::policy::Guard>) -> (Vec<u64>, u32, u64) {
-    let link = config(2, Span::ZERO).network.link;
-    let mut group = ClientConfig { routing: Routing::RoundRobin, ..clients(1, 20.0, Span::secs(5), 1) };
+fn with_guards(guards: Vec<sim_core::policy::Guard>) -> (Vec<u64>, u32, u64) {
+    let link = config(2, SimDuration::ZERO).network.link;
+    let mut group =
+        ClientConfig { routing: Routing::RoundRobin, ..clients(1, 20.0, SimDuration::secs(5), 1) };
     group.retry.guards = guards;
     let mut world: World<OneSlow> = World::new(WorldConfig::new(5, 2, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
@@ -304,11 +308,11 @@ fn with_guards(guards: Vec<sim_core::client::policy::Guard>) -> (Vec<u64>, u32, 
 
 #[test]
 fn a_hedge_asks_another_node_and_takes_the_first_answer() {
-    use sim_core::client::policy::Guard;
-    use sim_core::client::policy::hedge::{After, HedgeConfig};
+    use sim_core::policy::Guard;
+    use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
     let (plain, attempts, _) = with_guards(Vec::new());
     assert!(plain[0] >= 1000 && attempts as usize >= plain.len());
-    let hedge = HedgeConfig { after: After::Fixed(Span::ms(50)), copies: 1, tied: false };
+    let hedge = HedgeConfig { after: HedgeDelay::Fixed(SimDuration::ms(50)), copies: 1, tied: false };
     let (hedged, more, _) = with_guards(vec![Guard::Hedge(hedge)]);
     assert!(hedged[0] < 100, "{} ms", hedged[0]);
     assert!(more > attempts + attempts / 3, "each to the slow node has a copy: {more} after {attempts}");
@@ -316,8 +320,8 @@ fn a_hedge_asks_another_node_and_takes_the_first_answer() {
 
 #[test]
 fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
-    use sim_core::client::policy::Guard;
-    let (fast, ..) = with_guards(vec![Guard::Deadline(Span::ms(300))]);
+    use sim_core::policy::Guard;
+    let (fast, ..) = with_guards(vec![Guard::Deadline(SimDuration::ms(300))]);
     assert!(fast[0] < 300, "what would take a second is given up: {} ms", fast[0]);
     // Half of the 20 operations per second take a second, so five bulkhead slots reject many calls.
     let (_, _, refused) = with_guards(vec![Guard::Bulkhead(5)]);
@@ -327,13 +331,14 @@ fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
 
 #[test]
 fn a_skewed_workload_asks_for_one_thing_while_the_fault_lasts() {
-    let skew = FaultLine::new(Trigger::At(Span::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
-    let faults = vec![skew.lasting(Span::secs(1))];
-    let mix = Mix::new(vec![(Ask::Read, 1.0), (Ask::Write, 1.0)], 9);
-    let group = ClientConfig { mix, ..clients(4, 100.0, Span::secs(1), 1) };
+    let skew = FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
+    let faults = vec![skew.lasting(SimDuration::secs(1))];
+    let mix = WorkloadConfig::new(vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)], 9);
+    let group = ClientConfig { mix, ..clients(4, 100.0, SimDuration::secs(1), 1) };
     let record = asked(group, |config| config.faults = faults);
     let things = |second: u64| {
-        let (from, until) = (Time::ZERO + Span::secs(second), Time::ZERO + Span::secs(second + 1));
+        let (from, until) =
+            (Time::ZERO + SimDuration::secs(second), Time::ZERO + SimDuration::secs(second + 1));
         let entries = record.history.entries.iter().filter(|entry| (from..until).contains(&entry.invoked));
         let things = entries.map(|entry| (entry.operation.key, entry.operation.call == Call::Read));
         let mut things: Vec<_> = things.collect();

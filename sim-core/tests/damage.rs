@@ -1,14 +1,10 @@
 //! Tests of disk corruption faults, checking the contents that the next boot finds.
 
-use sim_core::disk::{SyncId, SyncResult};
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::network::link::LinkConfig;
-use sim_core::node::{Context, Node};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Bytes, Ratio};
-use sim_core::world::{World, WorldConfig};
+use sim_core::faults::FaultLine;
+use sim_core::{
+    Bytes, Context, Crash, Distribution, Fault, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId,
+    SyncResult, Target, Time, Trigger, World, WorldConfig,
+};
 
 const SECTOR: usize = 512;
 
@@ -23,7 +19,7 @@ impl Ledger {
         let number = ctx.read(0).len() / SECTOR;
         ctx.append(0, &[number as u8; SECTOR]);
         ctx.sync();
-        ctx.arm((), Span::ms(10));
+        ctx.arm((), SimDuration::ms(10));
     }
 }
 
@@ -51,11 +47,11 @@ fn found(fault: Fault, (from, lasts): (u64, u64), how: Crash) -> (usize, Vec<usi
     let link = LinkConfig::with_latency(Distribution::ZERO);
     let mut config = WorldConfig::new(1, 1, (), link, Vec::new());
     let line = |at, fault, lasts| {
-        FaultLine::new(Trigger::At(Span::ms(at)), Target::All, fault).lasting(Span::ms(lasts))
+        FaultLine::new(Trigger::At(SimDuration::ms(at)), Target::All, fault).lasting(SimDuration::ms(lasts))
     };
     config.faults = vec![line(from, fault, lasts), line(1_005, Fault::Crash(how), 10)];
     let mut world: World<Ledger> = World::new(config).expect("a sound configuration");
-    let _ = world.run(Time::ZERO + Span::ms(1_100), &mut ());
+    let _ = world.run(Time::ZERO + SimDuration::ms(1_100), &mut ());
     let bytes = &world.states().get(Peer::node(0)).expect("it is up again").found;
     let sectors = bytes.chunks(SECTOR).enumerate();
     let wrong = sectors.filter(|(number, sector)| sector.iter().any(|byte| *byte != *number as u8));
@@ -103,14 +99,21 @@ fn the_last_whole_copy_is_spared() {
     let link = LinkConfig::with_latency(Distribution::ZERO);
     let spoiled = |keep_up: u32, target: Target, restarts: bool| {
         let mut config = WorldConfig::new(1, 3, (), link.clone(), Vec::new());
-        let every =
-            |ms| Trigger::Every { gap: Distribution::Fixed(Span::ms(ms)), from: Span::ZERO, until: None };
+        let every = |ms| Trigger::Every {
+            gap: Distribution::Fixed(SimDuration::ms(ms)),
+            from: SimDuration::ZERO,
+            until: None,
+        };
         config.faults = vec![FaultLine { keep_up, ..FaultLine::new(every(100), target, Fault::BitFlips(1)) }];
         if restarts {
-            config.faults.push(FaultLine::new(Trigger::At(Span::ms(150)), Target::All, Fault::Restart));
+            config.faults.push(FaultLine::new(
+                Trigger::At(SimDuration::ms(150)),
+                Target::All,
+                Fault::Restart,
+            ));
         }
         let mut world: World<Ledger> = World::new(config).expect("a sound configuration");
-        let _ = world.run(Time::ZERO + Span::ms(1_000), &mut ());
+        let _ = world.run(Time::ZERO + SimDuration::ms(1_000), &mut ());
         let faults = world.finish().faults.into_iter().filter(|fault| fault.fault == "BitFlips");
         let mut nodes: Vec<Peer> = faults.flat_map(|fault| fault.targets).collect();
         nodes.sort_unstable();

@@ -1,15 +1,15 @@
 //! Tests each fault's effect, duration and entry in the record.
 
+use sim_core::env::network::link::GilbertElliott;
+use sim_core::faults::{ByzantineMode, FaultLine, TriggerCondition};
+use sim_core::records::ProcessEvent;
+use sim_core::types::units::Bandwidth;
+use sim_core::{
+    Bytes, Crash, Distribution, Fault, FaultSpec, Node, PartitionShape, Peer, Rate, Ratio, SimDuration,
+    Target, Time, Trigger, World, WorldConfig,
+};
+
 use crate::common::{Beater, at, clients, config, record, world};
-use sim_core::fault::{Crash, Event, Fault, FaultLine, FaultSpec, Lie, Shape, Target, Trigger};
-use sim_core::network::link::GilbertElliott;
-use sim_core::node::Node;
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Life;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Bandwidth, Bytes, Rate, Ratio};
-use sim_core::world::{World, WorldConfig};
 
 const N0: Peer = Peer::node(0);
 const N1: Peer = Peer::node(1);
@@ -20,8 +20,10 @@ fn named(name: &str) -> Target {
 
 /// Returns five nodes with 100 ms heartbeats and `fault` on n0 from 2 s to 4 s.
 fn with(fault: Fault) -> WorldConfig<crate::common::Config> {
-    let mut config = config(5, Span::ms(100));
-    config.faults.push(FaultLine::new(Trigger::At(Span::secs(2)), named("n0"), fault).lasting(Span::secs(2)));
+    let mut config = config(5, SimDuration::ms(100));
+    config.faults.push(
+        FaultLine::new(Trigger::At(SimDuration::secs(2)), named("n0"), fault).lasting(SimDuration::secs(2)),
+    );
     config
 }
 
@@ -43,7 +45,7 @@ fn a_crash_loses_memory_and_ends() {
     assert_eq!(world.states().get(N0).expect("up again").seen.iter().filter(|s| s.2 < at(4)).count(), 0);
     let record = world.finish();
     let lives: Vec<_> = record.lives.iter().map(|change| (change.at, change.node, change.life)).collect();
-    assert_eq!(lives, [(at(2), N0, Life::Crashed), (at(4), N0, Life::Up)]);
+    assert_eq!(lives, [(at(2), N0, ProcessEvent::Crashed), (at(4), N0, ProcessEvent::Up)]);
     assert_eq!((record.faults[0].at, record.faults[0].until), (at(2), Some(at(4))));
     assert!(record.network.to_dead > 70);
 }
@@ -51,7 +53,7 @@ fn a_crash_loses_memory_and_ends() {
 #[test]
 fn a_dead_lifes_timers_do_not_fire_in_the_next() {
     let mut config = with(Fault::Restart);
-    config.faults[0].when = Trigger::At(Span::ms(2_050));
+    config.faults[0].when = Trigger::At(SimDuration::ms(2_050));
     let world = world(config);
     let fired = &world.states().get(N0).expect("up").fired;
     assert_eq!(fired[0].0, Time(2_150_000_000), "the first beat of the new life, and none of the old");
@@ -71,7 +73,7 @@ fn a_pause_holds_everything_back_and_loses_nothing() {
 
 #[test]
 fn a_slow_node_is_late_even_where_work_is_free() {
-    let world = world(with(Fault::Slow { factor: 1.0, extra: Span::ms(30) }));
+    let world = world(with(Fault::Slow { factor: 1.0, extra: SimDuration::ms(30) }));
     // Each second, n0 handles 10 timers and 40 incoming heartbeats at 30 ms each, so it falls behind.
     assert!(heard(&world, N0, N1, DURING) < 12, "{}", heard(&world, N0, N1, DURING));
     assert!(heard(&world, N0, N1, (at(7), at(9))) >= 18);
@@ -79,7 +81,7 @@ fn a_slow_node_is_late_even_where_work_is_free() {
 
 #[test]
 fn an_isolated_node_hears_nobody_and_what_is_in_flight_is_lost() {
-    let world = world(with(Fault::partition(Shape::Isolate)));
+    let world = world(with(Fault::partition(PartitionShape::Isolate)));
     assert_eq!(heard(&world, N0, N1, DURING) + heard(&world, N1, N0, DURING), 0);
     assert!(heard(&world, N1, Peer::node(2), DURING) >= 18);
     let record = world.finish();
@@ -89,10 +91,10 @@ fn an_isolated_node_hears_nobody_and_what_is_in_flight_is_lost() {
 
 #[test]
 fn one_way_partitions_stop_one_way() {
-    let outbound = world(with(Fault::partition(Shape::Outbound)));
+    let outbound = world(with(Fault::partition(PartitionShape::Outbound)));
     assert_eq!(heard(&outbound, N0, N1, DURING), 0);
     assert!(heard(&outbound, N1, N0, DURING) >= 18);
-    let inbound = world(with(Fault::partition(Shape::Inbound)));
+    let inbound = world(with(Fault::partition(PartitionShape::Inbound)));
     assert!(heard(&inbound, N0, N1, DURING) >= 18);
     assert_eq!(heard(&inbound, N1, N0, DURING), 0);
 }
@@ -100,11 +102,11 @@ fn one_way_partitions_stop_one_way() {
 #[test]
 fn a_partition_may_stop_a_share_or_a_kind() {
     let half = Ratio::new(0.5).expect("a ratio");
-    let some = Fault::Partition { shape: Shape::Isolate, clients: false, share: half, only: None };
+    let some = Fault::Partition { shape: PartitionShape::Isolate, clients: false, share: half, only: None };
     let heard_half = heard(&world(with(some)), N0, N1, DURING);
     assert!((4..=16).contains(&heard_half), "{heard_half}");
     let kind = |name: &str| Fault::Partition {
-        shape: Shape::Isolate,
+        shape: PartitionShape::Isolate,
         clients: false,
         share: Ratio::ONE,
         only: Some(name.into()),
@@ -128,14 +130,14 @@ fn links_lose_delay_repeat_hold_back_and_narrow() {
     assert!((4..=16).contains(&left), "{left}");
     assert!(heard(&lossy, N1, Peer::node(2), DURING) >= 18, "other links are as they were");
 
-    let slow = world(with(Fault::Delay(Distribution::Fixed(Span::ms(500)))));
+    let slow = world(with(Fault::Delay(Distribution::Fixed(SimDuration::ms(500)))));
     assert_eq!(heard(&slow, N0, N1, (Time(2_050_000_000), Time(2_500_000_000))), 0);
     assert!(heard(&slow, N0, N1, (Time(2_500_000_000), Time(4_000_000_000))) >= 14);
 
     let twice = record(with(Fault::Duplicate(Ratio::ONE)));
     assert!((140..=170).contains(&twice.network.duplicated), "{:?}", twice.network);
 
-    let held = Fault::Reorder { share: Ratio::new(0.5).expect("a ratio"), by: Span::secs(1) };
+    let held = Fault::Reorder { share: Ratio::new(0.5).expect("a ratio"), by: SimDuration::secs(1) };
     let world_held = world(with(held));
     let numbers: Vec<u64> =
         world_held.states().get(N1).expect("up").seen.iter().filter(|s| s.0 == N0).map(|s| s.1).collect();
@@ -154,7 +156,7 @@ fn links_lose_in_bursts_damage_and_turn_large_messages_away() {
     let (to_bad, to_good) = (ratio(0.2), ratio(0.2));
     let model = GilbertElliott { to_bad, to_good, loss_good: Ratio::ZERO, loss_bad: Ratio::ONE };
     let mut config = with(Fault::BurstLoss(model));
-    config.groups[0].config.beat = Span::ms(10);
+    config.groups[0].config.beat = SimDuration::ms(10);
     let bursts = world(config);
     let seen = &bursts.states().get(N1).expect("up").seen;
     let of_n0 = seen.iter().filter(|(from, _, when)| *from == N0 && *when >= DURING.0 && *when < DURING.1);
@@ -174,11 +176,11 @@ fn links_lose_in_bursts_damage_and_turn_large_messages_away() {
 
 #[test]
 fn clocks_step_and_drift_and_timers_follow_the_clock() {
-    let forward = world(with(Fault::ClockForward(Span::secs(100))));
+    let forward = world(with(Fault::ClockForward(SimDuration::secs(100))));
     let node = forward.states().get(N0).expect("up");
     let wall = |when: u64| node.fired.iter().find(|(now, _)| *now >= at(when)).expect("it beats").1;
-    assert_eq!(wall(3).since(at(3)), Span::secs(100));
-    assert!(wall(5).since(at(5)) < Span::ms(101));
+    assert_eq!(wall(3).since(at(3)), SimDuration::secs(100));
+    assert!(wall(5).since(at(5)) < SimDuration::ms(101));
 
     let fast = world(with(Fault::ClockDrift { ppm: 1e6 }));
     assert_eq!(heard(&fast, N0, N1, (Time(2_500_000_000), Time(3_500_000_000))), 20, "twice as fast");
@@ -192,56 +194,62 @@ fn clocks_step_and_drift_and_timers_follow_the_clock() {
 #[test]
 fn a_line_strikes_when_its_trigger_says() {
     let strikes = |when: Trigger| {
-        let mut config = config(5, Span::ms(100));
+        let mut config = config(5, SimDuration::ms(100));
         config.groups[0].config.leader = true;
-        config.schedule.heal_at = Span::secs(9);
+        config.schedule.heal_at = SimDuration::secs(9);
         config.faults.push(FaultLine::new(when, Target::One, Fault::Restart));
         record(config).faults.iter().map(|injection| injection.at).collect::<Vec<_>>()
     };
-    assert_eq!(strikes(Trigger::At(Span::secs(3))), [at(3)]);
+    assert_eq!(strikes(Trigger::At(SimDuration::secs(3))), [at(3)]);
     let every = Trigger::Every {
-        gap: Distribution::Fixed(Span::secs(2)),
-        from: Span::secs(1),
-        until: Some(Span::secs(8)),
+        gap: Distribution::Fixed(SimDuration::secs(2)),
+        from: SimDuration::secs(1),
+        until: Some(SimDuration::secs(8)),
     };
     assert_eq!(strikes(every), [at(3), at(5), at(7)]);
     let rate = Rate::per_second(5.0).expect("a rate");
-    let randomly = strikes(Trigger::Randomly { rate, from: Span::ZERO, until: None }).len();
+    let randomly = strikes(Trigger::Randomly { rate, from: SimDuration::ZERO, until: None }).len();
     assert!((25..=70).contains(&randomly), "{randomly}");
     let chance = Trigger::Chance {
         probability: Ratio::new(0.25).expect("a ratio"),
-        step: Span::ms(100),
-        from: Span::ZERO,
+        step: SimDuration::ms(100),
+        from: SimDuration::ZERO,
         until: None,
     };
     let hits = strikes(chance).len();
     assert!((10..=35).contains(&hits), "{hits}");
-    let on = |event, skip, times| Trigger::On { event, after: Span::ms(5), skip, times, from: Span::ZERO };
-    assert_eq!(strikes(on(Event::Mark("third beat".into()), 0, 1)), [Time(305_000_000)]);
+    let on = |event, skip, times| Trigger::On {
+        event,
+        after: SimDuration::ms(5),
+        skip,
+        times,
+        from: SimDuration::ZERO,
+    };
+    assert_eq!(strikes(on(TriggerCondition::Mark("third beat".into()), 0, 1)), [Time(305_000_000)]);
     // All five nodes emit the mark at 300 ms, and again after each restart. The trigger skips the first four.
-    let marks = strikes(on(Event::Mark("third beat".into()), 4, 3));
+    let marks = strikes(on(TriggerCondition::Mark("third beat".into()), 4, 3));
     assert_eq!((marks.len(), marks[0]), (3, Time(305_000_000)));
     assert!(marks[1] > marks[0], "the second strike waits for a mark that the first one led to");
-    assert_eq!(strikes(on(Event::Becomes("leader".into()), 0, 1)), [Time(5_000_000)]);
+    assert_eq!(strikes(on(TriggerCondition::Becomes("leader".into()), 0, 1)), [Time(5_000_000)]);
 }
 
 #[test]
 fn targets_are_found_by_role_count_and_cause() {
     let hit = |target: Target| {
-        let mut config = config(5, Span::ms(100));
+        let mut config = config(5, SimDuration::ms(100));
         config.groups[0].config.leader = true;
         let when = if target == Target::Cause {
             Trigger::On {
-                event: Event::Becomes("leader".into()),
-                after: Span::secs(1),
+                event: TriggerCondition::Becomes("leader".into()),
+                after: SimDuration::secs(1),
                 skip: 0,
                 times: 1,
-                from: Span::ZERO,
+                from: SimDuration::ZERO,
             }
         } else {
-            Trigger::At(Span::secs(1))
+            Trigger::At(SimDuration::secs(1))
         };
-        config.faults.push(FaultLine::new(when, target, Fault::Pause).lasting(Span::secs(1)));
+        config.faults.push(FaultLine::new(when, target, Fault::Pause).lasting(SimDuration::secs(1)));
         record(config).faults.first().map_or(Vec::new(), |injection| injection.targets.clone())
     };
     assert_eq!(hit(Target::Role("leader".into())), [N0]);
@@ -255,8 +263,8 @@ fn targets_are_found_by_role_count_and_cause() {
 
 #[test]
 fn a_swarm_leaves_lines_out_and_a_line_spares_a_quorum() {
-    let mut config = config(5, Span::ms(100));
-    let crash = FaultLine::new(Trigger::At(Span::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
+    let mut config = config(5, SimDuration::ms(100));
+    let crash = FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
     config.faults.push(FaultLine { keep_up: 3, ..crash.clone() });
     assert_eq!(record(config.clone()).faults[0].targets.len(), 2);
     config.faults = vec![FaultLine { swarm: Ratio::new(0.5).expect("a ratio"), ..crash }];
@@ -270,12 +278,19 @@ fn a_swarm_leaves_lines_out_and_a_line_spares_a_quorum() {
 
 #[test]
 fn everything_heals_and_nothing_strikes_after() {
-    let mut config = config(5, Span::ms(100));
-    config.schedule.heal_at = Span::secs(5);
-    for fault in
-        [Fault::Crash(Crash::Wipe), Fault::Pause, Fault::partition(Shape::Halves), Fault::Loss(Ratio::ONE)]
-    {
-        let every = Trigger::Every { gap: Distribution::Fixed(Span::ms(700)), from: Span::ZERO, until: None };
+    let mut config = config(5, SimDuration::ms(100));
+    config.schedule.heal_at = SimDuration::secs(5);
+    for fault in [
+        Fault::Crash(Crash::Wipe),
+        Fault::Pause,
+        Fault::partition(PartitionShape::Halves),
+        Fault::Loss(Ratio::ONE),
+    ] {
+        let every = Trigger::Every {
+            gap: Distribution::Fixed(SimDuration::ms(700)),
+            from: SimDuration::ZERO,
+            until: None,
+        };
         config.faults.push(FaultLine::new(every, Target::One, fault));
     }
     let world = world(config);
@@ -293,12 +308,12 @@ fn everything_heals_and_nothing_strikes_after() {
 #[test]
 fn a_plan_that_makes_no_sense_is_refused_with_its_place() {
     let refuse = |line: FaultLine, path: &str, part: &str| {
-        let mut config = config(3, Span::ms(100));
+        let mut config = config(3, SimDuration::ms(100));
         config.faults.push(line);
         let error = World::<Beater>::new(config).err().expect(part);
         assert!(error.path == path && error.message.contains(part), "{error}");
     };
-    let line = |target, fault| FaultLine::new(Trigger::At(Span::ZERO), target, fault);
+    let line = |target, fault| FaultLine::new(Trigger::At(SimDuration::ZERO), target, fault);
     refuse(line(named("n7"), Fault::Pause), "faults[0].target", "there are n0, n1, n2");
     refuse(line(Target::Some(4), Fault::Pause), "faults[0].target", "3 nodes");
     refuse(line(Target::Cause, Fault::Pause), "faults[0].target", "On(");
@@ -320,18 +335,18 @@ fn a_liar_repeats_itself_and_uses_other_names() {
     let (n2, before) = (Peer::node(2), (Time::ZERO, Time(2_000_000_000)));
     let lie = |how| world(with(Fault::Lie { how, share: Ratio::ONE }));
 
-    let replay = lie(Lie::Replay);
+    let replay = lie(ByzantineMode::Replay);
     assert!(numbers(&replay, N0, N1, before).is_sorted() && numbers(&replay, N0, N1, AFTER).is_sorted());
     let repeated = numbers(&replay, N0, N1, DURING);
     assert!(!repeated.is_sorted() && repeated.len() >= 19, "{repeated:?}");
 
     // Forged heartbeats appear to come from other nodes, so fewer come from n0.
-    let forged = lie(Lie::Forge);
+    let forged = lie(ByzantineMode::Forge);
     let heard = |from: Peer| numbers(&forged, from, N1, DURING).len();
     assert!(heard(N0) < 12 && heard(n2) > 20, "{} and {}", heard(N0), heard(n2));
     assert!(numbers(&forged, N0, N1, AFTER).len() >= 19, "it ends");
 
-    let two_faced = lie(Lie::Equivocate);
+    let two_faced = lie(ByzantineMode::Equivocate);
     let (odd, even) = (numbers(&two_faced, N0, N1, DURING), numbers(&two_faced, N0, n2, DURING));
     let behind = odd.iter().zip(&even).filter(|(odd, even)| *odd < *even).count();
     assert!(behind > 15, "{odd:?} and {even:?}");
@@ -340,31 +355,40 @@ fn a_liar_repeats_itself_and_uses_other_names() {
 #[test]
 fn faults_wait_for_messages_and_for_events_in_order() {
     let struck = |when: Trigger| -> Vec<Time> {
-        let mut config = config(3, Span::ms(100));
+        let mut config = config(3, SimDuration::ms(100));
         config.groups[0].config.leader = true;
-        config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(Span::ms(1)));
+        config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
         record(config).faults.iter().map(|injection| injection.at).collect()
     };
-    let on = |event| Trigger::On { event, after: Span::ZERO, skip: 0, times: 1, from: Span::ZERO };
-    assert_eq!(struck(on(Event::Sends("message".into()))), [Time(100_000_000)]);
-    let arrived = struck(on(Event::Receives("message".into())));
+    let on =
+        |event| Trigger::On { event, after: SimDuration::ZERO, skip: 0, times: 1, from: SimDuration::ZERO };
+    assert_eq!(struck(on(TriggerCondition::Sends("message".into()))), [Time(100_000_000)]);
+    let arrived = struck(on(TriggerCondition::Receives("message".into())));
     assert!(arrived.len() == 1 && arrived[0] > Time(100_000_000) && arrived[0] < Time(110_000_000));
-    let in_order =
-        |events: &[Event]| Trigger::InOrder { events: events.to_vec(), after: Span::ZERO, times: 1 };
-    let (mark, sends) = (Event::Mark("third beat".into()), Event::Sends("message".into()));
+    let in_order = |events: &[TriggerCondition]| Trigger::InOrder {
+        events: events.to_vec(),
+        after: SimDuration::ZERO,
+        times: 1,
+    };
+    let (mark, sends) =
+        (TriggerCondition::Mark("third beat".into()), TriggerCondition::Sends("message".into()));
     // A node emits the mark after sending its third heartbeat, so the next message comes from another node.
     assert_eq!(struck(in_order(&[mark.clone(), sends.clone()])), [Time(300_000_000)]);
     assert_eq!(struck(in_order(&[mark.clone(), mark.clone(), mark, sends])), [Time(400_000_000)]);
-    assert_eq!(struck(in_order(&[Event::Crashes, Event::Boots])), []);
+    assert_eq!(struck(in_order(&[TriggerCondition::Crashes, TriggerCondition::Boots])), []);
 }
 
 #[test]
 fn a_fault_lasts_until_an_event() {
-    let mut config = config(3, Span::ms(100));
-    let isolate = FaultLine::new(Trigger::At(Span::ms(50)), named("n1"), Fault::partition(Shape::Isolate));
+    let mut config = config(3, SimDuration::ms(100));
+    let isolate = FaultLine::new(
+        Trigger::At(SimDuration::ms(50)),
+        named("n1"),
+        Fault::partition(PartitionShape::Isolate),
+    );
     config.faults.push(isolate);
     let mut world: World<Beater> = World::new(config).expect("a sound configuration");
-    world.end_faults([Some(Event::Mark("third beat".into()))]);
+    world.end_faults([Some(TriggerCondition::Mark("third beat".into()))]);
     let _ = world.run(Time(1_000_000_000), &mut ());
     assert_eq!(world.finish().faults[0].until, Some(Time(300_000_000)));
 }
@@ -379,10 +403,16 @@ fn the_unusual_is_done_while_the_fault_lasts() {
 
 #[test]
 fn a_fault_waits_for_the_first_answer_to_a_client() {
-    let mut config = config(3, Span::ZERO);
-    config.clients.push(clients(1, 10.0, Span::secs(1), 1));
-    let when = Trigger::On { event: Event::Answers, after: Span::ZERO, skip: 0, times: 1, from: Span::ZERO };
-    config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(Span::ms(1)));
+    let mut config = config(3, SimDuration::ZERO);
+    config.clients.push(clients(1, 10.0, SimDuration::secs(1), 1));
+    let when = Trigger::On {
+        event: TriggerCondition::Answers,
+        after: SimDuration::ZERO,
+        skip: 0,
+        times: 1,
+        from: SimDuration::ZERO,
+    };
+    config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
     let record = record(config);
     let (strike, first) = (&record.faults[0], &record.history.entries[0]);
     assert_eq!(Some(strike.targets[0]), first.answered_by);
@@ -392,10 +422,14 @@ fn a_fault_waits_for_the_first_answer_to_a_client() {
 #[test]
 fn a_calm_line_strikes_only_after_a_time_without_faults() {
     let mut config = with(Fault::Pause);
-    let every = Trigger::Every { gap: Distribution::Fixed(Span::secs(1)), from: Span::ZERO, until: None };
+    let every = Trigger::Every {
+        gap: Distribution::Fixed(SimDuration::secs(1)),
+        from: SimDuration::ZERO,
+        until: None,
+    };
     config.faults.push(FaultLine::new(every, named("n1"), Fault::Restart));
     let mut world: World<Beater> = World::new(config).expect("a sound configuration");
-    world.space_faults([Span::ZERO, Span::ms(1_500)]);
+    world.space_faults([SimDuration::ZERO, SimDuration::ms(1_500)]);
     let _ = world.run(at(9), &mut ());
     let struck = world.finish().faults.into_iter().filter(|fault| fault.line == 1);
     // The fault is injected at 1 s, skipped during and just after the pause from 2 s to 4 s, and then injected every
@@ -405,8 +439,12 @@ fn a_calm_line_strikes_only_after_a_time_without_faults() {
 
 #[test]
 fn nodes_are_struck_in_turn() {
-    let mut config = config(3, Span::ms(100));
-    let every = Trigger::Every { gap: Distribution::Fixed(Span::secs(1)), from: Span::ZERO, until: None };
+    let mut config = config(3, SimDuration::ms(100));
+    let every = Trigger::Every {
+        gap: Distribution::Fixed(SimDuration::secs(1)),
+        from: SimDuration::ZERO,
+        until: None,
+    };
     config.faults.push(FaultLine::new(every, Target::InTurn, Fault::Restart));
     let struck: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
     assert!(struck.len() >= 4, "{struck:?}");
@@ -415,12 +453,13 @@ fn nodes_are_struck_in_turn() {
 
 #[test]
 fn a_fault_spec_runs_like_a_line_with_its_setters() {
-    let gap = Distribution::Uniform { min: Span::ms(100), max: Span::ms(900) };
-    let when = Trigger::Every { gap, from: Span::ZERO, until: None };
-    let line = FaultLine::new(when, Target::One, Fault::Pause).lasting(Span::secs(1));
-    let (id, until, quiet_period) = (7, Some(Event::Mark("third beat".into())), Span::ms(700));
+    let gap = Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::ms(900) };
+    let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
+    let line = FaultLine::new(when, Target::One, Fault::Pause).lasting(SimDuration::secs(1));
+    let (id, until, quiet_period) =
+        (7, Some(TriggerCondition::Mark("third beat".into())), SimDuration::ms(700));
 
-    let mut with_line = config(3, Span::ms(100));
+    let mut with_line = config(3, SimDuration::ms(100));
     with_line.faults.push(line.clone());
     let mut world: World<Beater> = World::new(with_line).expect("a sound configuration");
     world.name_faults(&[id]);
@@ -429,7 +468,7 @@ fn a_fault_spec_runs_like_a_line_with_its_setters() {
     let expected = world.run_to_end();
 
     let run = |spec: &FaultSpec| {
-        let world = World::<Beater>::with_faults(config(3, Span::ms(100)), std::slice::from_ref(spec));
+        let world = World::<Beater>::with_faults(config(3, SimDuration::ms(100)), std::slice::from_ref(spec));
         world.expect("a sound configuration").run_to_end()
     };
     let mut spec = FaultSpec::from(line);
@@ -440,7 +479,7 @@ fn a_fault_spec_runs_like_a_line_with_its_setters() {
 
 #[test]
 fn fault_specs_are_validated_after_the_faults_of_the_configuration() {
-    let spec = FaultSpec::new(Trigger::At(Span::ZERO), named("n9"), Fault::Pause);
+    let spec = FaultSpec::new(Trigger::At(SimDuration::ZERO), named("n9"), Fault::Pause);
     let error = World::<Beater>::with_faults(with(Fault::Pause), &[spec]).err().expect("there is no n9");
     assert_eq!(error.path, "faults[1].target");
 }

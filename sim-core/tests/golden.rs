@@ -1,24 +1,25 @@
 //! Golden fingerprints of runs that exercise every part of the engine, so that optimisations cannot change behaviour.
 
+use sim_core::env::network::LinkRngScope;
+use sim_core::env::network::link::GilbertElliott;
+use sim_core::faults::FaultLine;
+use sim_core::types::units::Bandwidth;
+use sim_core::{
+    Bytes, Crash, DiskConfig, Distribution, Fault, PartitionShape, Ratio, SimDuration, Target, Trigger,
+    WorldConfig,
+};
+
 use crate::common::{Config, clients, config, record};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Crash, Fault, FaultLine, Shape, Target, Trigger};
-use sim_core::network::Draws;
-use sim_core::network::link::GilbertElliott;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::Span;
-use sim_core::units::{Bandwidth, Bytes, Ratio};
-use sim_core::world::WorldConfig;
 
 fn ratio(share: f64) -> Ratio {
     Ratio::new(share).expect("a ratio")
 }
 
 fn busy() -> WorldConfig<Config> {
-    let mut config = config(5, Span::ms(20));
-    config.clients = vec![clients(3, 40.0, Span::ms(15), 3)];
+    let mut config = config(5, SimDuration::ms(20));
+    config.clients = vec![clients(3, 40.0, SimDuration::ms(15), 3)];
     config.groups[0].disk =
-        DiskConfig { sync: Distribution::Exponential { mean: Span::ms(1) }, bandwidth: None };
+        DiskConfig { sync: Distribution::Exponential { mean: SimDuration::ms(1) }, bandwidth: None };
     config
 }
 
@@ -31,24 +32,24 @@ fn impaired(change: impl Fn(&mut WorldConfig<Config>)) -> WorldConfig<Config> {
 fn faults() -> WorldConfig<Config> {
     let mut config = busy();
     let every = |ms| Trigger::Every {
-        gap: Distribution::Exponential { mean: Span::ms(ms) },
-        from: Span::ZERO,
+        gap: Distribution::Exponential { mean: SimDuration::ms(ms) },
+        from: SimDuration::ZERO,
         until: None,
     };
     let list = [
         Fault::Crash(Crash::LoseUnsynced),
         Fault::Pause,
-        Fault::partition(Shape::Isolate),
+        Fault::partition(PartitionShape::Isolate),
         Fault::Loss(ratio(0.2)),
-        Fault::Delay(Distribution::Exponential { mean: Span::ms(3) }),
+        Fault::Delay(Distribution::Exponential { mean: SimDuration::ms(3) }),
         Fault::Duplicate(ratio(0.2)),
         Fault::ClockDrift { ppm: 100_000.0 },
-        Fault::Slow { factor: 2.0, extra: Span::us(300) },
+        Fault::Slow { factor: 2.0, extra: SimDuration::us(300) },
     ];
     for (i, fault) in list.into_iter().enumerate() {
-        config
-            .faults
-            .push(FaultLine::new(every(700 + 100 * i as u64), Target::One, fault).lasting(Span::ms(300)));
+        config.faults.push(
+            FaultLine::new(every(700 + 100 * i as u64), Target::One, fault).lasting(SimDuration::ms(300)),
+        );
     }
     config
 }
@@ -57,7 +58,7 @@ fn faults() -> WorldConfig<Config> {
 fn large(change: impl Fn(&mut WorldConfig<Config>)) -> WorldConfig<Config> {
     let mut config = faults();
     config.groups[0].count = 5_000;
-    config.groups[0].config.beat = Span::secs(1);
+    config.groups[0].config.beat = SimDuration::secs(1);
     change(&mut config);
     config
 }
@@ -66,10 +67,10 @@ fn large(change: impl Fn(&mut WorldConfig<Config>)) -> WorldConfig<Config> {
 fn worlds() -> Vec<(&'static str, WorldConfig<Config>)> {
     vec![
         ("plain", busy()),
-        ("many nodes", config(200, Span::ms(500))),
+        ("many nodes", config(200, SimDuration::ms(500))),
         ("tie-break", impaired(|c| c.tie_break = Some(5))),
-        ("fixed latency", impaired(|c| c.network.link.latency = Distribution::Fixed(Span::ms(5)))),
-        ("by sender", impaired(|c| c.network.draws = Draws::PerSender)),
+        ("fixed latency", impaired(|c| c.network.link.latency = Distribution::Fixed(SimDuration::ms(5)))),
+        ("by sender", impaired(|c| c.network.draws = LinkRngScope::PerSender)),
         (
             "loss, duplication",
             impaired(|c| {
@@ -80,7 +81,7 @@ fn worlds() -> Vec<(&'static str, WorldConfig<Config>)> {
         (
             "reordered, corrupted",
             impaired(|c| {
-                (c.network.link.reorder, c.network.link.reorder_by) = (ratio(0.3), Span::ms(9));
+                (c.network.link.reorder, c.network.link.reorder_by) = (ratio(0.3), SimDuration::ms(9));
                 c.network.link.corrupt = ratio(0.05);
             }),
         ),
@@ -97,13 +98,13 @@ fn worlds() -> Vec<(&'static str, WorldConfig<Config>)> {
         (
             "slow processors, wrong clocks",
             impaired(|c| {
-                c.groups[0].processor.message = Distribution::Exponential { mean: Span::ms(2) };
-                c.groups[0].clock.offset = Span::secs(1);
+                c.groups[0].processor.message = Distribution::Exponential { mean: SimDuration::ms(2) };
+                c.groups[0].clock.offset = SimDuration::secs(1);
                 c.groups[0].clock.drift_ppm = 500.0;
             }),
         ),
         ("faults", faults()),
-        ("a large world", large(|c| c.network.draws = Draws::PerSender)),
+        ("a large world", large(|c| c.network.draws = LinkRngScope::PerSender)),
         ("a large world by link, tie-break", large(|c| c.tie_break = Some(5))),
     ]
 }

@@ -1,36 +1,33 @@
 //! Tests that a fault's effect on work in progress ends with the fault, and that overlapping faults do not compound.
 
-use crate::common::{Beater, at, clients, config, record, world};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Fault, FaultLine, Shape, Target, Trigger};
-use sim_core::history::Outcome;
-use sim_core::peer::Peer;
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Bandwidth, Ratio};
-use sim_core::world::{World, WorldConfig};
+use sim_core::faults::FaultLine;
+use sim_core::types::units::Bandwidth;
+use sim_core::{
+    DiskConfig, Distribution, Fault, Outcome, PartitionShape, Peer, ProcessorConfig, Ratio, Record,
+    SimDuration, Target, Time, Trigger, World, WorldConfig,
+};
 
-const HOUR: Span = Span::secs(3600);
+use crate::common::{Beater, at, clients, config, record, world};
+
+const HOUR: SimDuration = SimDuration::secs(3600);
 
 /// Returns three nodes with heartbeats and durable client writes, and `fault` on all of them from 2 s to 4 s.
 fn with(fault: &Fault, in_order: bool) -> WorldConfig<crate::common::Config> {
-    let mut config = config(3, Span::ms(100));
+    let mut config = config(3, SimDuration::ms(100));
     config.network.link.in_order = in_order;
-    config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(1)), bandwidth: None };
-    let work = Distribution::Fixed(Span::us(10));
+    config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(SimDuration::ms(1)), bandwidth: None };
+    let work = Distribution::Fixed(SimDuration::us(10));
     config.groups[0].processor = ProcessorConfig { request: work, ..ProcessorConfig::default() };
     config.clients = vec![clients(3, 30.0, HOUR, 1)];
-    (config.schedule.stop_at, config.schedule.heal_at) = (Span::secs(6), Span::secs(7));
-    config.schedule.end_at = Span::secs(8);
-    let line = FaultLine::new(Trigger::At(Span::secs(2)), Target::All, fault.clone());
-    config.faults.push(line.lasting(Span::secs(2)));
+    (config.schedule.stop_at, config.schedule.heal_at) = (SimDuration::secs(6), SimDuration::secs(7));
+    config.schedule.end_at = SimDuration::secs(8);
+    let line = FaultLine::new(Trigger::At(SimDuration::secs(2)), Target::All, fault.clone());
+    config.faults.push(line.lasting(SimDuration::secs(2)));
     config
 }
 
 /// Returns the longest operation latency, counting only time after the fault ended.
-fn longest(record: &Record) -> Span {
+fn longest(record: &Record) -> SimDuration {
     let entries = record.history.entries.iter();
     entries.map(|entry| entry.completed.since(entry.invoked.max(at(4)))).max().expect("clients ask")
 }
@@ -41,7 +38,7 @@ fn what_a_fault_held_up_goes_on_when_it_ends() {
     let faults = [
         Fault::SlowDisk { factor: 1e300 },
         Fault::Slow { factor: 1.0, extra: HOUR },
-        Fault::Slow { factor: 1e300, extra: Span::ZERO },
+        Fault::Slow { factor: 1e300, extra: SimDuration::ZERO },
         Fault::Delay(Distribution::Fixed(HOUR)),
         Fault::Reorder { share: share(0.5), by: HOUR },
         Fault::Bandwidth(Bandwidth::bytes_per_second(0.01).expect("a bandwidth")),
@@ -67,10 +64,16 @@ fn what_a_fault_held_up_goes_on_when_it_ends() {
                 entries.len() > 400 && entries.iter().all(|e| matches!(e.outcome, Outcome::Ok(_))),
                 "{fault:?}"
             );
-            let slow =
-                entries.iter().filter(|entry| entry.completed.since(entry.invoked) > Span::ms(200)).count();
+            let slow = entries
+                .iter()
+                .filter(|entry| entry.completed.since(entry.invoked) > SimDuration::ms(200))
+                .count();
             assert!(slow > 20, "{fault:?}: it is felt: {slow}");
-            assert!(longest(&record) < Span::ms(250), "{fault:?}, in order {in_order}: {}", longest(&record));
+            assert!(
+                longest(&record) < SimDuration::ms(250),
+                "{fault:?}, in order {in_order}: {}",
+                longest(&record)
+            );
         }
     }
 }
@@ -78,9 +81,9 @@ fn what_a_fault_held_up_goes_on_when_it_ends() {
 #[test]
 fn what_is_left_of_a_sync_proceeds_at_the_usual_speed() {
     let mut config = with(&Fault::SlowDisk { factor: 1_000.0 }, false);
-    config.groups[0].disk.sync = Distribution::Fixed(Span::ms(10));
+    config.groups[0].disk.sync = Distribution::Fixed(SimDuration::ms(10));
     config.clients = vec![clients(1, 1_000.0, HOUR, 1)];
-    (config.clients[0].start, config.schedule.stop_at) = (Span::ms(2_500), Span::ms(2_510));
+    (config.clients[0].start, config.schedule.stop_at) = (SimDuration::ms(2_500), SimDuration::ms(2_510));
     let record = record(config);
     // The first sync starts about 5 ms after the first request and would take 10 s. It is 15% done when the fault ends
     // at 4 s.
@@ -99,15 +102,15 @@ fn faults_that_overlap_have_the_strength_of_the_strongest() {
         let line = config.faults[0].clone();
         config.faults.extend(vec![line; times - 1]);
         let record = record(config);
-        let mut took: Vec<Span> = Vec::new();
-        let during = |e: &&sim_core::history::Entry| e.invoked > at(2) && e.invoked < at(3);
+        let mut took: Vec<SimDuration> = Vec::new();
+        let during = |e: &&sim_core::Entry| e.invoked > at(2) && e.invoked < at(3);
         took.extend(record.history.entries.iter().filter(during).map(|e| e.completed.since(e.invoked)));
         took
     };
     for fault in [
         Fault::SlowDisk { factor: 3.0 },
-        Fault::Slow { factor: 3.0, extra: Span::us(50) },
-        Fault::Delay(Distribution::Fixed(Span::ms(20))),
+        Fault::Slow { factor: 3.0, extra: SimDuration::us(50) },
+        Fault::Delay(Distribution::Fixed(SimDuration::ms(20))),
     ] {
         assert_eq!(took(1, fault.clone()), took(10, fault.clone()), "{fault:?}");
     }
@@ -121,7 +124,7 @@ fn a_clock_is_set_right_after_it_drifted() {
         let world = world(config);
         let fired = &world.states().get(Peer::node(0)).expect("up").fired;
         let (_, wall) = fired.last().expect("it beats");
-        assert!(at(8).since(*wall) <= Span::ms(100), "{ppm}: {wall}");
+        assert!(at(8).since(*wall) <= SimDuration::ms(100), "{ppm}: {wall}");
     }
 }
 
@@ -136,21 +139,21 @@ fn a_fault_that_changes_nothing_says_so() {
     };
     let groups = |groups: &[&[&str]]| {
         let owned = |group: &&[&str]| group.iter().map(ToString::to_string).collect();
-        Fault::partition(Shape::Groups(groups.iter().map(owned).collect()))
+        Fault::partition(PartitionShape::Groups(groups.iter().map(owned).collect()))
     };
     let idle = [
         (groups(&[&["n0", "n1"], &[]]), "nobody is on the other side"),
-        (Fault::partition(Shape::Isolate), "nobody is on the other side"),
-        (Fault::partition(Shape::MajoritiesRing), "nobody is on the other side"),
+        (Fault::partition(PartitionShape::Isolate), "nobody is on the other side"),
+        (Fault::partition(PartitionShape::MajoritiesRing), "nobody is on the other side"),
         (groups(&[&["c0"], &["c1"]]), "nobody is on the other side"),
-        (Fault::Slow { factor: 1.0, extra: Span::ZERO }, "a factor of 1"),
+        (Fault::Slow { factor: 1.0, extra: SimDuration::ZERO }, "a factor of 1"),
         (Fault::Loss(Ratio::ZERO), "a share of 0"),
         (Fault::Delay(Distribution::ZERO), "a delay of 0"),
     ];
     for (fault, expected) in idle {
         assert_eq!(reason(fault.clone(), Target::All).as_deref(), Some(expected), "{fault:?}");
     }
-    for fault in [groups(&[&["n0"], &["n1"]]), Fault::partition(Shape::Isolate)] {
+    for fault in [groups(&[&["n0"], &["n1"]]), Fault::partition(PartitionShape::Isolate)] {
         assert_eq!(reason(fault.clone(), Target::One), None, "{fault:?}");
     }
     for fault in [Fault::SyncFails(Ratio::ONE), Fault::SlowDisk { factor: 2.0 }] {
@@ -172,10 +175,10 @@ fn a_process_that_gives_up_too_late_is_started_again() {
     let mut config = with(&Fault::SyncFails(Ratio::ONE), false);
     config.faults[0].lasts = None;
     config.groups[0].config.halts = true;
-    config.groups[0].processor.synced = Distribution::Fixed(Span::secs(1));
+    config.groups[0].processor.synced = Distribution::Fixed(SimDuration::secs(1));
     config.clients = vec![clients(1, 20.0, HOUR, 1)];
-    (config.clients[0].start, config.schedule.stop_at) = (Span::ms(6_300), Span::ms(6_600));
-    config.schedule.end_at = Span::secs(9);
+    (config.clients[0].start, config.schedule.stop_at) = (SimDuration::ms(6_300), SimDuration::ms(6_600));
+    config.schedule.end_at = SimDuration::secs(9);
     let world: World<Beater> = world(config);
     let states = world.states();
     let again: Vec<u32> = (0..3).filter(|node| states.boots(Peer::node(*node)) > 1).collect();

@@ -1,34 +1,36 @@
 //! Tests the causal links between trace lines.
 
+use sim_core::faults::FaultLine;
+use sim_core::records::trace::{Trace, TraceLine};
+use sim_core::{
+    Crash, DiskConfig, Distribution, Fault, ProcessorConfig, Ratio, SimDuration, Target, Time, Trigger, World,
+};
+
 use crate::common::{Beater, at, clients, config};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::trace::{Line, Trace};
-use sim_core::units::Ratio;
-use sim_core::world::World;
 
 /// Returns the trace of busy nodes with message loss, duplication and delaying faults.
-fn lines() -> Vec<Line> {
-    let mut config = config(3, Span::ms(20));
+fn lines() -> Vec<TraceLine> {
+    let mut config = config(3, SimDuration::ms(20));
     let share = |share| Ratio::new(share).expect("a ratio");
     (config.network.link.loss, config.network.link.duplicate) = (share(0.1), share(0.3));
-    config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(1)), bandwidth: None };
-    let message = Distribution::Exponential { mean: Span::ms(3) };
+    config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(SimDuration::ms(1)), bandwidth: None };
+    let message = Distribution::Exponential { mean: SimDuration::ms(3) };
     config.groups[0].processor = ProcessorConfig { workers: 2, message, ..ProcessorConfig::default() };
-    config.clients = vec![clients(3, 30.0, Span::ms(100), 3)];
-    let faults =
-        [Fault::Pause, Fault::Crash(Crash::LoseUnsynced), Fault::Slow { factor: 3.0, extra: Span::ZERO }];
+    config.clients = vec![clients(3, 30.0, SimDuration::ms(100), 3)];
+    let faults = [
+        Fault::Pause,
+        Fault::Crash(Crash::LoseUnsynced),
+        Fault::Slow { factor: 3.0, extra: SimDuration::ZERO },
+    ];
     config.faults = (1..)
         .zip(faults)
         .map(|(second, fault)| {
-            FaultLine::new(Trigger::At(Span::secs(second)), Target::One, fault).lasting(Span::ms(300))
+            FaultLine::new(Trigger::At(SimDuration::secs(second)), Target::One, fault)
+                .lasting(SimDuration::ms(300))
         })
         .collect();
     let mut world: World<Beater> = World::new(config).expect("sound");
-    world.tell_links();
+    world.enable_causal_links();
     let mut lines = Vec::new();
     let mut trace = Trace::new(Vec::new(), Time::ZERO, |line| lines.push(line));
     assert!(world.run(at(5), &mut trace).is_continue());

@@ -1,34 +1,31 @@
 //! Tests of the simulated hardware: CPUs, disks, clocks and node placement.
 
+use sim_core::env::cpu::Overflow;
+use sim_core::faults::FaultLine;
+use sim_core::records::ProcessEvent;
+use sim_core::types::units::Bandwidth;
+use sim_core::{
+    Context, Crash, DiskConfig, Distribution, Fault, LinkConfig, Node, NodeGroup, Peer, Ratio, SimDuration,
+    Target, Time, Topology, Trigger, World, WorldConfig,
+};
+
 use crate::common::{Config, at, clients, config, record, world};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::network::link::LinkConfig;
-use sim_core::network::topology::Topology;
-use sim_core::node::{Context, Node};
-use sim_core::peer::Peer;
-use sim_core::processor::Overflow;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Life;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Bandwidth, Ratio};
-use sim_core::world::{NodeGroup, World, WorldConfig};
 
 /// Returns one node that receives `rate` requests per second, each needing 10 ms.
 fn server(workers: u32, rate: f64, exponential: bool) -> WorldConfig<Config> {
-    let mut config = config(1, Span::ZERO);
+    let mut config = config(1, SimDuration::ZERO);
     config.network.link.latency = Distribution::ZERO;
     // Bypass the disk. Sync completions share the inbox, so a request would queue twice.
     config.groups[0].config.direct = true;
     config.groups[0].processor.workers = workers;
     config.groups[0].processor.request = if exponential {
-        Distribution::Exponential { mean: Span::ms(10) }
+        Distribution::Exponential { mean: SimDuration::ms(10) }
     } else {
-        Distribution::Fixed(Span::ms(10))
+        Distribution::Fixed(SimDuration::ms(10))
     };
-    config.clients = vec![clients(1, rate, Span::secs(100), 1)];
-    config.run_for(Span::secs(400));
-    config.schedule.end_at = Span::secs(420);
+    config.clients = vec![clients(1, rate, SimDuration::secs(100), 1)];
+    config.run_for(SimDuration::secs(400));
+    config.schedule.end_at = SimDuration::secs(420);
     config
 }
 
@@ -61,8 +58,8 @@ fn queues_are_as_long_as_theory_says() {
 fn a_full_inbox_drops_or_rejects() {
     let full = |overflow| {
         let mut config = server(1, 300.0, false);
-        config.run_for(Span::secs(10));
-        config.schedule.end_at = Span::secs(120);
+        config.run_for(SimDuration::secs(10));
+        config.schedule.end_at = SimDuration::secs(120);
         config.groups[0].processor.inbox = Some(5);
         config.groups[0].processor.overflow = overflow;
         record(config)
@@ -81,8 +78,8 @@ fn a_full_inbox_drops_or_rejects() {
 #[test]
 fn a_busy_processor_is_late_with_its_timers() {
     let mut config = server(1, 300.0, false);
-    config.run_for(Span::secs(10));
-    config.groups[0].config.beat = Span::ms(100);
+    config.run_for(SimDuration::secs(10));
+    config.groups[0].config.beat = SimDuration::ms(100);
     config.groups[0].config.nodes = 1;
     let world = world(config);
     let fired = world.states().get(Peer::node(0)).expect("up").fired.len();
@@ -91,16 +88,16 @@ fn a_busy_processor_is_late_with_its_timers() {
 
 #[test]
 fn an_answer_given_before_a_crash_is_on_disk_after_it() {
-    let mut config = config(1, Span::ZERO);
+    let mut config = config(1, SimDuration::ZERO);
     config.groups[0].disk =
-        DiskConfig { sync: Distribution::Exponential { mean: Span::ms(5) }, bandwidth: None };
-    config.clients = vec![clients(1, 200.0, Span::secs(1), 1)];
+        DiskConfig { sync: Distribution::Exponential { mean: SimDuration::ms(5) }, bandwidth: None };
+    config.clients = vec![clients(1, 200.0, SimDuration::secs(1), 1)];
     config.faults.push(FaultLine::new(
-        Trigger::At(Span::secs(5)),
+        Trigger::At(SimDuration::secs(5)),
         Target::All,
         Fault::Crash(Crash::LoseUnsynced),
     ));
-    config.schedule.heal_at = Span::secs(6);
+    config.schedule.heal_at = SimDuration::secs(6);
     let world = world(config);
     let found = world.states().get(Peer::node(0)).expect("up").found_on_disk.len();
     let record = world.finish();
@@ -112,35 +109,37 @@ fn an_answer_given_before_a_crash_is_on_disk_after_it() {
 #[test]
 fn a_disk_is_as_fast_as_it_says_and_slower_when_it_is_slow() {
     let latency = |slow: bool| {
-        let mut config = config(1, Span::ZERO);
+        let mut config = config(1, SimDuration::ZERO);
         config.network.link.latency = Distribution::ZERO;
         // Writing one byte at 100 bytes per second adds 10 ms to the 5 ms sync.
         let bandwidth = Bandwidth::bytes_per_second(100.0);
-        config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::ms(5)), bandwidth };
-        config.clients = vec![clients(1, 1.0, Span::secs(1), 1)];
+        config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(SimDuration::ms(5)), bandwidth };
+        config.clients = vec![clients(1, 1.0, SimDuration::secs(1), 1)];
         if slow {
             config.faults.push(FaultLine::new(
-                Trigger::At(Span::ZERO),
+                Trigger::At(SimDuration::ZERO),
                 Target::All,
                 Fault::SlowDisk { factor: 10.0 },
             ));
-            config.schedule.heal_at = Span::secs(10);
+            config.schedule.heal_at = SimDuration::secs(10);
         }
         let record = record(config);
         let first = &record.history.entries[0];
         first.completed.since(first.invoked)
     };
-    assert_eq!((latency(false), latency(true)), (Span::ms(15), Span::ms(150)));
+    assert_eq!((latency(false), latency(true)), (SimDuration::ms(15), SimDuration::ms(150)));
 }
 
 #[test]
 fn wiped_flushed_and_lost_disks_differ() {
     let left = |how| {
-        let mut config = config(1, Span::ZERO);
-        config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::secs(3)), bandwidth: None };
-        config.clients = vec![clients(1, 20.0, Span::secs(1), 1)];
+        let mut config = config(1, SimDuration::ZERO);
+        config.groups[0].disk =
+            DiskConfig { sync: Distribution::Fixed(SimDuration::secs(3)), bandwidth: None };
+        config.clients = vec![clients(1, 20.0, SimDuration::secs(1), 1)];
         config.faults.push(
-            FaultLine::new(Trigger::At(Span::secs(5)), Target::All, Fault::Crash(how)).lasting(Span::ms(1)),
+            FaultLine::new(Trigger::At(SimDuration::secs(5)), Target::All, Fault::Crash(how))
+                .lasting(SimDuration::ms(1)),
         );
         world(config).states().get(Peer::node(0)).expect("up").found_on_disk.len()
     };
@@ -150,8 +149,8 @@ fn wiped_flushed_and_lost_disks_differ() {
 
 #[test]
 fn clocks_are_off_by_what_they_are_allowed() {
-    let mut config = config(50, Span::secs(1));
-    config.groups[0].clock.offset = Span::secs(1);
+    let mut config = config(50, SimDuration::secs(1));
+    config.groups[0].clock.offset = SimDuration::secs(1);
     config.groups[0].clock.drift_ppm = 1_000.0;
     let world = world(config);
     let mut offsets = Vec::new();
@@ -165,15 +164,15 @@ fn clocks_are_off_by_what_they_are_allowed() {
 
 #[test]
 fn regions_are_as_far_apart_as_the_matrix_says() {
-    let near = LinkConfig::with_latency(Distribution::Fixed(Span::ms(1)));
+    let near = LinkConfig::with_latency(Distribution::Fixed(SimDuration::ms(1)));
     let regions = ["east", "west"].map(|name| (name.to_string(), Vec::new()));
-    let mut config = config(4, Span::secs(1));
+    let mut config = config(4, SimDuration::secs(1));
     config.network.topology = Some(Topology {
         regions: regions.into_iter().collect(),
         within_zone: near,
         within_region: None,
         between_regions: LinkConfig::with_latency(Distribution::ZERO),
-        rtt: vec![("east".into(), "west".into(), Span::ms(80))],
+        rtt: vec![("east".into(), "west".into(), SimDuration::ms(80))],
         one_way: Vec::new(),
     });
     let world = world(config);
@@ -198,7 +197,7 @@ impl Node for Asker {
     type Message = Word;
     type Timer = ();
     fn boot(_: &Peer, ctx: &mut Context<'_, Word, ()>) -> Asker {
-        ctx.arm((), Span::ms(10));
+        ctx.arm((), SimDuration::ms(10));
         Asker { answers: 0 }
     }
     fn on_message(&mut self, _: Peer, _: Word, _: &mut Context<'_, Word, ()>) {
@@ -206,7 +205,7 @@ impl Node for Asker {
     }
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Word, ()>) {
         ctx.send(Peer::node(2), Word::Ask);
-        ctx.arm((), Span::ms(10));
+        ctx.arm((), SimDuration::ms(10));
     }
 }
 impl Node for Answerer {
@@ -230,11 +229,11 @@ sim_core::node_kinds! {
 
 #[test]
 fn different_kinds_of_node_live_in_one_cluster() {
-    let link = LinkConfig::with_latency(Distribution::Fixed(Span::ms(1)));
+    let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::ms(1)));
     let mut config = WorldConfig::new(1, 2, MixedConfig::Asker(Peer::node(2)), link, Vec::new());
     let plain = config.groups[0].clone();
-    let processor = sim_core::processor::ProcessorConfig {
-        message: Distribution::Fixed(Span::ms(8)),
+    let processor = sim_core::ProcessorConfig {
+        message: Distribution::Fixed(SimDuration::ms(8)),
         ..plain.processor.clone()
     };
     config.groups.push(NodeGroup {
@@ -257,9 +256,7 @@ fn different_kinds_of_node_live_in_one_cluster() {
 
 /// A node that halts at its first failed sync.
 mod failing {
-    use sim_core::disk::{SyncId, SyncResult};
-    use sim_core::node::{Context, Node};
-    use sim_core::peer::Peer;
+    use sim_core::{Context, Node, Peer, SyncId, SyncResult};
 
     pub struct Careful;
 
@@ -292,17 +289,18 @@ fn a_sync_fails_while_the_fault_lasts_and_not_after() {
     let lives = |from_ms: u64, for_ms: u64| {
         let link = LinkConfig::with_latency(Distribution::ZERO);
         let mut config = WorldConfig::new(1, 1, (), link, Vec::new());
-        config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(Span::secs(1)), bandwidth: None };
+        config.groups[0].disk =
+            DiskConfig { sync: Distribution::Fixed(SimDuration::secs(1)), bandwidth: None };
         let fault = Fault::SyncFails(Ratio::ONE);
-        let line = FaultLine::new(Trigger::At(Span::ms(from_ms)), Target::All, fault);
-        config.faults.push(line.lasting(Span::ms(for_ms)));
-        (config.schedule.heal_at, config.schedule.end_at) = (Span::secs(8), Span::secs(10));
+        let line = FaultLine::new(Trigger::At(SimDuration::ms(from_ms)), Target::All, fault);
+        config.faults.push(line.lasting(SimDuration::ms(for_ms)));
+        (config.schedule.heal_at, config.schedule.end_at) = (SimDuration::secs(8), SimDuration::secs(10));
         let mut world: World<failing::Careful> = World::new(config).expect("a sound configuration");
         let _ = world.run(at(10), &mut ());
         world.finish().lives.iter().map(|change| (change.at.0 / 1_000_000, change.life)).collect::<Vec<_>>()
     };
     assert_eq!(lives(1_500, 300), [], "over before the sync that began at 1 s ends, and none began under it");
     assert_eq!(lives(1_500, 800), [], "in force at 2 s, when one ends that had begun before it");
-    assert_eq!(lives(1_500, 2_000), [(3_000, Life::Halted), (3_500, Life::Up)]);
+    assert_eq!(lives(1_500, 2_000), [(3_000, ProcessEvent::Halted), (3_500, ProcessEvent::Up)]);
     assert_eq!(lives(1_900, 1_000), [], "the sync that was to fail ends when the fault is over");
 }

@@ -2,16 +2,13 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::observer::{self, Erased, Observer, Step};
-use sim_core::peer::Peer;
-use sim_core::record::{Measure, Record, Violation};
-use sim_core::time::{Span, Time};
-use sim_core::world::{NodeGroup, World};
+use sim_core::engine::observer::{self, ErasedObserver};
+use sim_core::{Measure, NodeGroup, Observer, Peer, Record, SimDuration, Step, Time, Violation, World};
 
 use crate::common::{Beater, at, config, record};
 
 fn run(groups: &[(&str, u32)]) -> Record {
-    let mut config = config(groups.iter().map(|(_, count)| count).sum(), Span::ZERO);
+    let mut config = config(groups.iter().map(|(_, count)| count).sum(), SimDuration::ZERO);
     let template = config.groups.remove(0);
     for &(name, count) in groups {
         config.groups.push(NodeGroup { name: name.into(), count, ..template.clone() });
@@ -93,9 +90,10 @@ impl Observer<Beater> for EndsRun {
 #[test]
 fn a_normal_stop_ends_the_run_without_a_violation() {
     for is_normal in [true, false] {
-        let mut world: World<Beater> = World::new(config(3, Span::ms(100))).expect("a sound configuration");
+        let mut world: World<Beater> =
+            World::new(config(3, SimDuration::ms(100))).expect("a sound configuration");
         let mut ends_run = EndsRun { is_normal, has_stopped: false };
-        assert!(world.run(at(5), &mut ((), Some(Erased(&mut ends_run)))).is_break());
+        assert!(world.run(at(5), &mut ((), Some(ErasedObserver(&mut ends_run)))).is_break());
         assert!(world.run(at(5), &mut ()).is_break(), "the run stays over");
         let record = world.finish();
         assert_eq!((record.ended, record.violation.is_none()), (at(1), is_normal));

@@ -3,36 +3,36 @@
 
 use std::ops::ControlFlow;
 
+use sim_core::faults::FaultLine;
+use sim_core::records::recording::{Recorder, Recording, RecordingRange, StateSnapshot};
+use sim_core::records::trace::{Trace, TraceLine};
+use sim_core::{Crash, Fault, Ratio, SimDuration, Target, Time, Trigger, World};
+
 use crate::common::{Beater, at, clients, config};
-use sim_core::fault::{Crash, Fault, FaultLine, Target, Trigger};
-use sim_core::recording::{Glance, Part, Recorder, Recording};
-use sim_core::time::{Span, Time};
-use sim_core::trace::{Line, Trace};
-use sim_core::units::Ratio;
-use sim_core::world::World;
 
 fn world() -> World<Beater> {
-    let mut config = config(3, Span::ms(20));
+    let mut config = config(3, SimDuration::ms(20));
     config.network.link.loss = Ratio::new(0.1).expect("a ratio");
-    config.clients = vec![clients(3, 30.0, Span::ms(100), 3)];
-    let crash = FaultLine::new(Trigger::At(Span::secs(1)), Target::One, Fault::Crash(Crash::LoseUnsynced));
-    config.faults = vec![crash.lasting(Span::ms(300))];
+    config.clients = vec![clients(3, 30.0, SimDuration::ms(100), 3)];
+    let crash =
+        FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::One, Fault::Crash(Crash::LoseUnsynced));
+    config.faults = vec![crash.lasting(SimDuration::ms(300))];
     let mut world = World::new(config).expect("sound");
-    world.tell_links();
+    world.enable_causal_links();
     world
 }
 
-fn recording(part: Part) -> Recording {
-    let show = |node: &Beater, glance: &mut Glance| {
+fn recording(part: RecordingRange) -> Recording {
+    let show = |node: &Beater, glance: &mut StateSnapshot| {
         glance.headline("beats", node.number);
         glance.item("seen", "last", node.seen.len());
     };
-    let (mut world, mut recorder) = (world(), Recorder::new(part, Glance::default(), show));
+    let (mut world, mut recorder) = (world(), Recorder::new(part, StateSnapshot::default(), show));
     let _: ControlFlow<_> = world.run(at(2), &mut recorder);
     recorder.finish(world.now())
 }
 
-fn lines() -> Vec<Line> {
+fn lines() -> Vec<TraceLine> {
     let mut lines = Vec::new();
     let mut trace = Trace::new(Vec::new(), Time::ZERO, |line| lines.push(line));
     assert!(world().run(at(2), &mut trace).is_continue());
@@ -40,10 +40,10 @@ fn lines() -> Vec<Line> {
     lines
 }
 
-const WHOLE: Part = Part { from: Time::ZERO, until: Time::NEVER, events: usize::MAX };
+const WHOLE: RecordingRange = RecordingRange { from: Time::ZERO, until: Time::NEVER, events: usize::MAX };
 
 /// Asserts that each recorded event's time, kind and cause match its line in the trace.
-fn compare(recording: &Recording, lines: &[Line]) -> Vec<usize> {
+fn compare(recording: &Recording, lines: &[TraceLine]) -> Vec<usize> {
     let (events, mut line, mut now) = (&recording.events, 0_usize, 0_u64);
     let mut told: Vec<usize> = Vec::new();
     for event in 0..events.len() {
@@ -87,7 +87,7 @@ fn nodes_are_recorded_when_they_change() {
 
 #[test]
 fn a_part_says_where_it_ends_and_counts_what_was_before() {
-    let part = Part { from: at(1), until: Time::NEVER, events: 100 };
+    let part = RecordingRange { from: at(1), until: Time::NEVER, events: 100 };
     let recording = recording(part);
     assert!(recording.is_cut && recording.until < at(2) && recording.events.len() >= 100);
     assert!(recording.events.at[0] >= at(1).0);

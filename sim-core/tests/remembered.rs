@@ -3,16 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use sim_core::clients::workload::OperationKind;
+use sim_core::{
+    Answer, Call, Context, Distribution, Entry, Key, Node, Outcome, Peer, Record, Reply, Request,
+    SimDuration, Time, Value, World, WorldConfig,
+};
+
 use crate::common::clients;
-use sim_core::client::workload::Ask;
-use sim_core::history::{Answer, Entry, Outcome};
-use sim_core::node::{Context, Node, Reply, Request};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::value::{Call, Key, Value};
-use sim_core::world::{World, WorldConfig};
 
 /// A node that stores one register per key.
 #[derive(Default)]
@@ -50,10 +47,11 @@ impl Node for Registers {
 }
 
 fn run(keys: u64) -> Record {
-    let latency = Distribution::Uniform { min: Span::ms(1), max: Span::ms(9) };
+    let latency = Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(9) };
     let mut config = WorldConfig::simple(7, 1, 1, latency);
-    let mut group = clients(3, 60.0, Span::secs(1), 1);
-    group.mix.operations = vec![(Ask::Read, 1.0), (Ask::Write, 1.0), (Ask::Cas, 2.0)];
+    let mut group = clients(3, 60.0, SimDuration::secs(1), 1);
+    group.mix.operations =
+        vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0), (OperationKind::Cas, 2.0)];
     group.mix.keys = keys;
     config.clients = vec![group];
     let mut world: World<Registers> = World::new(config).expect("a sound configuration");

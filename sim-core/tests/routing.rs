@@ -3,19 +3,12 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::client::load::{Arrivals, Load};
-use sim_core::client::retry::RetryConfig;
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::fingerprint::Fingerprint;
-use sim_core::network::link::LinkConfig;
-use sim_core::node::{Context, Node, Reply, Request, RequestId};
-use sim_core::observer::{Happening, Observer};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Violation;
-use sim_core::time::{Span, Time};
-use sim_core::units::Rate;
-use sim_core::world::{World, WorldConfig};
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::{
+    ClientConfig, Context, Distribution, Fingerprint, LinkConfig, Load, Node, Observer, Peer, Rate, Reply,
+    Request, RequestId, Routing, SimDuration, SimEvent, Time, Violation, World, WorldConfig,
+};
 
 use self::Server::{Answers, Redirects, Rejects, Resets, Silent, Slow};
 use crate::common::{at, clients};
@@ -49,7 +42,7 @@ impl Node for Server {
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         match *self {
             Answers => ctx.reply(request.id, Reply::done()),
-            Slow => ctx.arm(request.id, Span::ms(100)),
+            Slow => ctx.arm(request.id, SimDuration::ms(100)),
             Silent => {}
             Rejects => ctx.reply(request.id, Reply::Rejected),
             Resets => ctx.reply(request.id, Reply::Reset),
@@ -70,9 +63,9 @@ impl Observer<Server> for Paths {
         &mut self,
         _: Time,
         _: Fingerprint,
-        happening: &Happening<'_, Server>,
+        happening: &SimEvent<'_, Server>,
     ) -> ControlFlow<Violation> {
-        if let Happening::Attempt { id, to } = happening {
+        if let SimEvent::Attempt { id, to } = happening {
             let position = *self.positions.entry((id.process, id.serial)).or_insert(self.paths.len());
             self.paths.resize_with(self.positions.len(), Vec::new);
             self.paths[position].push(to.index());
@@ -104,14 +97,15 @@ fn check(
 ) {
     for (form, seed) in forms.into_iter().flat_map(|form| (1..=5).map(move |seed| (form, seed))) {
         let load = Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Arrivals::Even };
-        let (retry, stop) = (RetryConfig::absent(), Some(Span::secs(2)));
-        let mut group = ClientConfig { load, routing, retry, stop, ..clients(1, rate, Span::secs(1), 1) };
+        let (retry, stop) = (RetryConfig::absent(), Some(SimDuration::secs(2)));
+        let mut group =
+            ClientConfig { load, routing, retry, stop, ..clients(1, rate, SimDuration::secs(1), 1) };
         if form.starts_with('[') {
             group.policies = ron::from_str(form).expect("layers");
         } else {
             group.retry = ron::from_str(form).expect("retry settings");
         }
-        let link = LinkConfig::with_latency(Distribution::Fixed(Span::ms(1)));
+        let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::ms(1)));
         let config = WorldConfig::new(seed, 3, servers, link, vec![group]);
         let (mut world, mut seen) = (World::<Server>::new(config).expect("a world"), Paths::default());
         assert!(world.run(at(4), &mut seen).is_continue());

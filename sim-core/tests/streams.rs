@@ -3,20 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
+use sim_core::faults::FaultLine;
+use sim_core::nodes::NodeInput;
+use sim_core::{
+    ClientConfig, Distribution, Fault, Fingerprint, Load, Observer, Operation, Peer, Ratio, SimDuration,
+    SimEvent, Target, Time, Trigger, Violation, World, WorldConfig,
+};
+
 use crate::common::{Beater, at, clients, config};
-use sim_core::client::ClientConfig;
-use sim_core::client::load::Load;
-use sim_core::fault::{Fault, FaultLine, Target, Trigger};
-use sim_core::fingerprint::Fingerprint;
-use sim_core::node::Work;
-use sim_core::observer::{Happening, Observer};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Violation;
-use sim_core::time::{Span, Time};
-use sim_core::units::Ratio;
-use sim_core::value::Operation;
-use sim_core::world::{World, WorldConfig};
 
 /// All random outcomes of a run: node draws, message latencies and client operations.
 #[derive(Debug, Default, PartialEq)]
@@ -35,9 +29,9 @@ impl Observer<Beater> for Watch {
         &mut self,
         at: Time,
         _: Fingerprint,
-        happening: &Happening<'_, Beater>,
+        happening: &SimEvent<'_, Beater>,
     ) -> ControlFlow<Violation> {
-        if let Happening::Work { node, work: Work::Message { from, message } } = happening {
+        if let SimEvent::Work { node, work: NodeInput::Message { from, message } } = happening {
             let latency = at.0 - message.sent;
             self.0.links.entry((*from, *node)).or_default().insert(message.number, latency);
         }
@@ -60,8 +54,8 @@ fn drawn(config: WorldConfig<crate::common::Config>) -> Drawn {
 }
 
 fn base() -> WorldConfig<crate::common::Config> {
-    let mut config = config(5, Span::ms(50));
-    config.clients = vec![clients(2, 20.0, Span::secs(1), 1)];
+    let mut config = config(5, SimDuration::ms(50));
+    config.clients = vec![clients(2, 20.0, SimDuration::secs(1), 1)];
     config
 }
 
@@ -101,7 +95,7 @@ fn a_fault_moves_no_draws_but_those_it_causes() {
     let before = drawn(base());
     let mut worse = base();
     let loss = Fault::Loss(Ratio::new(0.3).expect("a ratio"));
-    worse.faults.push(FaultLine::new(Trigger::At(Span::secs(1)), Target::All, loss));
+    worse.faults.push(FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::All, loss));
     let after = drawn(worse);
     assert_eq!((&before.nodes, &before.asked), (&after.nodes, &after.asked));
     let mut lost = 0;
@@ -156,7 +150,7 @@ fn the_same_seed_gives_the_same_bytes_and_another_does_not() {
 fn a_tie_break_explores_orders_and_only_orders() {
     let run = |tie_break| {
         let mut config = base();
-        config.network.link.latency = Distribution::Fixed(Span::ms(5));
+        config.network.link.latency = Distribution::Fixed(SimDuration::ms(5));
         config.tie_break = tie_break;
         crate::common::record(config)
     };
@@ -179,11 +173,11 @@ impl Observer<Beater> for Order {
         &mut self,
         _: Time,
         _: Fingerprint,
-        happening: &Happening<'_, Beater>,
+        happening: &SimEvent<'_, Beater>,
     ) -> ControlFlow<Violation> {
         match happening {
-            Happening::Invoked(entry) => self.began.push(entry.process),
-            Happening::Completed(entry) => self.ended.push(entry.process),
+            SimEvent::Invoked(entry) => self.began.push(entry.process),
+            SimEvent::Completed(entry) => self.ended.push(entry.process),
             _ => (),
         }
         ControlFlow::Continue(())
@@ -194,10 +188,10 @@ impl Observer<Beater> for Order {
 #[test]
 fn a_tie_break_explores_the_orders_of_time_outs() {
     let order = |tie_break| {
-        let mut config = config(1, Span::ZERO);
-        let load = Load::Replay(vec![Span::secs(1)]);
-        config.clients = vec![ClientConfig { load, ..clients(2, 1.0, Span::secs(1), 1) }];
-        config.network.link.latency = Distribution::Fixed(Span::secs(30));
+        let mut config = config(1, SimDuration::ZERO);
+        let load = Load::Replay(vec![SimDuration::secs(1)]);
+        config.clients = vec![ClientConfig { load, ..clients(2, 1.0, SimDuration::secs(1), 1) }];
+        config.network.link.latency = Distribution::Fixed(SimDuration::secs(30));
         config.tie_break = tie_break;
         let mut world: World<Beater> = World::new(config).expect("sound");
         let mut order = Order::default();

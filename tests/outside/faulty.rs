@@ -9,7 +9,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 use squall::prelude::{Cluster, Context, Describe, Model, Node, NodeGroup, Peer, Reply, Request, Value};
-use squall::sim_core;
 
 /// Nodes that notify each other of every request.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]

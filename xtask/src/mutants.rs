@@ -10,7 +10,8 @@ use serde_json::Value;
 use xshell::{Shell, cmd};
 
 /// Each model's name in tests and scenarios, and the folder of its sources.
-const MODELS: [(&str, &str); 2] = [("raft", "models/src/raft/"), ("quorum", "models/src/quorum/")];
+const MODELS: [(&str, &str); 2] =
+    [("raft", "models/src/consensus/raft/"), ("quorum", "models/src/stores/quorum/")];
 
 #[derive(Args)]
 pub struct Options {

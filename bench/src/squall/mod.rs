@@ -5,14 +5,9 @@ pub mod raft;
 use std::hint::black_box;
 use std::time::Instant;
 
-use sim_core::network::Draws;
-use sim_core::network::link::LinkConfig;
-use sim_core::node::{Context, Node};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::time::{Span, Time};
-use sim_core::units::Ratio;
-use sim_core::world::{World, WorldConfig};
+use sim_core::env::network::Draws;
+use sim_core::{LinkConfig, Context, Node, Peer, Distribution, Time, Ratio, World, WorldConfig};
+use sim_core::types::time::Span;
 
 use crate::worker::{Measured, Slices};
 
@@ -20,7 +15,7 @@ use crate::worker::{Measured, Slices};
 #[derive(Debug)]
 pub struct Holder;
 
-const HOLD: Distribution = Distribution::Exponential { mean: Span::secs(1) };
+const HOLD: Distribution = Distribution::Exponential { mean: SimDuration::secs(1) };
 
 impl Node for Holder {
     type Config = ();
@@ -85,7 +80,7 @@ impl Node for Passer {
 #[must_use]
 pub fn link() -> LinkConfig {
     let rare = Ratio::new(1e-12).expect("a ratio");
-    let latency = Distribution::Uniform { min: Span::ms(1), max: Span::ms(10) };
+    let latency = Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(10) };
     LinkConfig { loss: rare, duplicate: rare, ..LinkConfig::with_latency(latency) }
 }
 
@@ -102,7 +97,7 @@ pub fn hold_world(pending: u32) -> World<Holder> {
 
 /// Builds workload P. Workload S uses the same setup with few nodes and hops.
 #[must_use]
-pub fn ping_world(seed: u64, nodes: u32, hops: u32, draws: Draws) -> World<Passer> {
+pub fn ping_world(seed: u64, nodes: u32, hops: u32, draws: LinkRngScope) -> World<Passer> {
     let mut config = WorldConfig::new(seed, nodes, PasserConfig { nodes, hops }, link(), Vec::new());
     config.network.draws = draws;
     world_of(config)
@@ -128,13 +123,13 @@ pub fn hold(pending: u32, budget_s: f64) -> Measured {
 /// Measures workload P (ping: nodes forward messages at random).
 #[must_use]
 pub fn ping(nodes: u32, budget_s: f64) -> Measured {
-    let draws = if nodes >= BY_SENDER { Draws::PerSender } else { Draws::PerLink };
+    let draws = if nodes >= BY_SENDER { LinkRngScope::PerSender } else { LinkRngScope::PerLink };
     ping_by(nodes, budget_s, draws)
 }
 
 /// Measures workload P with one random stream per link or per sender.
 #[must_use]
-pub fn ping_by(nodes: u32, budget_s: f64, draws: Draws) -> Measured {
+pub fn ping_by(nodes: u32, budget_s: f64, draws: LinkRngScope) -> Measured {
     let mut world = ping_world(1, nodes, u32::MAX, draws);
     Slices::ping(nodes).measure(budget_s, |span_ns| advance(&mut world, span_ns))
 }
@@ -142,7 +137,7 @@ pub fn ping_by(nodes: u32, budget_s: f64, draws: Draws) -> Measured {
 /// Performs one run of workload S and returns the number of deliveries.
 #[must_use]
 pub fn seed(seed: u64) -> u64 {
-    let mut world = ping_world(seed, 5, 1_000, Draws::PerLink);
+    let mut world = ping_world(seed, 5, 1_000, LinkRngScope::PerLink);
     assert!(world.run(Time::NEVER, &mut ()).is_continue());
     let record = world.finish();
     black_box(record.fingerprint);
@@ -172,7 +167,7 @@ pub fn seeds_parallel(budget_s: f64) -> Measured {
 /// Performs a run with one delivery per node, to measure setup and teardown.
 #[must_use]
 pub fn short_seed(seed: u64) -> u64 {
-    let mut world = ping_world(seed, 5, 1, Draws::PerLink);
+    let mut world = ping_world(seed, 5, 1, LinkRngScope::PerLink);
     assert!(world.run(Time::NEVER, &mut ()).is_continue());
     world.finish().network.delivered
 }

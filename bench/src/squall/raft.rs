@@ -4,8 +4,8 @@
 
 use std::time::Instant;
 
-use scenarios::Loaded;
-use scenarios::run::{RunOptions, run};
+use scenarios::{Loaded, RunOptions};
+use scenarios::runner::run;
 
 use crate::worker::{Measured, cpu_s};
 
@@ -14,7 +14,7 @@ use crate::worker::{Measured, cpu_s};
 ///
 /// # Errors
 /// Fails if the scenario is invalid.
-pub fn scenario(keys: u32) -> Result<Loaded, String> {
+pub fn scenario(keys: u32) -> Result<ValidScenario, String> {
     let more = [
         format!("clients[0].mix.keys={keys}"),
         "clients[0].count=50".into(),
@@ -29,7 +29,7 @@ pub fn scenario(keys: u32) -> Result<Loaded, String> {
 /// # Panics
 /// If a check does not pass.
 #[must_use]
-pub fn simulate(loaded: &Loaded, seed: u64) -> (f64, u64) {
+pub fn simulate(loaded: &ValidScenario, seed: u64) -> (f64, u64) {
     let outcome = run(loaded, seed, &RunOptions::default());
     assert_eq!((outcome.verdict(), outcome.as_expected), ("pass", true), "seed {seed}");
     (outcome.record.ended.0 as f64 / 1e9, outcome.record.events)
@@ -42,7 +42,7 @@ pub fn simulate(loaded: &Loaded, seed: u64) -> (f64, u64) {
 pub fn measure(keys: u32, budget_s: f64) -> Result<Measured, String> {
     let loaded = scenario(keys)?;
     // Tune the allocator as `squall explore` does.
-    scenarios::memory::keep_freed();
+    scenarios::runner::malloc_warmup::keep_freed();
     let _ = simulate(&loaded, u64::MAX);
     let (start, mut simulated_s, mut seed) = (Instant::now(), 0.0, 1);
     let cpu = cpu_s(start);

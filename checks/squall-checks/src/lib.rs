@@ -2,29 +2,37 @@
 //!
 //! They depend only on histories and run records, never on a protocol's internals.
 
-pub mod anomalies;
-pub mod bounds;
-pub mod budget;
-pub mod check;
-pub mod critical;
-pub mod downtime;
-pub mod evidence;
-pub mod foreign;
-pub mod format;
-pub mod graph;
-pub mod in_flight;
-mod intern;
-pub mod linearizability;
-pub mod metrics;
-mod naming;
-pub mod outage;
-pub mod property;
-pub mod services;
-pub mod statistics;
-pub mod steady;
-pub mod transactions;
+#[doc(hidden)]
+mod compat;
+#[doc(hidden)]
+pub mod consistency;
+#[doc(hidden)]
+pub mod histories;
+#[doc(hidden)]
+pub mod metric;
+#[doc(hidden)]
+pub mod properties;
+#[doc(hidden)]
+pub mod query;
+#[doc(hidden)]
+pub mod stats;
 pub mod verdict;
-pub mod weak;
-pub mod workloads;
 
-pub use naming::Named;
+// Writing a check or a metric.
+pub use crate::metric::{MetricDescriptor, MetricSet, Metrics, Phases};
+pub use crate::properties::custom::{Check, Finished};
+
+// Linearizability of a custom object.
+pub use crate::consistency::linearizability::{Object, Options, check_object};
+
+// History files.
+pub use crate::histories::{
+    Format, FormatError, ParsedHistory, ReadOptions, read_file, read_history, write_jepsen_edn,
+};
+
+// Statistics over runs.
+pub use crate::stats::summary::Summary;
+
+#[doc(hidden)]
+#[deprecated]
+pub use crate::compat::*;

@@ -29,18 +29,18 @@ pub struct Witness {
 }
 
 /// A verdict with a one-line explanation, usually the measured value.
-pub type Judged = (Verdict, String);
+pub type DetailedVerdict = (Verdict, String);
 
 /// Returns a passing verdict. `detail` states the measured value.
 #[must_use]
-pub fn pass(detail: impl Into<String>) -> Judged {
+pub fn pass(detail: impl Into<String>) -> DetailedVerdict {
     (Verdict::Pass, detail.into())
 }
 
 /// Returns a failing verdict. `anomaly` names the violation, `headline` summarizes it in one sentence, and `entries`
 /// are the indexes of the involved operations in `History::entries`.
 #[must_use]
-pub fn fail(anomaly: &str, headline: impl Into<String>, entries: Vec<usize>) -> Judged {
+pub fn fail(anomaly: &str, headline: impl Into<String>, entries: Vec<usize>) -> DetailedVerdict {
     let headline = headline.into();
     let witness =
         Witness { anomaly: anomaly.into(), headline: headline.clone(), entries, ..Witness::default() };
@@ -49,14 +49,14 @@ pub fn fail(anomaly: &str, headline: impl Into<String>, entries: Vec<usize>) -> 
 
 /// Returns an unknown verdict with the given reason.
 #[must_use]
-pub fn unknown(why: impl Into<String>) -> Judged {
+pub fn unknown(why: impl Into<String>) -> DetailedVerdict {
     let why = why.into();
     (Verdict::Unknown(why.clone()), why)
 }
 
 /// Adds a one-line explanation to a verdict. `passed` is the line for a pass.
 #[must_use]
-pub fn told(verdict: Verdict, passed: &str) -> Judged {
+pub fn with_detail(verdict: Verdict, passed: &str) -> DetailedVerdict {
     let detail = match &verdict {
         Verdict::Pass => passed.to_string(),
         Verdict::Fail(witness) => format!("{}: {}", witness.anomaly, witness.headline),
@@ -86,8 +86,14 @@ impl Verdict {
             Verdict::Unknown(_) => "unknown",
         }
     }
+
+    /// Returns whether the check failed.
     #[must_use]
     pub fn is_fail(&self) -> bool {
         matches!(self, Verdict::Fail(_))
     }
 }
+
+#[doc(hidden)]
+#[deprecated]
+pub use crate::compat::verdict::*;

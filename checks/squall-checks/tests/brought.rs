@@ -1,8 +1,9 @@
 //! Tests of user-supplied history files. Reformatting by other tools, editors or scripts must not change the verdict,
 //! and unsuitable input must be rejected or reported.
 
-use checks::foreign::{Question, Words};
-use checks::format::{Format, NilReads, ReadOptions, Reading, read_history};
+use checks::histories::{NilReads, Reading};
+use checks::query::{Query, QueryArgs};
+use checks::{Format, ReadOptions, read_history};
 
 pub(super) fn read(bytes: &[u8], options: &ReadOptions) -> Result<Reading, String> {
     read_history("test", bytes, options).map_err(|error| error.to_string())
@@ -12,7 +13,7 @@ pub(super) fn read(bytes: &[u8], options: &ReadOptions) -> Result<Reading, Strin
 pub(super) fn ask(text: &str, model: &str, strict: bool) -> (String, String) {
     let nil_reads = if strict { NilReads::Absent } else { NilReads::AsTheFormat };
     let reading = read(text.as_bytes(), &ReadOptions { nil_reads, ..ReadOptions::default() }).expect(text);
-    let question = Question::new(&Words { model, ..Words::default() }).expect(model);
+    let question = Query::new(&QueryArgs { model, ..QueryArgs::default() }).expect(model);
     let start = question.start(&reading.foreign).map(|(start, _)| format!("start {start}; "));
     let answer = question.ask(&reading.foreign).answer();
     let told = format!("{}{}; {answer}", start.unwrap_or_default(), reading.notes.join("; "));
@@ -88,9 +89,9 @@ fn one_convention_for_reads_of_nil_and_first_values() {
     let cas = edn(&["0 invoke cas [0 1]", "0 ok cas [0 1]"]);
     let (verdict, told) = ask(&cas, "register", false);
     assert!(verdict == "pass" && told.starts_with("start 0"), "{told}");
-    let initial = Some(checks::format::Value::Nil);
+    let initial = Some(sim_core::Value::Nil);
     let question =
-        Question::new(&Words { model: "register", initial, ..Words::default() }).expect("a question");
+        Query::new(&QueryArgs { model: "register", initial, ..QueryArgs::default() }).expect("a question");
     let reading = read(cas.as_bytes(), &ReadOptions::default()).expect("a history");
     assert_eq!(question.ask(&reading.foreign).word(), "fail");
     // 7 is not a plausible initial value, and a 0 that was written earlier is not taken as the initial value.

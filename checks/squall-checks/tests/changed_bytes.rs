@@ -3,8 +3,9 @@
 
 use std::io::Write;
 
-use checks::foreign::{Bounds, Question, Words};
-use checks::format::{Foreign, FormatError, ReadOptions, read_bytes, write_jepsen_edn, write_json_lines};
+use checks::histories::{read_bytes, write_json_lines};
+use checks::query::{Bounds, Query, QueryArgs};
+use checks::{FormatError, ParsedHistory, ReadOptions, write_jepsen_edn};
 use proptest::prelude::{ProptestConfig, any, prop};
 use proptest::proptest;
 
@@ -110,10 +111,10 @@ fn change(bytes: &mut Vec<u8>, (kind, at, other): (u8, u16, u16)) {
     }
 }
 
-fn judge(foreign: &Foreign) {
+fn judge(foreign: &ParsedHistory) {
     for model in MODELS {
         let bounds = Bounds { versions: (model == "staleness").then_some(1), ..Bounds::default() };
-        let question = Question::new(&Words { model, bounds, ..Words::default() }).expect(model);
+        let question = Query::new(&QueryArgs { model, bounds, ..QueryArgs::default() }).expect(model);
         let answer = question.giving_up_after(1000).ask(foreign).answer();
         assert!(!answer.verdict.is_fail() || !answer.to_string().is_empty());
     }

@@ -1,14 +1,13 @@
 //! Tests of the consumer group effects check: hand-written runs, and random runs compared with a pairwise check of the
 //! definition.
 
+use checks::consistency::workloads::consumed::{DeliveryGuarantee, check_run};
 use checks::verdict::Verdict;
-use checks::workloads::consumed::{Promise, check_run};
-use sim_core::history::{Answer, Entry, Outcome, Reason};
-use sim_core::peer::Peer;
-use sim_core::random::Rng;
-use sim_core::record::{Measure, NodeInfo, Record};
-use sim_core::time::{Span, Time};
-use sim_core::value::{Call, Key, Operation, Value};
+use sim_core::records::NodeInfo;
+use sim_core::{
+    Answer, Call, Entry, Key, Measure, Operation, Outcome, Peer, Reason, Record, Rng, SimDuration, Time,
+    Value,
+};
 
 /// Builds a 100 ms run. An append is (value, key, start, end, outcome), where the outcome is `+`, `-` or `?`. An effect
 /// is (value, time). Values are appended and handled in time order.
@@ -43,9 +42,10 @@ fn run(appends: &[(i64, u64, u64, u64, char)], effects: &[(i64, u64)]) -> Record
     record
 }
 
-const ONCE: Promise = Promise { after: Span(20), may_repeat: false, may_lose: false };
+const ONCE: DeliveryGuarantee =
+    DeliveryGuarantee { after: SimDuration(20), may_repeat: false, may_lose: false };
 
-fn anomaly(record: &Record, promise: &Promise) -> String {
+fn anomaly(record: &Record, promise: &DeliveryGuarantee) -> String {
     match check_run(record, promise) {
         Verdict::Fail(witness) => witness.anomaly,
         other => other.word().to_string(),
@@ -64,9 +64,9 @@ fn each_mistake_has_its_name() {
     ] {
         assert_eq!(anomaly(&run(&both, effects), &ONCE), expected, "{effects:?}");
     }
-    let at_least_once = Promise { may_repeat: true, ..ONCE };
+    let at_least_once = DeliveryGuarantee { may_repeat: true, ..ONCE };
     assert_eq!(anomaly(&run(&both, &[(1, 6), (2, 16), (1, 20)]), &at_least_once), "pass");
-    let at_most_once = Promise { may_lose: true, ..ONCE };
+    let at_most_once = DeliveryGuarantee { may_lose: true, ..ONCE };
     assert_eq!(anomaly(&run(&both, &[(2, 16)]), &at_most_once), "pass");
     assert_eq!(anomaly(&run(&[(1, 7, 0, 5, '-')], &[(1, 6)]), &ONCE), "aborted read");
     // An append with an unknown outcome need not have an effect, nor does one too close to the end of the run.

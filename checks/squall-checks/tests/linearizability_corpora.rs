@@ -3,9 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::format::{ReadOptions, read_file};
-use checks::linearizability::{Model, Options, check};
+use checks::consistency::linearizability::{Model, check};
 use checks::verdict::Verdict;
+use checks::{Options, ReadOptions, read_file};
 
 fn corpora() -> Option<PathBuf> {
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora");

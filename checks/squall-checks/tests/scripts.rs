@@ -1,8 +1,10 @@
 //! Tests of histories that scripts and clients log in their own style. Input that cannot be checked must be reported as
 //! such, never as a violation.
 
-use checks::foreign::{Bounds, Question, Span, Words};
-use checks::format::{ReadOptions, operation_word, unread_fields};
+use checks::ReadOptions;
+use checks::histories::{operation_word, unread_fields};
+use checks::query::{Bounds, Query, QueryArgs};
+use sim_core::SimDuration;
 
 use super::brought::{ask, edn, read};
 
@@ -83,7 +85,7 @@ fn a_counter_that_is_given_a_fraction_is_refused_in_its_own_words() {
     let text = edn(&["0 invoke add 0.5", "0 ok add 0.5"]);
     let reading = read(text.as_bytes(), &ReadOptions::default()).expect("a history");
     for model in ["counter", "counter-bounds"] {
-        let question = Question::new(&Words { model, ..Words::default() }).expect(model);
+        let question = Query::new(&QueryArgs { model, ..QueryArgs::default() }).expect(model);
         let told = question.misfit(&reading.foreign).expect("a fraction").reason;
         assert!(told.ends_with("adds whole numbers, and this operation adds 0.5"), "{told}");
     }
@@ -126,7 +128,7 @@ fn an_operation_that_a_model_lacks_is_called_as_its_file_calls_it() {
     for (text, word) in [(edn, "add"), (json, "increment"), ("0 :invoke :put 1\n".to_owned(), "put")] {
         let options = ReadOptions::default();
         let reading = read(text.as_bytes(), &options).expect(&text);
-        let question = Question::new(&Words { model: "queue", ..Words::default() }).expect("a question");
+        let question = Query::new(&QueryArgs { model: "queue", ..QueryArgs::default() }).expect("a question");
         let found = |operation| operation_word(text.as_bytes(), &options, operation);
         let told = question.misfit_called(&reading.foreign, found).expect("no operation of a queue").reason;
         assert!(told.starts_with(&format!("a queue has no operation \"{word}\"; it has")), "{told}");
@@ -174,10 +176,10 @@ fn an_index_that_counts_by_client_is_no_order() {
 }
 
 /// Checks staleness with the bound `age`. Returns the verdict, and the detected time unit with the printed result.
-fn staleness(text: &str, age: Span) -> (String, String) {
+fn staleness(text: &str, age: SimDuration) -> (String, String) {
     let bounds = Bounds { age: Some(age), ..Bounds::default() };
     let question =
-        Question::new(&Words { model: "staleness", bounds, ..Words::default() }).expect("a question");
+        Query::new(&QueryArgs { model: "staleness", bounds, ..QueryArgs::default() }).expect("a question");
     let reading = read(text.as_bytes(), &ReadOptions::default()).expect(text);
     let answer = question.timed_by(reading.clock).ask(&reading.foreign).answer();
     (answer.verdict.word().to_owned(), format!("{} {answer}", reading.clock))
@@ -193,9 +195,12 @@ fn an_age_is_judged_in_the_unit_of_the_times() {
         "1 invoke read nil",
         "1 ok read 1",
     ];
-    let (verdict, told) = staleness(&edn(&events), Span::secs(2));
+    let (verdict, told) = staleness(&edn(&events), SimDuration::secs(2));
     assert!(verdict == "unknown" && told.contains("the events have none"), "{told}");
-    assert_eq!(staleness(&edn(&events).replace("read, :value 1", "read, :value 2"), Span::secs(2)).0, "pass");
+    assert_eq!(
+        staleness(&edn(&events).replace("read, :value 1", "read, :value 2"), SimDuration::secs(2)).0,
+        "pass"
+    );
     // The second write ended 5 s before the read began.
     let begin = 1_772_366_400_u64;
     for (unit, name) in
@@ -205,12 +210,12 @@ fn an_age_is_judged_in_the_unit_of_the_times() {
         let fields: Vec<String> = (0..6).map(|event| format!(":time {}", time(event) * unit)).collect();
         let text = with(&[0, 1, 2, 3, 4, 5].map(|event| (events[event], fields[event].as_str())));
         for (age, expected) in [(2, "fail"), (5, "pass")] {
-            let (verdict, told) = staleness(&text, Span::secs(age));
+            let (verdict, told) = staleness(&text, SimDuration::secs(age));
             assert!(verdict == expected && told.starts_with(name), "{age} s: {told}");
         }
         // Timestamps in whole seconds leave one second of uncertainty.
         let expected = if unit == 1 { "pass" } else { "fail" };
-        assert_eq!(staleness(&text, Span::ms(4_500)).0, expected, "{name}");
+        assert_eq!(staleness(&text, SimDuration::ms(4_500)).0, expected, "{name}");
     }
 }
 

@@ -1,8 +1,8 @@
 //! Tests of the metrics of a service graph.
 
-use checks::services::service_of;
-use sim_core::peer::Peer;
-use sim_core::record::{NodeInfo, Record};
+use checks::metric::services::service_of;
+use sim_core::records::NodeInfo;
+use sim_core::{Peer, Record};
 
 #[test]
 fn services_whose_names_end_in_a_digit_stay_apart() {

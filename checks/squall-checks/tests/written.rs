@@ -4,10 +4,9 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use checks::format::{KeyNames, ReadOptions, read_bytes, write_jepsen_edn, write_json_lines};
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Time;
-use sim_core::value::{Call, Operation, Value};
+use checks::histories::{KeyNames, read_bytes, write_json_lines};
+use checks::{ReadOptions, write_jepsen_edn};
+use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 
 /// Builds a history with a write, a write with an unknown outcome, and a read of the second value.
 fn history() -> History {

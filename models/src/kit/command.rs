@@ -1,9 +1,8 @@
 //! The command that a replicated log carries: a client's operation with its session.
 
-use sim_core::carried::Carried;
-use sim_core::value::Operation;
+use sim_core::{Operation, PayloadItem};
 
-use crate::wal::bytes::{Reader, Sink, Writer};
+use crate::kit::wal::codec::{Reader, Sink, Writer};
 
 /// A client's operation, with the session identifiers used to deduplicate it.
 #[derive(Clone, Debug, PartialEq, Hash)]
@@ -26,9 +25,9 @@ impl Command {
     }
 
     /// Calls `tell` with the command's client value, if it has one.
-    pub fn carries(&self, tell: &mut dyn FnMut(Carried<'_>)) {
+    pub fn carries(&self, tell: &mut dyn FnMut(PayloadItem<'_>)) {
         if let Some(value) = self.operation.call.value() {
-            tell(Carried::Value(value));
+            tell(PayloadItem::Value(value));
         }
     }
 

@@ -4,49 +4,47 @@
 //! It offers registers, lists, counters, sets, queues and stacks under each key, and transactions over several.
 //! Not modelled: locks and calls of services, which are rejected; the end of sessions, which last for a run.
 
-use sim_core::history::Answer;
-use sim_core::lists::CollectVec as _;
-use sim_core::numbered::Numbered;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::collections::int_map::IntMap;
+use sim_core::{Answer, Call, Key, MicroOp, Operation, Value};
 
 use super::Command;
-use crate::wal::bytes::{Reader, Writer};
+use crate::kit::wal::codec::{Reader, Writer};
 
 /// Sequence number and result of a client process's latest write.
 #[derive(Clone, Debug, PartialEq)]
 struct Session {
     serial: u32,
-    answer: Brief,
+    answer: CompactAnswer,
 }
 
 /// Compact form of an `Answer`, small enough for functions to return in registers.
 #[derive(Clone, Debug, PartialEq)]
-enum Brief {
+enum CompactAnswer {
     Nil,
     Bool(bool),
     Int(i64),
     Other(Box<Answer>),
 }
 
-impl From<Answer> for Brief {
+impl From<Answer> for CompactAnswer {
     #[inline]
-    fn from(answer: Answer) -> Brief {
+    fn from(answer: Answer) -> CompactAnswer {
         match answer {
-            Answer::Value(Value::Nil) => Brief::Nil,
-            Answer::Value(Value::Bool(bool)) => Brief::Bool(bool),
-            Answer::Value(Value::Int(int)) => Brief::Int(int),
-            other => Brief::Other(Box::new(other)),
+            Answer::Value(Value::Nil) => CompactAnswer::Nil,
+            Answer::Value(Value::Bool(bool)) => CompactAnswer::Bool(bool),
+            Answer::Value(Value::Int(int)) => CompactAnswer::Int(int),
+            other => CompactAnswer::Other(Box::new(other)),
         }
     }
 }
 
-impl Brief {
-    fn whole(&self) -> Answer {
+impl CompactAnswer {
+    fn to_answer(&self) -> Answer {
         Answer::Value(match self {
-            Brief::Nil => Value::Nil,
-            Brief::Bool(bool) => Value::Bool(*bool),
-            Brief::Int(int) => Value::Int(*int),
-            Brief::Other(answer) => return (**answer).clone(),
+            CompactAnswer::Nil => Value::Nil,
+            CompactAnswer::Bool(bool) => Value::Bool(*bool),
+            CompactAnswer::Int(int) => Value::Int(*int),
+            CompactAnswer::Other(answer) => return (**answer).clone(),
         })
     }
 }
@@ -56,8 +54,8 @@ impl Brief {
 pub struct KvStore {
     /// Value used by operations that have no key.
     single: Value,
-    map: Numbered<Value>,
-    sessions: Numbered<Session>,
+    map: IntMap<Value>,
+    sessions: IntMap<Session>,
     /// Whether client sessions deduplicate retried writes.
     deduplicates: bool,
     /// Number of duplicate writes that were skipped.
@@ -79,9 +77,9 @@ impl KvStore {
 
     /// Returns the cached result of a write if it is the latest write of `process`.
     #[must_use]
-    pub fn answered(&self, process: u32, serial: u32) -> Option<Answer> {
+    pub fn cached_result(&self, process: u32, serial: u32) -> Option<Answer> {
         let session = self.sessions.get(u64::from(process));
-        session.filter(|session| session.serial == serial).map(|session| session.answer.whole())
+        session.filter(|session| session.serial == serial).map(|session| session.answer.to_answer())
     }
 
     /// Applies a command and returns its result if `asked` is set. Returns `None` for a write older than its session's
@@ -92,17 +90,17 @@ impl KvStore {
             return asked.then(|| self.read(operation));
         }
         if !self.deduplicates {
-            return Some(self.write(operation).whole()).filter(|_| asked);
+            return Some(self.write(operation).to_answer()).filter(|_| asked);
         }
         let process = u64::from(command.process);
         if let Some(session) = self.sessions.get(process)
             && session.serial >= command.serial
         {
             self.repeated += 1;
-            return (asked && session.serial == command.serial).then(|| session.answer.whole());
+            return (asked && session.serial == command.serial).then(|| session.answer.to_answer());
         }
         let answer = self.write(operation);
-        let told = asked.then(|| answer.whole());
+        let told = asked.then(|| answer.to_answer());
         match self.sessions.get_mut(process) {
             Some(session) => (session.serial, session.answer) = (command.serial, answer),
             None => self.sessions.insert(process, Session { serial: command.serial, answer }),
@@ -119,7 +117,7 @@ impl KvStore {
             Call::Txn(steps) => {
                 let mut told = steps.clone();
                 for step in &mut told {
-                    if let Micro::Read(key, seen) = step {
+                    if let MicroOp::Read(key, seen) = step {
                         *seen = Some(self.get(Some(*key)).clone());
                     }
                 }
@@ -137,11 +135,11 @@ impl KvStore {
 
     /// Formats the first few objects on one line, such as `x0 = 3, x1 = 5 and 12 more`.
     #[must_use]
-    pub fn told(&self) -> String {
+    pub fn summary(&self) -> String {
         const SHOWN: usize = 8;
         let name = |key: Option<Key>| key.map_or_else(|| "object".to_string(), |key| format!("x{key}"));
         let all: Vec<String> =
-            self.objects().map(|(key, value)| format!("{} = {value}", name(key))).collect_vec();
+            self.objects().map(|(key, value)| format!("{} = {value}", name(key))).collect();
         match all.len().checked_sub(SHOWN) {
             Some(more @ 1..) => format!("{} and {more} more", all[..SHOWN].join(", ")),
             _ if all.is_empty() => "nothing".to_string(),
@@ -157,7 +155,7 @@ impl KvStore {
     }
 
     #[inline(always)]
-    fn place(&mut self, key: Option<Key>) -> &mut Value {
+    fn value_mut(&mut self, key: Option<Key>) -> &mut Value {
         match key {
             None => &mut self.single,
             Some(key) => self.map.get_or_default(key.0),
@@ -165,16 +163,16 @@ impl KvStore {
     }
 
     #[inline]
-    fn write(&mut self, operation: &Operation) -> Brief {
+    fn write(&mut self, operation: &Operation) -> CompactAnswer {
         if let Call::Txn(steps) = &operation.call {
             return self.transaction(steps).into();
         }
         if let (Call::Delete, Some(key)) = (&operation.call, operation.key) {
             self.map.swap_remove(key.0);
-            return Brief::Nil;
+            return CompactAnswer::Nil;
         }
-        let place = self.place(operation.key);
-        let mut answer = Brief::Nil;
+        let place = self.value_mut(operation.key);
+        let mut answer = CompactAnswer::Nil;
         match &operation.call {
             Call::Write(value) => place.clone_from(value),
             Call::Delete => *place = Value::Nil,
@@ -183,27 +181,27 @@ impl KvStore {
                 if equal {
                     place.clone_from(to);
                 }
-                answer = Brief::Bool(equal);
+                answer = CompactAnswer::Bool(equal);
             }
             Call::Append(value) => append(place, value),
             Call::Add(n) => {
                 let sum = if let Value::Int(sum) = place { sum.wrapping_add(*n) } else { *n };
                 *place = Value::Int(sum);
-                answer = Brief::Int(sum);
+                answer = CompactAnswer::Int(sum);
             }
             Call::Insert(value) => {
                 let fresh = !items(place).contains(value);
                 if fresh {
                     append(place, value);
                 }
-                answer = Brief::Bool(fresh);
+                answer = CompactAnswer::Bool(fresh);
             }
             Call::Remove(value) => {
                 let was = items(place).iter().position(|item| item == value);
                 if let (Some(i), Value::List(list)) = (was, place) {
                     list.remove(i);
                 }
-                answer = Brief::Bool(was.is_some());
+                answer = CompactAnswer::Bool(was.is_some());
             }
             Call::Enqueue(value) | Call::Push(value) => append(place, value),
             Call::Dequeue => {
@@ -223,13 +221,13 @@ impl KvStore {
         answer
     }
 
-    fn transaction(&mut self, steps: &[Micro]) -> Answer {
+    fn transaction(&mut self, steps: &[MicroOp]) -> Answer {
         let mut told = steps.to_vec();
         for step in &mut told {
             match step {
-                Micro::Append(key, value) => append(self.place(Some(*key)), value),
-                Micro::Write(key, value) => self.place(Some(*key)).clone_from(value),
-                Micro::Read(key, seen) => *seen = Some(self.get(Some(*key)).clone()),
+                MicroOp::Append(key, value) => append(self.value_mut(Some(*key)), value),
+                MicroOp::Write(key, value) => self.value_mut(Some(*key)).clone_from(value),
+                MicroOp::Read(key, seen) => *seen = Some(self.get(Some(*key)).clone()),
             }
         }
         Answer::Txn(told)
@@ -260,7 +258,7 @@ impl KvStore {
         for (process, session) in self.sessions.iter() {
             writer.number(*process);
             writer.number(u64::from(session.serial));
-            match &session.answer.whole() {
+            match &session.answer.to_answer() {
                 Answer::Value(value) => {
                     writer.byte(0);
                     writer.value(value);
@@ -315,10 +313,10 @@ fn append(place: &mut Value, value: &Value) {
 
 #[cfg(test)]
 mod tests {
+    use sim_core::{Answer, Call, Key, MicroOp, Operation, Value};
+
     use super::KvStore;
     use crate::kit::Command;
-    use sim_core::history::Answer;
-    use sim_core::value::{Call, Key, Micro, Operation, Value};
 
     fn apply(store: &mut KvStore, serial: u32, call: Call) -> Option<Answer> {
         let operation = Operation { key: Some(Key(1)), call };
@@ -367,9 +365,9 @@ mod tests {
         for (serial, (call, expected)) in (1..).zip(script) {
             assert_eq!(apply(&mut store, serial, call.clone()), value(expected), "{call:?}");
         }
-        let steps = vec![Micro::Append(Key(2), 1.into()), Micro::Read(Key(2), None)];
+        let steps = vec![MicroOp::Append(Key(2), 1.into()), MicroOp::Read(Key(2), None)];
         let told = apply(&mut store, 99, Call::Txn(steps));
-        let expected = vec![Micro::Append(Key(2), 1.into()), Micro::Read(Key(2), Some(list(&[1])))];
+        let expected = vec![MicroOp::Append(Key(2), 1.into()), MicroOp::Read(Key(2), Some(list(&[1])))];
         assert_eq!(told, Some(Answer::Txn(expected)));
         let mut bytes = Vec::new();
         store.save(&mut bytes);

@@ -6,12 +6,11 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_core::lists::CollectVec as _;
-use sim_core::node::Token;
+use sim_core::Token;
 
+use crate::interface::surviving_writes::WriteId;
 use crate::kit::Command;
-use crate::survivors::WriteId;
-use crate::wal::bytes::{Reader, Writer};
+use crate::kit::wal::codec::{Reader, Writer};
 
 /// A position in the log, ordered by epoch and then index. Of two logs, the one with the greater last position has
 /// every confirmed write.
@@ -99,8 +98,8 @@ impl Log {
 
     /// Returns up to `most` entries after `index`.
     #[must_use]
-    pub fn behind(&self, index: u64, most: usize) -> Vec<Arc<Entry>> {
-        self.entries.iter().skip(index as usize).take(most).cloned().collect_vec()
+    pub fn entries_after(&self, index: u64, most: usize) -> Vec<Arc<Entry>> {
+        self.entries.iter().skip(index as usize).take(most).cloned().collect()
     }
 
     /// Adds an entry at the end.
@@ -135,7 +134,7 @@ impl Log {
 
     /// Returns the last position shared with another log, given that log's `history`.
     #[must_use]
-    pub fn fork(&self, theirs: &[Position]) -> Position {
+    pub fn fork_point(&self, theirs: &[Position]) -> Position {
         let ours = self.history();
         let common = |their: &Position| {
             let own = ours.iter().find(|own| own.epoch == their.epoch)?;
@@ -189,9 +188,10 @@ fn read(record: &[u8]) -> Option<(u64, Entry)> {
 mod tests {
     use std::sync::Arc;
 
+    use sim_core::{Call, Key, Operation};
+
     use super::{Entry, Log, Position};
     use crate::kit::Command;
-    use sim_core::value::{Call, Key, Operation};
 
     fn log(epochs: &[u64]) -> Log {
         let mut log = Log::default();
@@ -204,7 +204,10 @@ mod tests {
         let check = |ours: &[u64], theirs: &[u64], expected: (u64, u64)| {
             let (ours, theirs) = (log(ours), log(theirs));
             let expected = Position { epoch: expected.0, index: expected.1 };
-            assert_eq!((ours.fork(&theirs.history()), theirs.fork(&ours.history())), (expected, expected));
+            assert_eq!(
+                (ours.fork_point(&theirs.history()), theirs.fork_point(&ours.history())),
+                (expected, expected)
+            );
         };
         check(&[1, 1, 1], &[1, 1, 1], (1, 3));
         check(&[1, 1, 1, 2], &[1, 1, 1, 1, 1], (1, 3));

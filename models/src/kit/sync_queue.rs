@@ -3,13 +3,13 @@
 
 use std::collections::VecDeque;
 
-use crate::wal::Ticket;
+use crate::kit::wal::Lsn;
 
 /// Items that wait for the write-ahead log, oldest first. Each has the ticket that must be durable before its release.
 #[derive(Debug)]
 pub(crate) struct SyncQueue<T> {
     /// Tickets never decrease, so no item waits behind one that needs a later sync.
-    items: VecDeque<(Ticket, T)>,
+    items: VecDeque<(Lsn, T)>,
 }
 
 impl<T> SyncQueue<T> {
@@ -19,20 +19,20 @@ impl<T> SyncQueue<T> {
 
     /// Holds `item` until the log is durable up to `ticket`.
     #[inline]
-    pub(crate) fn push(&mut self, ticket: Ticket, item: T) {
+    pub(crate) fn push(&mut self, ticket: Lsn, item: T) {
         assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
         self.items.push_back((ticket, item));
     }
 
     /// Removes the oldest item if its ticket is at most `durable`.
     #[inline]
-    pub(crate) fn pop_durable(&mut self, durable: Ticket) -> Option<T> {
+    pub(crate) fn pop_durable(&mut self, durable: Lsn) -> Option<T> {
         self.items.pop_front_if(|(ticket, _)| *ticket <= durable).map(|(_, item)| item)
     }
 
     /// Drops the newest item if the caller is about to push one that supersedes it.
     #[inline]
-    pub(crate) fn drop_last_if(&mut self, is_superseded: impl FnOnce(Ticket, &T) -> bool) {
+    pub(crate) fn drop_last_if(&mut self, is_superseded: impl FnOnce(Lsn, &T) -> bool) {
         self.items.pop_back_if(|(ticket, item)| is_superseded(*ticket, item));
     }
 

@@ -4,27 +4,21 @@ pub mod script;
 pub mod stage;
 
 use std::collections::BTreeMap;
-
-use checks::linearizability::{Model, Options};
-use checks::verdict::Verdict;
-use models::model::{Cluster, Model as _};
-use models::raft::{Raft, RaftNode};
-use sim_core::client::load::Load;
-use sim_core::client::retry::{Backoff, RetryConfig};
-use sim_core::client::workload::{Ask, Mix, Popularity, Values};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::{Crash, Fault, FaultLine, Shape, Target, Trigger};
-use sim_core::network::link::LinkConfig;
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Rate, Ratio};
-use sim_core::world::{ClockConfig, World, WorldConfig};
 use std::sync::Arc;
 
-use models::raft::RaftConfig;
+use checks::Options;
+use checks::consistency::linearizability::Model;
+use checks::verdict::Verdict;
+use models::consensus::raft::{RaftConfig, RaftNode};
+use models::{Cluster, Model as _, Raft};
+use sim_core::clients::retry::{Backoff, RetryConfig};
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::faults::FaultLine;
+use sim_core::{
+    ClientConfig, ClockConfig, Crash, DiskConfig, Distribution, Fault, LinkConfig, Load, PartitionShape,
+    ProcessorConfig, Rate, Ratio, Record, Routing, SimDuration, Target, Time, Trigger, WorkloadConfig, World,
+    WorldConfig,
+};
 
 pub type Config = WorldConfig<Arc<RaftConfig>>;
 
@@ -33,15 +27,15 @@ pub fn ratio(share: f64) -> Ratio {
 }
 
 fn uniform(min: u64, max: u64) -> Distribution {
-    Distribution::Uniform { min: Span::us(min), max: Span::us(max) }
+    Distribution::Uniform { min: SimDuration::us(min), max: SimDuration::us(max) }
 }
 
 /// Returns `count` clients that read, write and compare-and-set five keys.
 pub fn clients(count: u32, rate: f64) -> ClientConfig {
-    let mix = Mix {
-        operations: vec![(Ask::Read, 2.0), (Ask::Write, 1.0), (Ask::Cas, 1.0)],
+    let mix = WorkloadConfig {
+        operations: vec![(OperationKind::Read, 2.0), (OperationKind::Write, 1.0), (OperationKind::Cas, 1.0)],
         keys: 5,
-        popularity: Popularity::Uniform,
+        popularity: KeyDistribution::Uniform,
         values: Values::Unique,
         value_bytes: 16,
     };
@@ -52,14 +46,14 @@ pub fn clients(count: u32, rate: f64) -> ClientConfig {
         routing: Routing::Sticky,
         levels: Default::default(),
         retry: RetryConfig {
-            timeout: Span::ms(300),
+            timeout: SimDuration::ms(300),
             attempts: 5,
-            backoff: Backoff::Fixed(Span::ms(20)),
+            backoff: Backoff::Fixed(SimDuration::ms(20)),
             guards: Vec::new(),
         },
         policies: Vec::new(),
         place: None,
-        start: Span::ZERO,
+        start: SimDuration::ZERO,
         stop: None,
     }
 }
@@ -78,9 +72,9 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultLine>) -> Con
     raft.validate(&cluster).expect("sound settings");
     let link = LinkConfig::with_latency(uniform(200, 4_000));
     let mut config = WorldConfig::new(seed, nodes, (), link, vec![clients(10, 10.0)]);
-    config.schedule.heal_at = Span::secs(8);
-    config.schedule.stop_at = Span::secs(14);
-    config.schedule.end_at = Span::secs(15);
+    config.schedule.heal_at = SimDuration::secs(8);
+    config.schedule.stop_at = SimDuration::secs(14);
+    config.schedule.end_at = SimDuration::secs(15);
     WorldConfig {
         seed,
         groups: raft.groups(&cluster),
@@ -94,8 +88,9 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultLine>) -> Con
 
 fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> FaultLine {
     let rate = Rate::per_second(rate).expect("a rate");
-    let mut line = FaultLine::new(Trigger::Randomly { rate, from: Span::ZERO, until: None }, target, fault);
-    line.lasts = Some(Distribution::Uniform { min: Span::ms(ms.0), max: Span::ms(ms.1) });
+    let mut line =
+        FaultLine::new(Trigger::Randomly { rate, from: SimDuration::ZERO, until: None }, target, fault);
+    line.lasts = Some(Distribution::Uniform { min: SimDuration::ms(ms.0), max: SimDuration::ms(ms.1) });
     line.swarm = ratio(0.6);
     line
 }
@@ -104,16 +99,16 @@ fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> FaultLine {
 pub fn network_chaos() -> Vec<FaultLine> {
     let leader = || Target::Role("leader".into());
     vec![
-        often(0.3, leader(), Fault::partition(Shape::Isolate), (200, 2_000)),
-        often(0.3, Target::Minority, Fault::partition(Shape::Isolate), (200, 2_000)),
-        often(0.2, Target::One, Fault::partition(Shape::Halves), (200, 1_500)),
-        often(0.2, Target::One, Fault::partition(Shape::MajoritiesRing), (200, 1_500)),
-        often(0.2, leader(), Fault::partition(Shape::Inbound), (200, 1_500)),
-        often(0.2, leader(), Fault::partition(Shape::Outbound), (200, 1_500)),
-        often(0.2, Target::One, Fault::partition(Shape::Bridge), (200, 1_500)),
+        often(0.3, leader(), Fault::partition(PartitionShape::Isolate), (200, 2_000)),
+        often(0.3, Target::Minority, Fault::partition(PartitionShape::Isolate), (200, 2_000)),
+        often(0.2, Target::One, Fault::partition(PartitionShape::Halves), (200, 1_500)),
+        often(0.2, Target::One, Fault::partition(PartitionShape::MajoritiesRing), (200, 1_500)),
+        often(0.2, leader(), Fault::partition(PartitionShape::Inbound), (200, 1_500)),
+        often(0.2, leader(), Fault::partition(PartitionShape::Outbound), (200, 1_500)),
+        often(0.2, Target::One, Fault::partition(PartitionShape::Bridge), (200, 1_500)),
         often(0.5, Target::All, Fault::Loss(ratio(0.2)), (500, 2_000)),
         often(0.5, Target::All, Fault::Duplicate(ratio(0.3)), (500, 2_000)),
-        often(0.5, Target::All, Fault::Reorder { share: ratio(0.3), by: Span::ms(200) }, (500, 2_000)),
+        often(0.5, Target::All, Fault::Reorder { share: ratio(0.3), by: SimDuration::ms(200) }, (500, 2_000)),
         often(0.3, Target::One, Fault::Delay(uniform(10_000, 400_000)), (500, 2_000)),
     ]
 }
@@ -134,7 +129,7 @@ pub fn chaos() -> Vec<FaultLine> {
         often(0.2, Target::One, Fault::SlowDisk { factor: 30.0 }, (200, 1_500)),
         often(0.2, Target::One, Fault::ClockDrift { ppm: 300_000.0 }, (500, 2_000)),
         often(0.2, Target::One, Fault::ClockDrift { ppm: -300_000.0 }, (500, 2_000)),
-        often(0.2, Target::One, Fault::ClockForward(Span::secs(10)), (500, 2_000)),
+        often(0.2, Target::One, Fault::ClockForward(SimDuration::secs(10)), (500, 2_000)),
     ]);
     faults
 }
@@ -159,7 +154,7 @@ pub fn run(config: Config) -> Record {
 /// Returns a description of the linearizability violation in `record`, if there is one.
 pub fn not_linearizable(record: &Record) -> Option<String> {
     let options = Options { configurations_max: 200_000, ..Options::default() };
-    match checks::linearizability::check(&record.history, Model::KeyValue, &options) {
+    match checks::consistency::linearizability::check(&record.history, Model::KeyValue, &options) {
         Verdict::Fail(witness) => Some(format!("{}: {:#?}", witness.headline, witness.story)),
         Verdict::Pass | Verdict::Unknown(_) => None,
     }
@@ -192,7 +187,7 @@ impl Sum {
         let (ok, failed, unknown) = record.history.counts();
         (self.ok, self.failed, self.unknown) = (self.ok + ok, self.failed + failed, self.unknown + unknown);
         self.leaders_max = self.leaders_max.max(record.marks.get("leader elected").copied().unwrap_or(0));
-        let settled = record.healed.expect("it healed") + Span::secs(4);
+        let settled = record.healed.expect("it healed") + SimDuration::secs(4);
         self.settled(seed, &record, settled);
     }
 
@@ -208,7 +203,7 @@ impl Sum {
         self.late_elections += late;
         // Seven of the eleven admin actions can move the leadership.
         assert!(late <= if planned { 7 } else { 0 }, "seed {seed}: {late} elections after all had settled");
-        let (before, behind) = (Span::ms(1_000), Span::ms(200));
+        let (before, behind) = (SimDuration::ms(1_000), SimDuration::ms(200));
         for entry in record.history.entries.iter().filter(|entry| entry.invoked > settled && !entry.is_ok()) {
             self.late_failures += 1;
             let near = |at: &&Time| entry.invoked + before >= **at && **at + behind >= entry.invoked;

@@ -20,21 +20,19 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use models::raft::invariants::Moment;
-use models::raft::message::{Message, Timer};
-use models::raft::{Invariants, Raft, RaftConfig, RaftNode};
-use sim_core::clock::Clock;
-use sim_core::disk::{SyncId, SyncResult};
-use sim_core::lone::{Effects, Lone};
-use sim_core::node::{Effect, Reply, Request, RequestId};
-use sim_core::peer::Peer;
-use sim_core::record::Violation;
-use sim_core::time::{Span, Time};
-use sim_core::value::{Call, Key, Operation, Value};
+use models::Raft;
+use models::consensus::raft::invariants::ServerStep;
+use models::consensus::raft::message::{Message, Timer};
+use models::consensus::raft::{Invariants, RaftConfig, RaftNode};
+use sim_core::nodes::Effect;
+use sim_core::{
+    Call, Clock, Effects, Key, NodeHarness, Operation, Peer, Reply, Request, RequestId, SimDuration, SyncId,
+    SyncResult, Time, Value, Violation,
+};
 
 struct Stage {
     config: Arc<RaftConfig>,
-    nodes: Vec<Lone<RaftNode>>,
+    nodes: Vec<NodeHarness<RaftNode>>,
     boots: Vec<u32>,
     held: Vec<Option<Vec<SyncId>>>,
     mail: Vec<(Peer, Peer, Message)>,
@@ -87,7 +85,7 @@ impl Stage {
     fn new(raft: &Raft, count: u32) -> Stage {
         raft.check(count).expect("sound settings");
         let members: Vec<Peer> = (0..count).map(Peer::node).collect();
-        let nodes = members.iter().map(|peer| Lone::new(*peer, u64::from(peer.raw()) + 1)).collect();
+        let nodes = members.iter().map(|peer| NodeHarness::new(*peer, u64::from(peer.raw()) + 1)).collect();
         let mut stage = Stage {
             config: Arc::new(RaftConfig { raft: raft.clone(), members }),
             nodes,
@@ -110,7 +108,7 @@ impl Stage {
         match (word, words) {
             ("stand", [node]) => {
                 let node = peer(node);
-                self.nodes[node.index()].advance(Span::secs(1));
+                self.nodes[node.index()].advance(SimDuration::secs(1));
                 let effects = self.nodes[node.index()].timer(Timer::Election);
                 self.carry_out(node, effects);
             }
@@ -180,13 +178,13 @@ impl Stage {
                 }
             }
             ("wait", [span]) => {
-                let span: Span = span.parse().expect("a length of time");
+                let span: SimDuration = span.parse().expect("a length of time");
                 self.nodes.iter_mut().for_each(|node| node.advance(span));
             }
             ("show", []) => self.show(),
             ("view", [node]) => {
                 let lone = &self.nodes[peer(node).index()];
-                let moment = models::model::Moment { at: lone.now(), clock: Clock::default() };
+                let moment = models::ObservedAt { at: lone.now(), clock: Clock::default() };
                 let view = lone.node().map(|node| node.view(&moment));
                 self.out.push_str(&view.unwrap_or_else(|| "  down\n".into()));
             }
@@ -242,7 +240,7 @@ impl Stage {
         self.act(to, |lone| lone.message(from, message));
     }
 
-    fn act(&mut self, node: Peer, act: impl FnOnce(&mut Lone<RaftNode>) -> Effects<RaftNode>) {
+    fn act(&mut self, node: Peer, act: impl FnOnce(&mut NodeHarness<RaftNode>) -> Effects<RaftNode>) {
         if self.violation.is_none() {
             let effects = act(&mut self.nodes[node.index()]);
             self.carry_out(node, effects);
@@ -252,10 +250,10 @@ impl Stage {
     fn carry_out(&mut self, node: Peer, effects: Effects<RaftNode>) {
         let nodes = &self.nodes;
         if let Some(state) = nodes[node.index()].node() {
-            let now = Moment { at: Time::ZERO, node, state };
+            let now = ServerStep { at: Time::ZERO, node, state };
             let others = |peer: Peer| nodes[peer.index()].node();
             if let ControlFlow::Break(violation) =
-                self.invariants.look(&now, self.boots[node.index()], others)
+                self.invariants.check_step(&now, self.boots[node.index()], others)
             {
                 self.violation = Some(violation);
                 return;
@@ -289,7 +287,7 @@ impl Stage {
 
     fn tell_reply(&mut self, node: Peer, id: RequestId, reply: &Reply) {
         let what = match reply {
-            Reply::Done(sim_core::history::Answer::Value(value)) => format!("done, {value}"),
+            Reply::Done(sim_core::Answer::Value(value)) => format!("done, {value}"),
             Reply::Done(answer) => format!("done, {answer:?}"),
             Reply::Redirect(Some(leader)) => format!("ask {leader}"),
             Reply::Redirect(None) => "ask another".into(),

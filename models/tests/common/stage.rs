@@ -3,15 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use models::model::{Cluster, Model};
-use sim_core::disk::{DiskConfig, SyncResult};
-use sim_core::lone::{Effects, Lone};
-use sim_core::node::{Effect, Node, Reply, Request, RequestId, Token};
-use sim_core::peer::Peer;
-use sim_core::processor::ProcessorConfig;
-use sim_core::time::Span;
-use sim_core::value::{Call, Key, Operation, Value};
-use sim_core::world::{ClockConfig, NodeGroup};
+use models::{Cluster, Model};
+use sim_core::nodes::Effect;
+use sim_core::{
+    Call, ClockConfig, DiskConfig, Effects, Key, Node, NodeGroup, NodeHarness, Operation, Peer,
+    ProcessorConfig, Reply, Request, RequestId, SimDuration, SyncResult, Token, Value,
+};
 
 type Config<M> = <<M as Model>::Node as Node>::Config;
 type Message<M> = <<M as Model>::Node as Node>::Message;
@@ -20,7 +17,7 @@ type Timer<M> = <<M as Model>::Node as Node>::Timer;
 /// A manually driven cluster: a model's nodes and the messages in flight.
 pub struct Stage<M: Model> {
     groups: Vec<NodeGroup<Config<M>>>,
-    nodes: Vec<Lone<M::Node>>,
+    nodes: Vec<NodeHarness<M::Node>>,
     mail: Vec<(u32, u32, Message<M>)>,
     /// Number of messages sent between different nodes, by kind.
     pub sent: BTreeMap<&'static str, u32>,
@@ -43,7 +40,9 @@ impl<M: Model> Stage<M> {
         model.validate(&cluster).expect("sound settings");
         let mut stage = Stage {
             groups: model.groups(&cluster),
-            nodes: (0..nodes).map(|index| Lone::new(Peer::node(index), u64::from(index) + 1)).collect(),
+            nodes: (0..nodes)
+                .map(|index| NodeHarness::new(Peer::node(index), u64::from(index) + 1))
+                .collect(),
             mail: Vec::new(),
             sent: BTreeMap::new(),
             replies: Vec::new(),
@@ -81,7 +80,7 @@ impl<M: Model> Stage<M> {
     }
 
     /// Advances every node's clock.
-    pub fn advance(&mut self, by: Span) {
+    pub fn advance(&mut self, by: SimDuration) {
         self.nodes.iter_mut().for_each(|node| node.advance(by));
     }
 

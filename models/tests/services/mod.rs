@@ -1,24 +1,27 @@
 //! Test helpers that parse a service graph, run it under load and summarise the record.
 
-use models::model::{Cluster, Model};
-use models::policy::Layer;
-use models::service::Service;
-use models::service::node::ServiceNode;
-use sim_core::client::load::{Arrivals, Load};
-use sim_core::client::retry::{Backoff, RetryConfig};
-use sim_core::client::workload::{Ask, Mix, Popularity, Values};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::FaultLine;
-use sim_core::network::link::LinkConfig;
-use sim_core::network::{Draws, NetworkConfig};
-use sim_core::observer::Observer;
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::units::Rate;
-use sim_core::world::{ClockConfig, Schedule, World, WorldConfig};
+mod deadlines;
+mod pauses;
+mod probes;
+mod queues;
+mod recovery;
+mod retries;
+mod rollouts;
+mod scaling;
+mod tails;
+
+use models::services::node::ServiceNode;
+use models::services::policy::Layer;
+use models::{Cluster, Model, Service};
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::{Backoff, RetryConfig};
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::env::network::LinkRngScope;
+use sim_core::faults::FaultLine;
+use sim_core::{
+    ClientConfig, ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Observer,
+    ProcessorConfig, Rate, Record, Routing, Schedule, SimDuration, Time, WorkloadConfig, World, WorldConfig,
+};
 
 /// Load, faults and duration for a run of a service graph.
 pub struct Run {
@@ -82,11 +85,11 @@ impl Run {
     pub fn config(
         self,
         service: &Service,
-    ) -> WorldConfig<<<Service as Model>::Node as sim_core::node::Node>::Config> {
+    ) -> WorldConfig<<<Service as Model>::Node as sim_core::Node>::Config> {
         let cluster = cluster(service);
         service.validate(&cluster).expect("a sound graph");
         let patient = RetryConfig {
-            timeout: Span::secs(100_000),
+            timeout: SimDuration::secs(100_000),
             attempts: 1,
             backoff: Backoff::None,
             guards: Vec::new(),
@@ -94,10 +97,10 @@ impl Run {
         let client = ClientConfig {
             count: self.clients,
             load: self.load,
-            mix: Mix {
-                operations: vec![(Ask::Invoke(0), 1.0)],
+            mix: WorkloadConfig {
+                operations: vec![(OperationKind::Invoke(0), 1.0)],
                 keys: self.keys,
-                popularity: Popularity::Uniform,
+                popularity: KeyDistribution::Uniform,
                 values: Values::Unique,
                 value_bytes: 0,
             },
@@ -106,18 +109,18 @@ impl Run {
             retry: if self.policies.is_empty() { patient } else { RetryConfig::absent() },
             policies: self.policies,
             place: None,
-            start: Span::ZERO,
+            start: SimDuration::ZERO,
             stop: None,
         };
-        let end_at = Span::secs(self.seconds);
-        let stop_at = Span::secs(self.seconds - self.drain);
+        let end_at = SimDuration::secs(self.seconds);
+        let stop_at = SimDuration::secs(self.seconds - self.drain);
         WorldConfig {
             seed: self.seed,
             groups: service.groups(&cluster),
             network: NetworkConfig {
                 link: LinkConfig::with_latency(self.latency),
                 topology: None,
-                draws: Draws::PerLink,
+                draws: LinkRngScope::PerLink,
             },
             clients: vec![client],
             faults: self.faults,
@@ -179,7 +182,7 @@ pub fn success(record: &Record, from: u64, to: u64) -> f64 {
         .entries
         .iter()
         .filter(|entry| range.contains(&entry.invoked))
-        .map(sim_core::history::Entry::is_ok)
+        .map(sim_core::Entry::is_ok)
         .collect();
     asked.iter().filter(|ok| **ok).count() as f64 / asked.len() as f64
 }

@@ -1,12 +1,14 @@
 //! Parses and handles the JSON requests that the player sends to the WebAssembly engine.
 
-use reports::{Finding, Played, Player};
-use scenarios::capsule::Capsule;
-use scenarios::explore::SeedSummary;
-use scenarios::one_request::one_request;
-use scenarios::run::{Outcome, RunOptions, run};
-use scenarios::time::{Span, Time};
-use scenarios::{Loaded, library, recording, replay};
+use reports::{Finding, Played};
+use reports::pages::player::Player;
+use scenarios::{Capsule, Outcome, RunOptions, Loaded};
+use scenarios::studies::explore::SeedSummary;
+use scenarios::runner::probe::one_request;
+use scenarios::runner::{run, recording, replay};
+use sim_core::types::time::Span;
+use sim_core::Time;
+use scenarios::format::library;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -92,7 +94,7 @@ fn answer(request: Request) -> Result<String, String> {
 
 impl World {
     /// Parses and validates the scenario with its modifications. Returns it with the seed to use.
-    fn load(&self) -> Result<(Loaded, u64), String> {
+    fn load(&self) -> Result<(ValidScenario, u64), String> {
         let wrong = |why: scenarios::ScenarioError| why.to_string();
         let held = if Capsule::is_capsule(&self.text) {
             Some(Capsule::parse(&self.text, PASTED).map_err(wrong)?)
@@ -100,7 +102,7 @@ impl World {
             None
         };
         let text = held.as_ref().map_or(&self.text, |capsule| &capsule.loaded.text);
-        let parse = |set: &[String]| Loaded::parse(&self.name, text, set).map_err(wrong);
+        let parse = |set: &[String]| ValidScenario::parse(&self.name, text, set).map_err(wrong);
         let mut loaded = parse(&self.set)?;
         if !self.faults.is_empty() || !self.changes.is_empty() {
             let scenario = &loaded.scenario;
@@ -114,7 +116,7 @@ impl World {
         for request in &self.requests {
             let (at, node) =
                 request.split_once(' ').ok_or("a request has a time and a node, as in `5.1s n3`")?;
-            let line = one_request(&loaded, at.parse::<Span>()?, node)?;
+            let line = one_request(&loaded, at.parse::<SimDuration>()?, node)?;
             loaded = parse(&[loaded.overrides.clone(), vec![line]].concat())?;
         }
         let seed = match &self.seed {
@@ -129,7 +131,7 @@ impl World {
 }
 
 /// Runs and records a scenario. Returns JSON with the player's data and the equivalent command line.
-fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String> {
+fn play(loaded: &ValidScenario, seed: u64, from: Option<Time>) -> Result<String, String> {
     let outcome = run(loaded, seed, &RunOptions::default());
     let (recording, annotations) = recording::record_annotated(loaded, &outcome, from)
         .ok_or("the player shows runs of at most 1,000 nodes with at least one event")?;
@@ -158,7 +160,7 @@ fn play(loaded: &Loaded, seed: u64, from: Option<Time>) -> Result<String, String
     });
     let opening = loaded.opening().paragraphs("run", &loaded.name);
     let fault_lines = loaded.scenario.fault_ids();
-    let played = Played {
+    let played = PlayerData {
         recording: &recording,
         notes: &opening,
         fault_lines: &fault_lines,

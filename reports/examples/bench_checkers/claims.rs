@@ -3,12 +3,12 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::format::{Foreign, KeyNames, ReadOptions, read_bytes, read_file, write_jepsen_edn};
-use checks::linearizability::{Model, Options, decide};
-use checks::transactions::{self, Workload};
-use checks::weak::isolation::{self, Level};
-use sim_core::history::History;
-use sim_core::value::Value;
+use checks::consistency::linearizability::{Model, decide};
+use checks::consistency::transactions::{self, Workload};
+use checks::consistency::weak::isolation::{self, Level};
+use checks::histories::{KeyNames, read_bytes};
+use checks::{Options, ParsedHistory, ReadOptions, read_file, write_jepsen_edn};
+use sim_core::{History, Value};
 
 use crate::millis;
 use crate::objects::{lose, misread, object};
@@ -142,7 +142,7 @@ fn isolation(wanted: &impl Fn(&str) -> bool) {
     let name = "list-append under snapshot isolation, 100,000 transactions";
     let recorded = folder().join("elle/list-append-si-c10-100000.edn.gz");
     if wanted(name)
-        && let (parsing, Ok(Foreign { history, .. })) =
+        && let (parsing, Ok(ParsedHistory { history, .. })) =
             millis(3, || read_file(&recorded, &ReadOptions::default()))
     {
         let (took, analysis) = millis(5, || transactions::check(&history, &options));

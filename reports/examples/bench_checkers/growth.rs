@@ -2,12 +2,11 @@
 
 use std::path::Path;
 
-use checks::foreign::{Bounds, Question, Words};
-use checks::format::{Foreign, Format, KeyNames};
-use checks::linearizability::Model;
-use sim_core::history::History;
-use sim_core::time::Span;
-use sim_core::value::Value;
+use checks::consistency::linearizability::Model;
+use checks::histories::KeyNames;
+use checks::query::{Bounds, Query, QueryArgs};
+use checks::{Format, ParsedHistory};
+use sim_core::{History, SimDuration, Value};
 
 use crate::millis;
 use crate::objects::{lose, object};
@@ -103,9 +102,8 @@ fn mutex(length: usize) -> History {
     turns.sort_by_key(|&index| history.entries[index].completed_index);
     for (turn, index) in turns.into_iter().enumerate() {
         let entry = &mut history.entries[index];
-        entry.operation.call =
-            if turn % 2 == 0 { sim_core::value::Call::Acquire } else { sim_core::value::Call::Release };
-        entry.outcome = sim_core::history::Outcome::Ok(sim_core::history::Answer::Value(Value::Nil));
+        entry.operation.call = if turn % 2 == 0 { sim_core::Call::Acquire } else { sim_core::Call::Release };
+        entry.outcome = sim_core::Outcome::Ok(sim_core::Answer::Value(Value::Nil));
     }
     history
 }
@@ -116,7 +114,7 @@ fn log(length: usize) -> History {
     let mut reads = 0;
     let every = (length / 200 / 100).max(1);
     history.entries.retain(|entry| {
-        let is_read = entry.operation.call == sim_core::value::Call::Read;
+        let is_read = entry.operation.call == sim_core::Call::Read;
         reads += usize::from(is_read);
         !is_read || reads % every == 0
     });
@@ -153,7 +151,7 @@ pub(crate) fn measure(csv: &Path, only: &[&str]) -> Result<(), String> {
 fn timed(subject: &Subject, length: usize) -> Result<(f64, &'static str), String> {
     let mut bounds = Bounds::default();
     match subject.consistency {
-        "age" => bounds.age = Some(Span::secs(1)),
+        "age" => bounds.age = Some(SimDuration::secs(1)),
         "versions" => bounds.versions = Some(3),
         _ => {}
     }
@@ -162,18 +160,23 @@ fn timed(subject: &Subject, length: usize) -> Result<(f64, &'static str), String
     let assume: Vec<String> =
         (subject.model == "rw-register").then(|| "linearizable-keys".to_owned()).into_iter().collect();
     let searched = subject.title.starts_with("cas");
-    let words = Words {
+    let words = QueryArgs {
         model: subject.model,
         initial: Some(if searched { Value::Int(0) } else { Value::Nil }),
         consistency: &consistency,
         assume: &assume,
         bounds,
-        ..Words::default()
+        ..QueryArgs::default()
     };
-    let question = Question::new(&words)?;
+    let question = Query::new(&words)?;
     let history = (subject.history)(length);
-    let foreign =
-        Foreign { history, format: Format::JsonLines, keys: KeyNames::default(), ours: true, blank: false };
+    let foreign = ParsedHistory {
+        history,
+        format: Format::JsonLines,
+        keys: KeyNames::default(),
+        ours: true,
+        blank: false,
+    };
     let runs = if length <= 10_000 { 5 } else { 2 };
     Ok(millis(runs, || question.ask(&foreign).word()))
 }

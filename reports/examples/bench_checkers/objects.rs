@@ -2,10 +2,8 @@
 
 use std::collections::VecDeque;
 
-use checks::linearizability::Model;
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Time;
-use sim_core::value::{Call, Operation, Value};
+use checks::consistency::linearizability::Model;
+use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (linear congruential).
 pub(crate) struct Draws(pub(crate) u64);

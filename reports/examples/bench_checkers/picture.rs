@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use reports::axis::{Axis, Scale};
-use reports::canvas::{Canvas, Paint, Rect};
-use reports::chart::{Chart, Stroke};
-use reports::heading::heading;
-use reports::number::short;
-use reports::style::{BLUE, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
+use reports::draw::axis::{Axis, Scale};
+use reports::draw::canvas::{Canvas, Paint, Rect};
+use reports::draw::chart::{Chart, Stroke};
+use reports::draw::heading::heading;
+use reports::draw::number::short;
+use reports::draw::style::{BLUE, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
 
 const COLUMNS: usize = 4;
 const GAP: f64 = 76.0;

@@ -1,8 +1,6 @@
 //! Generates transaction histories for lists, registers and the single-invariant workloads.
 
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (SplitMix64).
 pub(crate) struct Draws(pub(crate) u64);
@@ -59,9 +57,9 @@ pub(crate) fn lists(count: usize) -> History {
                     if draws.below(2) == 0 {
                         let value = Value::Int(state[slot].len() as i64 + 1);
                         state[slot].push(value.clone());
-                        steps.push(Micro::Append(key, value));
+                        steps.push(MicroOp::Append(key, value));
                     } else {
-                        steps.push(Micro::Read(key, Some(Value::List(state[slot].clone()))));
+                        steps.push(MicroOp::Read(key, Some(Value::List(state[slot].clone()))));
                     }
                 }
                 let done = &mut history.entries[index];
@@ -90,9 +88,9 @@ pub(crate) fn registers_over(count: usize, keys: u64) -> History {
             let key = draws.below(keys);
             if draws.below(2) == 0 {
                 state[key as usize] = Value::Int(1 + 5 * at as i64 + steps.len() as i64);
-                steps.push(Micro::Write(Key(key), state[key as usize].clone()));
+                steps.push(MicroOp::Write(Key(key), state[key as usize].clone()));
             } else {
-                steps.push(Micro::Read(Key(key), Some(state[key as usize].clone())));
+                steps.push(MicroOp::Read(Key(key), Some(state[key as usize].clone())));
             }
         }
         let mut made = entry(draws.below(20) as u32, 2 * at, Call::Txn(Vec::new()));
@@ -123,11 +121,11 @@ pub(crate) fn bank(count: usize) -> History {
             balances[from] -= amount;
             balances[to] += amount;
             for account in [from, to] {
-                steps.push(Micro::Write(Key(account as u64), Value::Int(balances[account])));
+                steps.push(MicroOp::Write(Key(account as u64), Value::Int(balances[account])));
             }
         } else {
             let all = balances.iter().enumerate();
-            steps.extend(all.map(|(key, held)| Micro::Read(Key(key as u64), Some(Value::Int(*held)))));
+            steps.extend(all.map(|(key, held)| MicroOp::Read(Key(key as u64), Some(Value::Int(*held)))));
         }
         done(draws.below(10) as u32, at, Call::Txn(steps.clone()), Answer::Txn(steps))
     };
@@ -155,9 +153,9 @@ pub(crate) fn long_fork(count: usize) -> History {
         let (x, y) = (Key(2 * group), Key(2 * group + 1));
         let seen = |there: bool| Some(if there { Value::Int(1) } else { Value::Nil });
         let steps = match turn {
-            1 => vec![Micro::Write(x, Value::Int(1))],
-            3 => vec![Micro::Write(y, Value::Int(1))],
-            _ => vec![Micro::Read(x, seen(turn > 1)), Micro::Read(y, seen(turn > 3))],
+            1 => vec![MicroOp::Write(x, Value::Int(1))],
+            3 => vec![MicroOp::Write(y, Value::Int(1))],
+            _ => vec![MicroOp::Read(x, seen(turn > 1)), MicroOp::Read(y, seen(turn > 3))],
         };
         done((at % 10) as u32, at, Call::Txn(Vec::new()), Answer::Txn(steps))
     };

@@ -2,11 +2,8 @@
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use reports::{Distributions, Failure, Finding, MetricOverSeeds};
-use sim_core::history::{Answer, Entry, Outcome, Reason};
-use sim_core::peer::Peer;
-use sim_core::record::{NodeInfo, Record};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::records::NodeInfo;
+use sim_core::{Answer, Call, Entry, Key, MicroOp, Operation, Outcome, Peer, Reason, Record, Time, Value};
 
 /// Builds an operation from `from_ms` to `to_ms`. Without `to_ms`, it never completes.
 pub fn entry(process: u32, call: Call, from_ms: u64, to_ms: Option<u64>, answer: Option<Answer>) -> Entry {
@@ -54,7 +51,7 @@ pub fn stale_read() -> Record {
     )
 }
 
-fn txn(steps: Vec<Micro>) -> Call {
+fn txn(steps: Vec<MicroOp>) -> Call {
     Call::Txn(steps)
 }
 
@@ -63,9 +60,9 @@ pub fn g_single() -> Record {
     let (x, y) = (Key(1), Key(2));
     let list = |items: &[i64]| Some(Value::List(items.iter().map(|i| Value::Int(*i)).collect()));
     let steps = [
-        vec![Micro::Append(x, 1.into()), Micro::Append(y, 1.into())],
-        vec![Micro::Read(x, list(&[])), Micro::Read(y, list(&[1])), Micro::Append(x, 5.into())],
-        vec![Micro::Read(x, list(&[1, 5])), Micro::Append(y, 9.into()), Micro::Read(y, list(&[1, 9]))],
+        vec![MicroOp::Append(x, 1.into()), MicroOp::Append(y, 1.into())],
+        vec![MicroOp::Read(x, list(&[])), MicroOp::Read(y, list(&[1])), MicroOp::Append(x, 5.into())],
+        vec![MicroOp::Read(x, list(&[1, 5])), MicroOp::Append(y, 9.into()), MicroOp::Read(y, list(&[1, 9]))],
     ];
     let all = steps.into_iter().enumerate().map(|(i, steps)| {
         let at = 100 + 40 * i as u64;

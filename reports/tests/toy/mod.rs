@@ -3,29 +3,22 @@
 //!
 //! It is not correct: nodes forget their votes when they crash, and serve reads from memory.
 
-use sim_core::client::load::{Arrivals, Load};
-use sim_core::client::retry::{Backoff, RetryConfig};
-use sim_core::client::workload::{Ask, Mix, Popularity, Values};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::disk::DiskConfig;
-use sim_core::fault::FaultLine;
-use sim_core::network::link::LinkConfig;
-use sim_core::network::{Draws, NetworkConfig};
-use sim_core::node::{Context, Node, Reply, Request, RequestId};
-use sim_core::peer::Peer;
-use sim_core::processor::ProcessorConfig;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::units::{Rate, Ratio};
-use sim_core::value::{Call, Value};
-use sim_core::world::{ClockConfig, NodeGroup, Schedule, World, WorldConfig};
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::{Backoff, RetryConfig};
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::env::network::LinkRngScope;
+use sim_core::faults::FaultLine;
+use sim_core::{
+    Call, ClientConfig, ClockConfig, Context, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig,
+    Node, NodeGroup, Peer, ProcessorConfig, Rate, Ratio, Record, Reply, Request, RequestId, Routing,
+    Schedule, SimDuration, Time, Value, WorkloadConfig, World, WorldConfig,
+};
 
 /// A node of the toy protocol.
 #[derive(Debug)]
 pub struct Toy {
     nodes: u32,
-    unit: Span,
+    unit: SimDuration,
     term: u64,
     leading: bool,
     leader: Option<Peer>,
@@ -56,7 +49,7 @@ type Ctx<'a> = Context<'a, Said, Wait>;
 impl Toy {
     fn wait(&self, ctx: &mut Ctx<'_>) {
         let spread = ctx.rng().below(self.unit.0 * 4);
-        ctx.arm(Wait::Election, Span(self.unit.0 * 4 + spread));
+        ctx.arm(Wait::Election, SimDuration(self.unit.0 * 4 + spread));
     }
     fn all(&self, ctx: &mut Ctx<'_>, said: &Said) {
         let me = ctx.me();
@@ -68,7 +61,7 @@ impl Toy {
         self.term = term;
         self.leading = false;
         for (_, id, ..) in self.pending.drain(..) {
-            ctx.reply(id, Reply::Failed(sim_core::history::Reason::Aborted));
+            ctx.reply(id, Reply::Failed(sim_core::Reason::Aborted));
         }
         ctx.disarm(Wait::Beat);
         ctx.status("follower", term);
@@ -89,11 +82,11 @@ impl Toy {
 }
 
 impl Node for Toy {
-    type Config = (u32, Span);
+    type Config = (u32, SimDuration);
     type Message = Said;
     type Timer = Wait;
 
-    fn boot(config: &(u32, Span), ctx: &mut Ctx<'_>) -> Toy {
+    fn boot(config: &(u32, SimDuration), ctx: &mut Ctx<'_>) -> Toy {
         let (nodes, unit) = *config;
         let toy = Toy {
             nodes,
@@ -197,7 +190,7 @@ pub struct Setting {
     /// Number of nodes.
     pub nodes: u32,
     /// Duration of the run.
-    pub end: Span,
+    pub end: SimDuration,
     /// Operations per second for each of five clients, or 0 for no clients.
     pub rate: f64,
     /// Faults to inject.
@@ -206,15 +199,15 @@ pub struct Setting {
 
 /// Runs the toy protocol and returns the record.
 pub fn run(setting: Setting) -> Record {
-    let unit = Span((setting.end.0 / 100).min(50_000_000));
+    let unit = SimDuration((setting.end.0 / 100).min(50_000_000));
     let rate = Rate::per_second(setting.rate.max(0.001)).expect("a rate");
     let clients = ClientConfig {
         count: 5,
         load: Load::Open { rate, arrivals: Arrivals::Poisson },
-        mix: Mix {
-            operations: vec![(Ask::Read, 1.0), (Ask::Write, 1.0)],
+        mix: WorkloadConfig {
+            operations: vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)],
             keys: 1,
-            popularity: Popularity::Uniform,
+            popularity: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 8,
         },
@@ -228,7 +221,7 @@ pub fn run(setting: Setting) -> Record {
         },
         policies: Vec::new(),
         place: None,
-        start: Span::ZERO,
+        start: SimDuration::ZERO,
         stop: None,
     };
     let config = WorldConfig {
@@ -244,12 +237,12 @@ pub fn run(setting: Setting) -> Record {
         }],
         network: NetworkConfig {
             link: LinkConfig {
-                latency: Distribution::LogNormal { median: Span(unit.0 / 20), sigma: 0.5 },
+                latency: Distribution::LogNormal { median: SimDuration(unit.0 / 20), sigma: 0.5 },
                 loss: Ratio::ZERO,
                 burst: None,
                 duplicate: Ratio::ZERO,
                 reorder: Ratio::ZERO,
-                reorder_by: Span::ZERO,
+                reorder_by: SimDuration::ZERO,
                 corrupt: Ratio::ZERO,
                 bandwidth: None,
                 queue: None,
@@ -258,7 +251,7 @@ pub fn run(setting: Setting) -> Record {
                 kinds: Vec::new(),
             },
             topology: None,
-            draws: Draws::PerLink,
+            draws: LinkRngScope::PerLink,
         },
         clients: if setting.rate > 0.0 { vec![clients] } else { Vec::new() },
         faults: setting.faults,

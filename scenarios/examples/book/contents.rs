@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use scenarios::library;
-use scenarios::opening::Opening;
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
 
 use super::page::{Material, page};
 use super::site;
@@ -45,8 +45,8 @@ pub fn library(
         written.summary += &format!("- [{title}](library/{group}.md)\n");
         let mut table = String::from("| file | content |\n|---|---|\n");
         for name in names {
-            let comment = Opening::of_library(name);
-            complaints.extend(comment.lacks().map(|why| format!("{name}: {why}")));
+            let comment = Header::of_library(name);
+            complaints.extend(comment.first_problem().map(|why| format!("{name}: {why}")));
             let own_note = note(name).map(|text| site::convert(&format!("book/notes/{name}.md"), &text));
             let text = page(name, &comment, own_note.as_deref(), &material(name));
             written.pages.insert(format!("library/{name}.md"), text);

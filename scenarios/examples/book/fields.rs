@@ -1,7 +1,8 @@
 //! Generates the book's tables of fields and variants from type descriptions.
 
 use scenarios::Scenario;
-use sim_core::describe::{Describe as _, Description, Member, Shape};
+use sim_core::Describe as _;
+use sim_core::types::describe::{Description, Member, Shape};
 
 /// Prefix of a table placeholder. A line such as `<!-- table: model.Raft.persistence -->` is replaced by the table for
 /// the type at that path.

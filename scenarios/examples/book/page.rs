@@ -1,10 +1,9 @@
 //! Generates the book page for one scenario or comparison.
 
-use scenarios::schema::Expect;
-use scenarios::{library, load};
-
-use scenarios::library::verb;
-use scenarios::opening::{Action, Change, Opening};
+use scenarios::format::header_comment::{Action, Header, Suggestion};
+use scenarios::format::library::{self, verb};
+use scenarios::format::schema::Expect;
+use scenarios::load;
 
 /// The charts and output of a run, for inclusion in its page.
 pub struct Material {
@@ -27,7 +26,7 @@ pub fn title(svg: &str) -> String {
 }
 
 /// Renders the page for the library file `name`.
-pub fn page(name: &str, comment: &Opening, note: Option<&str>, material: &Material) -> String {
+pub fn page(name: &str, comment: &Header, note: Option<&str>, material: &Material) -> String {
     let about = library::about(name).unwrap_or_default();
     let (shown, others): (Vec<_>, Vec<_>) = material.figures.iter().partition(|figure| {
         let named = comment.look_for.contains(&format!("`{}`", figure.file));
@@ -75,7 +74,7 @@ fn pictures(name: &str, figures: &[&Figure]) -> String {
 }
 
 /// Renders a suggested change and its command as a list item.
-fn item(name: &str, change: &Change) -> String {
+fn item(name: &str, change: &Suggestion) -> String {
     let mut effect = linked(&change.effect);
     if let Action::Other(other) = &change.action {
         effect = format!("{}: {effect}", linked(&format!("`{other}`")));

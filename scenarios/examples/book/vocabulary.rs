@@ -4,12 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use scenarios::advise::Requirements;
-use scenarios::catalogue::{self, GLOSSARY, Item, Kind};
-use scenarios::{Scenario, compare};
+use scenarios::Scenario;
+use scenarios::catalog::{self, GLOSSARY, Item, Kind};
+use scenarios::studies::advise::Requirements;
+use scenarios::studies::compare;
 use serde_json::Value;
-use sim_core::describe::Describe as _;
-use sim_core::fault::Fault;
+use sim_core::{Describe as _, Fault};
 
 use super::fields::{cell, table};
 
@@ -29,11 +29,11 @@ pub fn vocabulary() -> String {
     };
     let concept = |(name, about): &(&str, &str)| Item { name: name.to_string(), about: about.to_string() };
     section("Concepts", ["word", "meaning"], GLOSSARY.iter().map(concept).collect());
-    section("Models", ["model", "system"], catalogue::list(Kind::Models));
-    section("Checks", ["check", "property"], catalogue::list(Kind::Checks));
-    section("Metrics", ["metric", "content"], catalogue::list(Kind::Metrics));
+    section("Models", ["model", "system"], catalog::list(Kind::Models));
+    section("Checks", ["check", "property"], catalog::list(Kind::Checks));
+    section("Metrics", ["metric", "content"], catalog::list(Kind::Metrics));
     let (engine, plans): (Vec<Item>, Vec<Item>) =
-        catalogue::list(Kind::Faults).into_iter().partition(|item| Fault::SHAPE.member(&item.name).is_some());
+        catalog::list(Kind::Faults).into_iter().partition(|item| Fault::SHAPE.member(&item.name).is_some());
     page += "\n## Faults\n\n| fault | effect | also in | test |\n|---|---|---|---|\n";
     for Item { name, about } in engine {
         let is_this = |own: &str| Fault::SHAPE.member(own).is_some_and(|fault| fault.name == name);
@@ -47,7 +47,7 @@ pub fn vocabulary() -> String {
     }
     page += "\n## Words of the models\n\nFaults, `stop` and checks can name these: `Role(\"leader\")`, `Reaches(\"leader elected\")`.\n\n\
              | model | roles | marks | kinds of messages |\n|---|---|---|---|\n";
-    for (model, words) in catalogue::words() {
+    for (model, words) in catalog::words() {
         let list = |words: &[&str]| quoted(words.iter().map(|word| word.to_string()).collect());
         page += &format!(
             "| `{model}` | {} | {} | {} |\n",
@@ -69,9 +69,14 @@ fn types() -> String {
         "\n## Fields\n\nA scenario's file holds a `Scenario`, a comparison's a `ComparisonFile`, and that of `squall advise` \
          `Requirements`. Each type is followed by those in it.\n",
     );
-    for own in catalogue::types_in(&[Scenario::SHAPE, compare::file::SHAPE, Requirements::SHAPE]) {
-        text +=
-            &format!("\n### {}{}\n\n{}\n\n{}", own.name, catalogue::owner(&own), cell(own.text), table(&own));
+    for own in catalog::types_in(&[Scenario::SHAPE, compare::file::SHAPE, Requirements::SHAPE]) {
+        text += &format!(
+            "\n### {}{}\n\n{}\n\n{}",
+            own.name,
+            catalog::model_suffix(&own),
+            cell(own.text),
+            table(&own)
+        );
     }
     text
 }

@@ -3,13 +3,14 @@
 
 use std::fmt;
 
-use scenarios::capsule::Capsule;
-use scenarios::hunt::{Bug, Strategy, find, judges};
-use scenarios::opening::{Action, Opening};
-use scenarios::run::{CheckResult, attempt};
-use scenarios::schema::Expect;
-use scenarios::verdict::Verdict;
-use scenarios::{Loaded, limits, load, panics};
+use checks::verdict::Verdict;
+use scenarios::format::header_comment::{Action, Header};
+use scenarios::format::limits;
+use scenarios::format::schema::Expect;
+use scenarios::load;
+use scenarios::runner::{attempt, panics};
+use scenarios::studies::hunt::{Strategy, find, judges};
+use scenarios::{Bug, Capsule, CheckResult, ValidScenario};
 
 /// Number of extra seeds on which a fix must not fail. A fix also shifts timing, so one seed could avoid an unrelated
 /// failure by chance.
@@ -123,11 +124,11 @@ pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
 
 /// Applies the fix of library scenario `name` to `loaded`. The fix is the `Change next:` item that starts with "the
 /// fix".
-pub fn fixed(name: &str, loaded: &Loaded) -> Result<Loaded, String> {
-    let comment = Opening::of_library(name);
+pub fn fixed(name: &str, loaded: &ValidScenario) -> Result<ValidScenario, String> {
+    let comment = Header::of_library(name);
     let mut fixes = comment.changes.iter().filter(|change| change.effect.starts_with("the fix. "));
     let fixed = match fixes.next().map(|fix| &fix.action) {
-        Some(Action::Set(overrides)) => Loaded::parse(name, &loaded.text, overrides),
+        Some(Action::Set(overrides)) => ValidScenario::parse(name, &loaded.text, overrides),
         // This fix is a separate scenario, so it applies only to the unmodified original.
         Some(Action::Other(other)) if load(name, &[]).is_ok_and(|own| own.hash == loaded.hash) => {
             load(other, &[])

@@ -14,8 +14,8 @@ mod cure;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::library;
-use scenarios::shrink::{Size, shrink};
+use scenarios::debug::shrink::{Size, shrink};
+use scenarios::format::library;
 
 use self::cure::{Find, Search, cures, search};
 
@@ -42,7 +42,7 @@ fn main() -> ExitCode {
             .for_each(|(bug, why)| eprintln!("{name}, run {}: {}\n  {why}", bug.first, bug.detail));
         match find {
             Some(find) => {
-                let way = find.strategy.map_or("its own faults", |strategy| strategy.told().0);
+                let way = find.strategy.map_or("its own faults", |strategy| strategy.name_and_help().0);
                 println!("| {name} | {way} | {} | {} | {} |", find.run, rejected.len(), shrunk(name, &find));
             }
             None => {

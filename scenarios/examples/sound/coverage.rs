@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use scenarios::catalogue;
-use scenarios::run::{Injection, Record};
+use scenarios::catalog;
+use sim_core::{Injection, Record};
 
 /// Coverage counts for one model family.
 #[derive(Default)]
@@ -64,7 +64,7 @@ impl Coverage {
             pairs.len(),
             rare.collect::<Vec<_>>().join(", ")
         );
-        let words = catalogue::words().find(|(name, _)| *name == model);
+        let words = catalog::words().find(|(name, _)| *name == model);
         let marks = words.iter().flat_map(|(_, words)| words.marks.iter());
         let unseen: Vec<&str> = marks.copied().filter(|mark| !self.marks.contains_key(*mark)).collect();
         if !unseen.is_empty() {

@@ -2,13 +2,14 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use scenarios::load::Loaded;
-use scenarios::run::{Record, RunOptions, run};
+use scenarios::runner::run;
+use scenarios::{RunOptions, ValidScenario};
+use sim_core::Record;
 
 /// Runs the scenario `text`. Returns its record, or a description of the failed checks or panic.
 pub fn judge(family: &str, seed: u64, text: &str) -> Result<Record, String> {
     let name = format!("{family}-{seed}");
-    let loaded = Loaded::parse(&name, text, &[]).map_err(|error| error.to_string())?;
+    let loaded = ValidScenario::parse(&name, text, &[]).map_err(|error| error.to_string())?;
     let outcome = catch_unwind(AssertUnwindSafe(|| run(&loaded, seed, &RunOptions::default())))
         .map_err(|_| "panicked".to_string())?;
     let wrong: Vec<String> = outcome

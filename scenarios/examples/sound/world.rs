@@ -7,7 +7,7 @@ mod faults;
 
 use std::fmt::Write;
 
-use sim_core::random::Rng;
+use sim_core::Rng;
 
 use self::faults::faults;
 

@@ -1,19 +1,14 @@
 //! Tests of custom operations from another crate. The model lends out a key and issues tickets, checked by the built-in
 //! lock checker and by a custom object. A fault is triggered by one client operation.
 
-use checks::check::{Check, Finished};
-use checks::linearizability::{Object, Options, check_object};
-use checks::verdict::{self, Judged};
-use models::model::{Cluster, Model};
-use scenarios::run::{Outcome, RunOptions, run};
-use scenarios::{Loaded, registry};
+use checks::verdict::{self, DetailedVerdict};
+use checks::{Check, Finished, Object, Options, check_object};
+use models::{Cluster, Model};
+use scenarios::format::schema::registry;
+use scenarios::runner::run;
+use scenarios::{Outcome, RunOptions, ValidScenario};
 use serde::{Deserialize, Serialize};
-use sim_core::describe::Describe;
-use sim_core::history::Answer;
-use sim_core::node::{Context, Node, Reply, Request};
-use sim_core::peer::Peer;
-use sim_core::value::{Call, Value};
-use sim_core::world::NodeGroup;
+use sim_core::{Answer, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, Value};
 
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 struct Desk;
@@ -84,8 +79,11 @@ impl Object for Tickets {
 impl Check for Tickets {
     const NAME: &'static str = "Tickets";
     const SUMMARY: &'static str = "tickets are numbered without a gap";
-    fn judge(&self, run: &Finished<'_>) -> Judged {
-        verdict::told(check_object(&run.record.history, self, &Options::default()), "no ticket is missing")
+    fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
+        verdict::with_detail(
+            check_object(&run.record.history, self, &Options::default()),
+            "no ticket is missing",
+        )
     }
 }
 
@@ -99,7 +97,7 @@ fn desk(ask: &str, check: &str, crash: &str, seed: u64) -> Outcome {
          faults: [(when: On(event: Asks(\"c0\"), skip: 4), target: Cause, fault: Crash({crash}), lasts: \"10ms\")],\n\
          run: (duration: \"500ms\", drain: \"1s\"), checks: [{check}])"
     );
-    let loaded = Loaded::parse("desk.ron", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("desk.ron", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
     run(&loaded, seed, &RunOptions::default())
 }
 
@@ -114,7 +112,7 @@ fn a_fault_strikes_at_the_nth_operation_of_a_client() {
 #[test]
 fn a_client_acquires_and_releases_in_turn() {
     let history = desk("Lock", "Linearizable", "KeepAll", 1).record.history;
-    let granted = |entry: &&sim_core::history::Entry| entry.value() == Some(&Value::Bool(true));
+    let granted = |entry: &&sim_core::Entry| entry.value() == Some(&Value::Bool(true));
     for client in 0..3 {
         let own = history.entries.iter().filter(|entry| entry.process % 3 == client).filter(granted);
         let calls: Vec<&str> = own.map(|entry| entry.operation.call.name()).collect();

@@ -4,26 +4,18 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::client::load::Load;
-use sim_core::client::retry::{Backoff, RetryConfig};
-use sim_core::client::workload::{Ask, Mix, Popularity, Values};
-use sim_core::client::{ClientConfig, Routing};
-use sim_core::disk::{SyncId, SyncResult};
-use sim_core::network::link::LinkConfig;
-use sim_core::node::{Context, Node, Reply, Request};
-use sim_core::peer::Peer;
-use sim_core::random::distribution::Distribution;
-use sim_core::record::Record;
-use sim_core::time::{Span, Time};
-use sim_core::units::Rate;
-use sim_core::value::Value;
-use sim_core::world::{World, WorldConfig};
+use sim_core::clients::retry::{Backoff, RetryConfig};
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::{
+    ClientConfig, Context, Distribution, LinkConfig, Load, Node, Peer, Rate, Record, Reply, Request, Routing,
+    SimDuration, SyncId, SyncResult, Time, Value, WorkloadConfig, World, WorldConfig,
+};
 
 #[derive(Clone, Debug)]
 pub struct Config {
     pub nodes: u32,
     /// Interval at which each node sends heartbeats to all others. Zero disables them.
-    pub beat: Span,
+    pub beat: SimDuration,
     /// Whether node 0 reports the role "leader" at boot.
     pub leader: bool,
     /// Whether nodes reply immediately, without writing to disk.
@@ -57,7 +49,7 @@ impl Node for Beater {
     type Timer = ();
 
     fn boot(config: &Config, ctx: &mut Ctx<'_>) -> Beater {
-        if config.beat > Span::ZERO {
+        if config.beat > SimDuration::ZERO {
             ctx.arm((), config.beat);
         }
         if config.leader && ctx.me() == Peer::node(0) {
@@ -117,8 +109,9 @@ impl Node for Beater {
     }
 }
 
-pub fn config(nodes: u32, beat: Span) -> WorldConfig<Config> {
-    let link = LinkConfig::with_latency(Distribution::Uniform { min: Span::ms(1), max: Span::ms(9) });
+pub fn config(nodes: u32, beat: SimDuration) -> WorldConfig<Config> {
+    let link =
+        LinkConfig::with_latency(Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(9) });
     WorldConfig::new(
         7,
         nodes,
@@ -128,14 +121,14 @@ pub fn config(nodes: u32, beat: Span) -> WorldConfig<Config> {
     )
 }
 
-pub fn clients(count: u32, rate: f64, timeout: Span, attempts: u32) -> ClientConfig {
+pub fn clients(count: u32, rate: f64, timeout: SimDuration, attempts: u32) -> ClientConfig {
     ClientConfig {
         count,
         load: Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Default::default() },
-        mix: Mix {
-            operations: vec![(Ask::Write, 1.0)],
+        mix: WorkloadConfig {
+            operations: vec![(OperationKind::Write, 1.0)],
             keys: 1,
-            popularity: Popularity::Uniform,
+            popularity: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 0,
         },
@@ -144,7 +137,7 @@ pub fn clients(count: u32, rate: f64, timeout: Span, attempts: u32) -> ClientCon
         retry: RetryConfig { timeout, attempts, backoff: Backoff::None, guards: Vec::new() },
         policies: Vec::new(),
         place: None,
-        start: Span::ZERO,
+        start: SimDuration::ZERO,
         stop: None,
     }
 }

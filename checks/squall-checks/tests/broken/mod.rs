@@ -6,10 +6,10 @@ mod stores;
 
 use std::path::Path;
 
-use checks::foreign::{Bounds, CATALOGUE, Question, Words};
-use checks::format::{Foreign, Format, KeyNames};
-use sim_core::history::History;
-use sim_core::time::Span;
+use checks::histories::KeyNames;
+use checks::query::{Bounds, CATALOGUE, Query, QueryArgs};
+use checks::{Format, ParsedHistory};
+use sim_core::{History, SimDuration};
 
 /// A history generator. Its arguments are whether the system is broken, and a seed.
 type System = fn(bool, u64) -> History;
@@ -147,12 +147,17 @@ const TABLE: &[Row] = &[
 fn asked(name: &str, history: History) -> &'static str {
     let bounds = match name {
         "staleness" | "k-staleness" => Bounds { versions: Some(0), ..Bounds::default() },
-        "t-staleness" => Bounds { age: Some(Span::ZERO), ..Bounds::default() },
+        "t-staleness" => Bounds { age: Some(SimDuration::ZERO), ..Bounds::default() },
         _ => Bounds::default(),
     };
-    let question = Question::new(&Words { model: name, bounds, ..Words::default() }).expect(name);
-    let foreign =
-        Foreign { history, format: Format::JsonLines, keys: KeyNames::default(), ours: true, blank: false };
+    let question = Query::new(&QueryArgs { model: name, bounds, ..QueryArgs::default() }).expect(name);
+    let foreign = ParsedHistory {
+        history,
+        format: Format::JsonLines,
+        keys: KeyNames::default(),
+        ours: true,
+        blank: false,
+    };
     assert_eq!(question.misfit(&foreign), None, "{name}");
     question.ask(&foreign).word()
 }

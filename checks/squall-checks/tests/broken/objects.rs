@@ -1,8 +1,6 @@
 //! Unreplicated test objects used by four concurrent clients. Each has a correct and a broken version.
 
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (SplitMix64).
 pub(super) struct Draws(pub(super) u64);

@@ -1,9 +1,7 @@
 //! Multi-key test stores, each with a correct and a broken version. The bugs include stale replicas, missing conflict
 //! checks and fractured reads.
 
-use sim_core::history::{Answer, Entry, History, Outcome};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Time, Value};
 
 use super::objects::{Draws, begun};
 
@@ -17,7 +15,7 @@ fn at_once(process: u64, at: u64, call: Call, answer: Answer) -> Entry {
     }
 }
 
-fn transaction(process: u64, at: u64, steps: Vec<Micro>) -> Entry {
+fn transaction(process: u64, at: u64, steps: Vec<MicroOp>) -> Entry {
     at_once(process, at, Call::Txn(steps.clone()), Answer::Txn(steps))
 }
 
@@ -70,12 +68,15 @@ fn transactions(broken: bool, seed: u64, count: u64, keys: u64) -> History {
                 fresh += 1;
                 own.push((key, Value::Int(fresh)));
                 replicas.write(replica, key as usize, Value::Int(fresh));
-                return Micro::Write(Key(key), Value::Int(fresh));
+                return MicroOp::Write(Key(key), Value::Int(fresh));
             }
             let mine = own.iter().rev().find(|(other, _)| *other == key).map(|(_, value)| value.clone());
-            Micro::Read(Key(key), Some(mine.unwrap_or_else(|| replicas.held[replica][key as usize].clone())))
+            MicroOp::Read(
+                Key(key),
+                Some(mine.unwrap_or_else(|| replicas.held[replica][key as usize].clone())),
+            )
         });
-        let steps: Vec<Micro> = steps.collect();
+        let steps: Vec<MicroOp> = steps.collect();
         replicas.deliver(&mut draws);
         transaction(process, at, steps)
     };
@@ -99,11 +100,11 @@ pub(super) fn lists(broken: bool, seed: u64) -> History {
     let one = |at: u64| {
         let (process, key, replica) = (draws.below(3), draws.below(3), replicas.any(&mut draws));
         let Value::List(mut items) = replicas.held[replica][key as usize].clone() else { unreachable!() };
-        let mut steps = vec![Micro::Read(Key(key), Some(Value::List(items.clone())))];
+        let mut steps = vec![MicroOp::Read(Key(key), Some(Value::List(items.clone())))];
         if draws.below(2) == 0 {
             items.push(Value::Int(at as i64));
             replicas.write(replica, key as usize, Value::List(items));
-            steps.push(Micro::Append(Key(key), Value::Int(at as i64)));
+            steps.push(MicroOp::Append(Key(key), Value::Int(at as i64)));
         }
         replicas.deliver(&mut draws);
         transaction(process, at, steps)
@@ -123,12 +124,13 @@ pub(super) fn skewed(broken: bool, seed: u64) -> History {
         let before = held.clone();
         for (turn, which) in [first, 1 - first].into_iter().enumerate() {
             let seen = if broken { &before } else { &held };
-            let mut steps: Vec<Micro> =
-                (pair..pair + 2).map(|key| Micro::Read(Key(key), Some(seen[key as usize].clone()))).collect();
+            let mut steps: Vec<MicroOp> = (pair..pair + 2)
+                .map(|key| MicroOp::Read(Key(key), Some(seen[key as usize].clone())))
+                .collect();
             let at = 2 * round + turn as u64;
             let value = Value::Int(at as i64 + 1);
             held[(pair + which) as usize] = value.clone();
-            steps.push(Micro::Write(Key(pair + which), value));
+            steps.push(MicroOp::Write(Key(pair + which), value));
             history.entries.push(transaction(turn as u64, at, steps));
         }
     }
@@ -147,13 +149,13 @@ pub(super) fn bank(broken: bool, seed: u64) -> History {
             let amount = (1 + draws.below(9) as i64).min(now[from]);
             now[from] -= amount;
             now[to] += amount;
-            let wrote = [from, to].map(|key| Micro::Write(Key(key as u64), Value::Int(now[key])));
+            let wrote = [from, to].map(|key| MicroOp::Write(Key(key as u64), Value::Int(now[key])));
             return transaction(process, at, wrote.to_vec());
         }
         let cut = if broken { draws.below(5) as usize } else { 0 };
         let read = |key: usize| {
             let held = if key < cut { before[key] } else { now[key] };
-            Micro::Read(Key(key as u64), Some(Value::Int(held)))
+            MicroOp::Read(Key(key as u64), Some(Value::Int(held)))
         };
         transaction(process, at, (0..4).map(read).collect())
     };
@@ -169,17 +171,17 @@ pub(super) fn forks(broken: bool, seed: u64) -> History {
         let keys = [Key(2 * group), Key(2 * group + 1)];
         let known: [[bool; 2]; 2] =
             std::array::from_fn(|_| if draws.below(2) == 0 { [true, false] } else { [false, true] });
-        let mut add = |process: u64, steps: Vec<Micro>| {
+        let mut add = |process: u64, steps: Vec<MicroOp>| {
             let at = history.entries.len() as u64;
             history.entries.push(transaction(process, at, steps));
         };
         for key in keys {
-            add(0, vec![Micro::Write(key, Value::Int(1))]);
+            add(0, vec![MicroOp::Write(key, Value::Int(1))]);
         }
         for (replica, known) in known.into_iter().enumerate() {
             let known = if broken { known } else { [true, true] };
             let seen = |there: bool| Some(if there { Value::Int(1) } else { Value::Nil });
-            let steps = keys.into_iter().zip(known).map(|(key, there)| Micro::Read(key, seen(there)));
+            let steps = keys.into_iter().zip(known).map(|(key, there)| MicroOp::Read(key, seen(there)));
             add(1 + replica as u64, steps.collect());
         }
     }

@@ -1,12 +1,11 @@
 //! Tests of the check that an operation takes effect in every store: hand-written histories, and random ones compared
 //! with the definition.
 
-use super::support::{Draws, entry};
+use checks::consistency::workloads::effects;
 use checks::verdict::Verdict;
-use checks::workloads::effects;
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Span;
-use sim_core::value::{Call, Key, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, Operation, Outcome, Reason, SimDuration, Value};
+
+use super::support::{Draws, entry};
 
 fn ints(digits: &str) -> Value {
     Value::List(digits.chars().map(|digit| Value::Int(i64::from(digit as u8 - b'0'))).collect())
@@ -49,14 +48,14 @@ fn effects_are_everywhere_once_or_nowhere() {
         ("+1 !2 a=12 b=12", Some("undue effect")),
         ("+1 a=13 b=1", Some("phantom effect")),
     ] {
-        let verdict = effects::check(&history(text), Span::ZERO, false);
+        let verdict = effects::check(&history(text), SimDuration::ZERO, false);
         assert_eq!(anomaly(&verdict).as_deref(), found, "{text}: {verdict:?}");
     }
-    assert_eq!(effects::check(&history("+1 a=11"), Span::ZERO, true), Verdict::Pass);
+    assert_eq!(effects::check(&history("+1 a=11"), SimDuration::ZERO, true), Verdict::Pass);
     for text in ["+1 a=1 +2 b=1", "?1 a=1", "+1", "+1 +1 a=1"] {
-        assert_eq!(effects::check(&history(text), Span::ZERO, false).word(), "unknown", "{text}");
+        assert_eq!(effects::check(&history(text), SimDuration::ZERO, false).word(), "unknown", "{text}");
     }
-    assert_eq!(effects::check(&history("+1 a=1"), Span(100), false).word(), "unknown");
+    assert_eq!(effects::check(&history("+1 a=1"), SimDuration(100), false).word(), "unknown");
 }
 
 /// Generates operations on two stores. Some miss a store or are applied to it twice.
@@ -119,7 +118,7 @@ fn effects_are_judged_by_every_pair_of_operation_and_place() {
             () if orders().any(is_wrong) => "fail",
             () => "pass",
         };
-        let verdict = effects::check(&history, Span::ZERO, repeats);
+        let verdict = effects::check(&history, SimDuration::ZERO, repeats);
         assert_eq!(verdict.word(), expected, "{verdict:?} {history:?}");
         words[["pass", "fail", "unknown"].iter().position(|word| *word == expected).expect("a word")] += 1;
     }

@@ -5,9 +5,9 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::format::{ReadOptions, read_file};
-use checks::transactions::{Analysis, Anomaly, Model, Options, Validity, Workload, check};
-use sim_core::history::History;
+use checks::consistency::transactions::{Analysis, Anomaly, Model, Options, Validity, Workload, check};
+use checks::{ReadOptions, read_file};
+use sim_core::History;
 
 fn corpora() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora")

@@ -1,11 +1,11 @@
 //! Tests of anomalies that reads of lists and registers reveal without a dependency cycle. On small random histories
 //! with arbitrary reads, the checkers must report the same anomalies as the definitions.
 
-use super::support::transaction;
-use checks::transactions::{Options, Validity, Workload, check};
+use checks::consistency::transactions::{Options, Validity, Workload, check};
 use proptest::prelude::{ProptestConfig, Strategy, prop, proptest};
-use sim_core::history::{Answer, History, Outcome, Reason};
-use sim_core::value::{Call, Key, Micro, Value};
+use sim_core::{Answer, Call, History, Key, MicroOp, Outcome, Reason, Value};
+
+use super::support::transaction;
 
 /// Per transaction: whether it failed, and its steps. Per step: whether it appends, its key, and the elements that a
 /// read returns.
@@ -27,7 +27,7 @@ fn lists(plan: &Plan) -> History {
         for (append, key, seen) in steps {
             if *append {
                 count[*key as usize] += 1;
-                done.push(Micro::Append(Key(*key), Value::Int(count[*key as usize])));
+                done.push(MicroOp::Append(Key(*key), Value::Int(count[*key as usize])));
             } else {
                 let mut seen = seen.clone();
                 let all = seen.clone();
@@ -37,7 +37,7 @@ fn lists(plan: &Plan) -> History {
                     !all[..at - 1].contains(one)
                 });
                 let items = seen.into_iter().map(Value::Int).collect();
-                done.push(Micro::Read(Key(*key), Some(Value::List(items))));
+                done.push(MicroOp::Read(Key(*key), Some(Value::List(items))));
             }
         }
         let mut made = transaction(at as u32, 2 * at, 2 * at + 1, done);
@@ -53,11 +53,11 @@ fn lists(plan: &Plan) -> History {
 /// nil.
 fn registers(plan: &Plan) -> History {
     let mut history = lists(plan);
-    let step = |step: &mut Micro| {
-        *step = match std::mem::replace(step, Micro::Read(Key(0), None)) {
-            Micro::Append(key, value) => Micro::Write(key, value),
-            Micro::Read(key, Some(Value::List(seen))) => {
-                Micro::Read(key, Some(seen.into_iter().next().unwrap_or(Value::Nil)))
+    let step = |step: &mut MicroOp| {
+        *step = match std::mem::replace(step, MicroOp::Read(Key(0), None)) {
+            MicroOp::Append(key, value) => MicroOp::Write(key, value),
+            MicroOp::Read(key, Some(Value::List(seen))) => {
+                MicroOp::Read(key, Some(seen.into_iter().next().unwrap_or(Value::Nil)))
             }
             other => other,
         }
@@ -77,12 +77,12 @@ fn registers(plan: &Plan) -> History {
 fn writer(history: &History, key: Key, value: &Value) -> Option<(usize, bool)> {
     (0..history.entries.len()).find_map(|txn| {
         let (steps, committed) = steps(history, txn);
-        steps.contains(&Micro::Write(key, value.clone())).then_some((txn, committed))
+        steps.contains(&MicroOp::Write(key, value.clone())).then_some((txn, committed))
     })
 }
 
 /// Returns a transaction's steps and whether it committed.
-fn steps(history: &History, txn: usize) -> (&[Micro], bool) {
+fn steps(history: &History, txn: usize) -> (&[MicroOp], bool) {
     let entry = &history.entries[txn];
     match (&entry.outcome, &entry.operation.call) {
         (Outcome::Ok(Answer::Txn(steps)), _) => (steps, true),
@@ -97,7 +97,7 @@ fn reads(history: &History) -> Vec<(usize, Key, &[Value])> {
     for txn in 0..history.entries.len() {
         let (steps, true) = steps(history, txn) else { continue };
         all.extend(steps.iter().filter_map(|step| match step {
-            Micro::Read(key, Some(Value::List(items))) => Some((txn, *key, items.as_slice())),
+            MicroOp::Read(key, Some(Value::List(items))) => Some((txn, *key, items.as_slice())),
             _ => None,
         }));
     }
@@ -109,9 +109,9 @@ fn reads(history: &History) -> Vec<(usize, Key, &[Value])> {
 fn appender(history: &History, key: Key, value: &Value) -> Option<(usize, bool, bool)> {
     (0..history.entries.len()).find_map(|txn| {
         let (steps, committed) = steps(history, txn);
-        let at = steps.iter().position(|step| *step == Micro::Append(key, value.clone()))?;
+        let at = steps.iter().position(|step| *step == MicroOp::Append(key, value.clone()))?;
         let again =
-            steps[at + 1..].iter().any(|step| matches!(step, Micro::Append(other, _) if *other == key));
+            steps[at + 1..].iter().any(|step| matches!(step, MicroOp::Append(other, _) if *other == key));
         Some((txn, committed, again))
     })
 }
@@ -149,8 +149,8 @@ proptest! {
             .flat_map(|txn| {
                 let its = steps(&history, txn).0;
                 its.iter().enumerate().filter_map(move |(at, step)| match step {
-                    Micro::Read(key, Some(value)) if *value != Value::Nil => {
-                        let own = its[..at].iter().any(|step| matches!(step, Micro::Write(other, _) if other == key));
+                    MicroOp::Read(key, Some(value)) if *value != Value::Nil => {
+                        let own = its[..at].iter().any(|step| matches!(step, MicroOp::Write(other, _) if other == key));
                         Some((txn, *key, value, own))
                     }
                     _ => None,

@@ -1,14 +1,11 @@
 //! Tests session guarantees against brute force over version orders, and staleness against direct counting. Also has
 //! hand-written histories for these checks, convergence and durability.
 
+use checks::consistency::weak::sessions::{ALL, Guarantee, check};
+use checks::consistency::weak::staleness::{self, Bound, measure};
+use checks::consistency::weak::{convergence, durability};
 use checks::verdict::Verdict;
-use checks::weak::convergence;
-use checks::weak::durability;
-use checks::weak::sessions::{ALL, Guarantee, check};
-use checks::weak::staleness::{self, Bound, measure};
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::{Span, Time};
-use sim_core::value::{Call, Key, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, Operation, Outcome, Reason, SimDuration, Time, Value};
 
 use super::support::{Draws, entry, script};
 
@@ -152,7 +149,7 @@ fn staleness_is_what_counting_gives() {
             let newer: Vec<&Entry> = newer.collect();
             assert_eq!(age.versions as usize, newer.len(), "{history:?} {age:?}");
             let first = newer.iter().map(|e| e.completed).min();
-            assert_eq!(age.time, first.map_or(Span::ZERO, |at| read.invoked.since(at)));
+            assert_eq!(age.time, first.map_or(SimDuration::ZERO, |at| read.invoked.since(at)));
             stale += usize::from(age.versions > 0);
         }
     }
@@ -183,12 +180,12 @@ fn hand_written_sessions() {
 fn answers_may_be_as_old_as_the_bound() {
     let history = script("0 wx1\n0 wx2\n0 wx3\n1 rx1");
     let ages = measure(&history, &Value::Nil).expect("values are unique");
-    assert_eq!((ages[0].versions, ages[0].time), (2, Span(3)));
-    let within = |versions: Option<u64>, time: Option<Span>| {
+    assert_eq!((ages[0].versions, ages[0].time), (2, SimDuration(3)));
+    let within = |versions: Option<u64>, time: Option<SimDuration>| {
         staleness::check(&history, Bound { versions, time }, &Value::Nil) == Verdict::Pass
     };
-    assert!(within(Some(2), Some(Span(3))) && within(None, None));
-    assert!(!within(Some(1), None) && !within(None, Some(Span(2))));
+    assert!(within(Some(2), Some(SimDuration(3))) && within(None, None));
+    assert!(!within(Some(1), None) && !within(None, Some(SimDuration(2))));
 }
 
 #[test]
@@ -203,7 +200,7 @@ fn replicas_converge_or_not() {
         ("?0 wx1\n1 rx.\n2 rx1\n1 rx.", 0, "pass"),
         ("0 ax1\n1 ax2\n2 rx12\n3 rx21", 0, "fail"),
     ] {
-        assert_eq!(convergence::check(&script(text), Span(settle)).word(), word, "{text}");
+        assert_eq!(convergence::check(&script(text), SimDuration(settle)).word(), word, "{text}");
     }
 }
 
@@ -219,7 +216,7 @@ fn writes_are_lost_and_come_back() {
         ("@0-9 0 wx1\n@1-8 1 wx2\n@10-11 2 rx1", 0, None),
         ("0 wx1\n1 rx.\n1 rx1", 0, None),
     ] {
-        let verdict = durability::check(&script(text), Span(settle), &Value::Nil);
+        let verdict = durability::check(&script(text), SimDuration(settle), &Value::Nil);
         let found = match &verdict {
             Verdict::Fail(witness) => Some(witness.anomaly.as_str()),
             _ => None,
@@ -238,9 +235,9 @@ fn a_counter_is_no_register() {
     for guarantee in ALL {
         assert_eq!(check(&history, guarantee, &Value::Nil).word(), "unknown", "{}", guarantee.name());
     }
-    let updates = checks::weak::updates::check(&history, Span::ZERO, &Value::Nil);
+    let updates = checks::consistency::weak::lost_update::check(&history, SimDuration::ZERO, &Value::Nil);
     assert_eq!(updates.word(), "unknown");
-    let Verdict::Unknown(why) = durability::check(&history, Span::ZERO, &Value::Nil) else {
+    let Verdict::Unknown(why) = durability::check(&history, SimDuration::ZERO, &Value::Nil) else {
         panic!("additions have no versions that could be lost")
     };
     assert!(why.contains("no write of a register"), "{why}");
@@ -258,7 +255,7 @@ fn siblings_are_what_was_written() {
         op(2, 4, Call::Read, both()),
     ];
     let judge = |entries: &[Entry]| {
-        durability::check(&History { entries: entries.to_vec() }, Span::ZERO, &Value::Nil)
+        durability::check(&History { entries: entries.to_vec() }, SimDuration::ZERO, &Value::Nil)
     };
     assert_eq!(judge(&entries), Verdict::Pass);
     // One of them was seen, and is replaced by the older one.
@@ -277,20 +274,23 @@ fn removed_elements_stay_away() {
     let base = [one(0, Call::Insert(seven()), Value::Nil), one(2, Call::Remove(seven()), Value::Nil)];
     let with = |more: Vec<Entry>| History { entries: base.iter().cloned().chain(more).collect() };
     let read = |at: u64| one(at, Call::Read, Value::List(vec![seven()]));
-    assert!(durability::check(&with(vec![read(4)]), Span::ZERO, &Value::Nil).is_fail());
+    assert!(durability::check(&with(vec![read(4)]), SimDuration::ZERO, &Value::Nil).is_fail());
     assert!(
         durability::check(
             &with(vec![one(4, Call::Contains(seven()), Value::Bool(true))]),
-            Span::ZERO,
+            SimDuration::ZERO,
             &Value::Nil
         )
         .is_fail()
     );
-    assert!(!durability::check(&with(vec![read(4)]), Span(5), &Value::Nil).is_fail());
+    assert!(!durability::check(&with(vec![read(4)]), SimDuration(5), &Value::Nil).is_fail());
     let insert = || one(4, Call::Insert(seven()), Value::Nil);
-    assert_eq!(durability::check(&with(vec![insert(), read(6)]), Span::ZERO, &Value::Nil), Verdict::Pass);
+    assert_eq!(
+        durability::check(&with(vec![insert(), read(6)]), SimDuration::ZERO, &Value::Nil),
+        Verdict::Pass
+    );
     let empty = |at: u64| one(at, Call::Read, Value::List(Vec::new()));
-    let judge = |more: Vec<Entry>| durability::check(&with(more), Span::ZERO, &Value::Nil);
+    let judge = |more: Vec<Entry>| durability::check(&with(more), SimDuration::ZERO, &Value::Nil);
     let lost = judge(vec![insert(), empty(6)]);
     assert!(matches!(lost, Verdict::Fail(witness) if witness.anomaly == "lost element"));
     assert_eq!(judge(vec![insert(), empty(6), read(8)]), Verdict::Pass, "it was only late");

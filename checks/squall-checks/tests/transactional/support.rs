@@ -1,8 +1,6 @@
 //! History builders for the transaction and weak consistency tests.
 
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (SplitMix64).
 pub struct Draws(pub u64);
@@ -34,7 +32,7 @@ pub fn entry(process: u32, begin: u64, end: u64, operation: Operation, outcome: 
 }
 
 /// Builds a committed transaction.
-pub fn transaction(process: u32, begin: u64, end: u64, steps: Vec<Micro>) -> Entry {
+pub fn transaction(process: u32, begin: u64, end: u64, steps: Vec<MicroOp>) -> Entry {
     let operation = Operation { key: None, call: Call::Txn(steps.clone()) };
     entry(process, begin, end, operation, Outcome::Ok(Answer::Txn(steps)))
 }
@@ -56,7 +54,7 @@ pub fn script(text: &str) -> History {
         let mark = words[0].chars().next().expect("a process");
         let process = words[0].trim_start_matches(['!', '?']).parse().expect("a process");
         let lists = text.contains(" a");
-        let steps: Vec<Micro> = words[1..].iter().map(|word| step(word, lists)).collect();
+        let steps: Vec<MicroOp> = words[1..].iter().map(|word| step(word, lists)).collect();
         let mut made = transaction(process, begin, end, steps);
         if mark == '!' {
             made.outcome = Outcome::Failed(Reason::Aborted);
@@ -71,15 +69,15 @@ pub fn script(text: &str) -> History {
     history
 }
 
-fn step(word: &str, lists: bool) -> Micro {
+fn step(word: &str, lists: bool) -> MicroOp {
     let mut chars = word.chars();
     let kind = chars.next().expect("a step");
     let key = Key(chars.next().expect("a key") as u64 - 'a' as u64);
     let values: Vec<Value> = chars.filter(|c| *c != '.').map(|c| Value::Int(c as i64 - '0' as i64)).collect();
     match kind {
-        'a' => Micro::Append(key, values[0].clone()),
-        'w' => Micro::Write(key, values[0].clone()),
-        _ if lists => Micro::Read(key, Some(Value::List(values))),
-        _ => Micro::Read(key, Some(values.first().cloned().unwrap_or(Value::Nil))),
+        'a' => MicroOp::Append(key, values[0].clone()),
+        'w' => MicroOp::Write(key, values[0].clone()),
+        _ if lists => MicroOp::Read(key, Some(Value::List(values))),
+        _ => MicroOp::Read(key, Some(values.first().cloned().unwrap_or(Value::Nil))),
     }
 }

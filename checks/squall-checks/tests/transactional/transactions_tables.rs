@@ -1,11 +1,11 @@
 //! Hand-written transaction histories with their expected anomalies, and deliberately broken stores that the checker
 //! must catch.
 
-use super::support::{Draws, script, transaction};
-use checks::transactions::{Analysis, Options, Validity, Workload, check};
+use checks::consistency::transactions::{Analysis, Options, Validity, Workload, check};
 use checks::verdict::Verdict;
-use sim_core::history::History;
-use sim_core::value::{Key, Micro, Value};
+use sim_core::{History, Key, MicroOp, Value};
+
+use super::support::{Draws, script, transaction};
 
 /// A name, the history, the model expected, the anomalies, the weakest models ruled out.
 type Row = (&'static str, &'static str, &'static str, &'static [&'static str], &'static [&'static str]);
@@ -236,17 +236,17 @@ fn broken_store(broken: Broken, seed: u64) -> History {
                 fresh[key] += 1;
                 view[key].push(Value::Int(fresh[key]));
                 appended.push((key, Value::Int(fresh[key])));
-                steps.push(Micro::Append(Key(key as u64), Value::Int(fresh[key])));
+                steps.push(MicroOp::Append(Key(key as u64), Value::Int(fresh[key])));
             } else {
                 let mut list = view[key].clone();
                 if broken == Broken::StaleReads && draws.below(10) == 0 {
                     list.pop();
                 }
-                steps.push(Micro::Read(Key(key as u64), Some(Value::List(list))));
+                steps.push(MicroOp::Read(Key(key as u64), Some(Value::List(list))));
             }
         }
         if broken == Broken::SnapshotOnly && appended.iter().any(|(key, _)| snapshot[*key] != state[*key]) {
-            steps.retain(|step| matches!(step, Micro::Read(..)));
+            steps.retain(|step| matches!(step, MicroOp::Read(..)));
             appended.clear();
             continue;
         }
@@ -255,7 +255,7 @@ fn broken_store(broken: Broken, seed: u64) -> History {
         }
         let mut made = transaction(client as u32, begin, at, steps);
         if aborts {
-            made.outcome = sim_core::history::Outcome::Failed(sim_core::history::Reason::Aborted);
+            made.outcome = sim_core::Outcome::Failed(sim_core::Reason::Aborted);
         }
         history.entries.push(made);
     }

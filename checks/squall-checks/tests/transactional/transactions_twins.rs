@@ -1,13 +1,13 @@
 //! Compares the transaction checkers with brute force on small random list and register histories. The references
 //! enumerate all cycles and all commit orders.
 
-use super::support::transaction;
-use checks::transactions::unordered::{self, Isolation, Respect};
-use checks::transactions::{Anomaly, AnomalySet, Options, Validity, Workload, check};
+use checks::consistency::transactions::version_search::{self, Isolation, OrderConstraint};
+use checks::consistency::transactions::{Anomaly, AnomalySet, Options, Validity, Workload, check};
 use checks::verdict::Verdict;
 use proptest::prelude::{ProptestConfig, Strategy, prop, proptest};
-use sim_core::history::{Answer, History, Outcome};
-use sim_core::value::{Key, Micro, Value};
+use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};
+
+use super::support::transaction;
 
 /// Per transaction: process, start, duration and steps. Per step: whether it appends, its key, and how many existing
 /// elements a read misses.
@@ -41,11 +41,11 @@ fn history(plan: &Plan, lists: bool) -> History {
             let value = Value::Int(list.len() as i64 + 1);
             let shown = list.len().saturating_sub(*miss as usize);
             done.push(match (append, lists) {
-                (true, true) => Micro::Append(Key(*key), value.clone()),
-                (true, false) => Micro::Write(Key(*key), value.clone()),
-                (false, true) => Micro::Read(Key(*key), Some(Value::List(list[..shown].to_vec()))),
+                (true, true) => MicroOp::Append(Key(*key), value.clone()),
+                (true, false) => MicroOp::Write(Key(*key), value.clone()),
+                (false, true) => MicroOp::Read(Key(*key), Some(Value::List(list[..shown].to_vec()))),
                 (false, false) => {
-                    Micro::Read(Key(*key), Some(list[..shown].last().cloned().unwrap_or(Value::Nil)))
+                    MicroOp::Read(Key(*key), Some(list[..shown].last().cloned().unwrap_or(Value::Nil)))
                 }
             });
             if *append {
@@ -58,7 +58,7 @@ fn history(plan: &Plan, lists: bool) -> History {
     History { entries }
 }
 
-fn steps(history: &History, txn: usize) -> &[Micro] {
+fn steps(history: &History, txn: usize) -> &[MicroOp] {
     match &history.entries[txn].outcome {
         Outcome::Ok(Answer::Txn(steps)) => steps,
         _ => panic!("only ok transactions are generated"),
@@ -75,7 +75,7 @@ fn labels(history: &History, a: usize, b: usize) -> Vec<&'static str> {
     let longest = |key: &Key| {
         let reads =
             (0..history.entries.len()).flat_map(|t| steps(history, t)).filter_map(|step| match step {
-                Micro::Read(k, read) if k == key => Some(list(read)),
+                MicroOp::Read(k, read) if k == key => Some(list(read)),
                 _ => None,
             });
         reads.max_by_key(Vec::len).unwrap_or_default()
@@ -83,18 +83,18 @@ fn labels(history: &History, a: usize, b: usize) -> Vec<&'static str> {
     for x in steps(history, a) {
         for y in steps(history, b) {
             match (x, y) {
-                (Micro::Append(k, v), Micro::Read(l, read)) if k == l && list(read).last() == Some(v) => {
+                (MicroOp::Append(k, v), MicroOp::Read(l, read)) if k == l && list(read).last() == Some(v) => {
                     labels.push("wr")
                 }
-                (_, Micro::Append(l, w)) => {
+                (_, MicroOp::Append(l, w)) => {
                     let order = longest(l);
                     let before = match order.iter().position(|e| e == w) {
                         Some(at) => order[..at].last().cloned(),
                         None => order.last().cloned(),
                     };
                     match x {
-                        Micro::Append(k, v) if k == l && before.as_ref() == Some(v) => labels.push("ww"),
-                        Micro::Read(k, read) if k == l && before == list(read).last().cloned() => {
+                        MicroOp::Append(k, v) if k == l && before.as_ref() == Some(v) => labels.push("ww"),
+                        MicroOp::Read(k, read) if k == l && before == list(read).last().cloned() => {
                             labels.push("rw")
                         }
                         _ => {}
@@ -187,13 +187,13 @@ proptest! {
     fn what_registers_are_accused_of_no_order_explains(plan in plans()) {
         let history = history(&plan, false);
         for (model, isolation, respect) in [
-            ("serializable", Isolation::Serializable, Respect::Nothing),
-            ("snapshot-isolation", Isolation::Snapshot, Respect::Nothing),
-            ("strict-serializable", Isolation::Serializable, Respect::RealTime),
+            ("serializable", Isolation::Serializable, OrderConstraint::Nothing),
+            ("snapshot-isolation", Isolation::Snapshot, OrderConstraint::Nothing),
+            ("strict-serializable", Isolation::Serializable, OrderConstraint::RealTime),
         ] {
             let options = Options::new(Workload::RwRegister).expecting(&[model]).expect("a model");
             if check(&history, &options).validity == Validity::Invalid {
-                let verdict = unordered::check(&history, isolation, respect, &Value::Nil);
+                let verdict = version_search::check(&history, isolation, respect, &Value::Nil);
                 assert!(verdict.is_fail(), "{model}: {:?} {history:?}", check(&history, &options).anomaly_names());
             }
         }
@@ -214,7 +214,7 @@ proptest! {
         options.writes_follow_reads_keys = true;
         let registers = check(&history(&plan, false), &options);
         assert_ne!(registers.validity, Validity::Invalid, "{registers:?}");
-        let whole = unordered::check(&history(&plan, false), Isolation::Serializable, Respect::RealTime, &Value::Nil);
+        let whole = version_search::check(&history(&plan, false), Isolation::Serializable, OrderConstraint::RealTime, &Value::Nil);
         assert_eq!(whole, Verdict::Pass);
     }
 }

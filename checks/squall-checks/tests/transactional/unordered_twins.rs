@@ -1,12 +1,12 @@
 //! Compares the serializability, snapshot isolation and sequential consistency checks with brute force, on histories
 //! without a known version order.
 
-use super::support::{Draws, script, transaction};
-use checks::transactions::unordered::{Isolation, LENGTH_MAX, Respect, check};
+use checks::consistency::transactions::version_search::{Isolation, LENGTH_MAX, OrderConstraint, check};
+use checks::consistency::weak::sequential;
 use checks::verdict::Verdict;
-use checks::weak::sequential;
-use sim_core::history::{Answer, History, Outcome};
-use sim_core::value::{Key, Micro, Value};
+use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};
+
+use super::support::{Draws, script, transaction};
 
 /// Random transactions over two keys; reads see some written value or none.
 fn random(draws: &mut Draws, single: bool) -> History {
@@ -32,11 +32,11 @@ fn random(draws: &mut Draws, single: bool) -> History {
             if *write {
                 fresh += 1;
                 own[k] = Some(fresh);
-                return Micro::Write(Key(*key), Value::Int(fresh));
+                return MicroOp::Write(Key(*key), Value::Int(fresh));
             }
             let pick = draws.below(written[k].len() as u64 + 1) as usize;
             let value = own[k].or(written[k].get(pick).copied());
-            Micro::Read(Key(*key), Some(value.map_or(Value::Nil, Value::Int)))
+            MicroOp::Read(Key(*key), Some(value.map_or(Value::Nil, Value::Int)))
         });
         let steps = steps.collect();
         let begin = 3 * i as u64;
@@ -51,7 +51,7 @@ fn random(draws: &mut Draws, single: bool) -> History {
     history
 }
 
-fn steps(history: &History, txn: usize) -> &[Micro] {
+fn steps(history: &History, txn: usize) -> &[MicroOp] {
     match &history.entries[txn].outcome {
         Outcome::Ok(Answer::Txn(steps)) => steps,
         _ => panic!("only ok transactions are generated"),
@@ -59,28 +59,28 @@ fn steps(history: &History, txn: usize) -> &[Micro] {
 }
 
 /// Applies `steps` to `state` and returns the new state, or `None` if a read does not match.
-fn run(steps: &[Micro], state: &[Value; 2]) -> Option<[Value; 2]> {
+fn run(steps: &[MicroOp], state: &[Value; 2]) -> Option<[Value; 2]> {
     let mut state = state.clone();
     for step in steps {
         match step {
-            Micro::Write(key, value) => state[key.0 as usize] = value.clone(),
-            Micro::Read(key, saw) => {
+            MicroOp::Write(key, value) => state[key.0 as usize] = value.clone(),
+            MicroOp::Read(key, saw) => {
                 if saw.as_ref() != Some(&state[key.0 as usize]) {
                     return None;
                 }
             }
-            Micro::Append(..) => unreachable!("registers only"),
+            MicroOp::Append(..) => unreachable!("registers only"),
         }
     }
     Some(state)
 }
 
-fn must_precede(history: &History, respect: Respect, a: usize, b: usize) -> bool {
+fn must_precede(history: &History, respect: OrderConstraint, a: usize, b: usize) -> bool {
     let (x, y) = (&history.entries[a], &history.entries[b]);
     match respect {
-        Respect::Nothing => false,
-        Respect::Sessions => x.process == y.process && a < b,
-        Respect::RealTime => x.completed_index < y.invoked_index,
+        OrderConstraint::Nothing => false,
+        OrderConstraint::Sessions => x.process == y.process && a < b,
+        OrderConstraint::RealTime => x.completed_index < y.invoked_index,
     }
 }
 
@@ -97,7 +97,7 @@ fn orders(n: usize) -> Vec<Vec<usize>> {
     })
 }
 
-fn by_hand(history: &History, isolation: Isolation, respect: Respect) -> bool {
+fn by_hand(history: &History, isolation: Isolation, respect: OrderConstraint) -> bool {
     let n = history.entries.len();
     orders(n).iter().any(|order| {
         let respected = (0..n).all(|i| (0..i).all(|j| !must_precede(history, respect, order[i], order[j])));
@@ -106,22 +106,22 @@ fn by_hand(history: &History, isolation: Isolation, respect: Respect) -> bool {
 }
 
 /// Returns whether `order` is a valid commit order.
-fn fits(history: &History, order: &[usize], isolation: Isolation, respect: Respect) -> bool {
+fn fits(history: &History, order: &[usize], isolation: Isolation, respect: OrderConstraint) -> bool {
     // The state after each number of commits.
     let mut states: Vec<[Value; 2]> = vec![[Value::Nil, Value::Nil]];
     for txn in order {
         let mut state = states.last().expect("there is a first").clone();
         for step in steps(history, *txn) {
-            if let Micro::Write(key, value) = step {
+            if let MicroOp::Write(key, value) = step {
                 state[key.0 as usize] = value.clone();
             }
         }
         states.push(state);
     }
     let wrote =
-        |t: usize, key: &Key| steps(history, t).iter().any(|s| matches!(s, Micro::Write(k, _) if k == key));
+        |t: usize, key: &Key| steps(history, t).iter().any(|s| matches!(s, MicroOp::Write(k, _) if k == key));
     let conflict = |a: usize, b: usize| {
-        steps(history, a).iter().any(|s| matches!(s, Micro::Write(key, _) if wrote(b, key)))
+        steps(history, a).iter().any(|s| matches!(s, MicroOp::Write(key, _) if wrote(b, key)))
     };
     order.iter().enumerate().all(|(at, txn)| {
         let lowest = match isolation {
@@ -143,7 +143,10 @@ fn filling_in_and_searching_decides_as_all_orders_do() {
     const ROUNDS: usize = 1500;
     for _ in 0..ROUNDS {
         let history = random(&mut draws, false);
-        for (r, respect) in [Respect::Nothing, Respect::Sessions, Respect::RealTime].into_iter().enumerate() {
+        for (r, respect) in [OrderConstraint::Nothing, OrderConstraint::Sessions, OrderConstraint::RealTime]
+            .into_iter()
+            .enumerate()
+        {
             for (i, isolation) in [Isolation::Serializable, Isolation::Snapshot].into_iter().enumerate() {
                 let verdict = check(&history, isolation, respect, &Value::Nil);
                 let expected = by_hand(&history, isolation, respect);
@@ -166,7 +169,7 @@ fn sequential_consistency_is_some_interleaving() {
     let mut held = 0;
     for _ in 0..1000 {
         let history = random(&mut draws, true);
-        let expected = by_hand(&history, Isolation::Serializable, Respect::Sessions);
+        let expected = by_hand(&history, Isolation::Serializable, OrderConstraint::Sessions);
         assert_eq!(sequential::check(&history, &Value::Nil) == Verdict::Pass, expected);
         held += usize::from(expected);
     }
@@ -180,10 +183,10 @@ fn long(count: usize) -> History {
     for i in 0..count {
         let read = |away: usize| ((i * 7 + away) % 40, now[(i * 7 + away) % 40].clone());
         let reads = [1, 5, 11].map(read).into_iter().filter(|(key, _)| *key != i % 40);
-        let mut steps: Vec<Micro> =
-            reads.map(|(key, value)| Micro::Read(Key(key as u64), Some(value))).collect();
+        let mut steps: Vec<MicroOp> =
+            reads.map(|(key, value)| MicroOp::Read(Key(key as u64), Some(value))).collect();
         let written = Value::Int(i as i64 + 1);
-        steps.push(Micro::Write(Key(i as u64 % 40), written.clone()));
+        steps.push(MicroOp::Write(Key(i as u64 % 40), written.clone()));
         now[i % 40] = written;
         history.entries.push(transaction(i as u32 % 10, 4 * i as u64, 4 * i as u64 + 25, steps));
     }
@@ -193,7 +196,7 @@ fn long(count: usize) -> History {
 #[test]
 fn as_many_transactions_as_the_limit_says_are_judged() {
     for isolation in [Isolation::Serializable, Isolation::Snapshot] {
-        let verdict = |count: usize| check(&long(count), isolation, Respect::Nothing, &Value::Nil);
+        let verdict = |count: usize| check(&long(count), isolation, OrderConstraint::Nothing, &Value::Nil);
         assert_eq!(verdict(LENGTH_MAX), Verdict::Pass, "{isolation:?}");
         assert!(matches!(verdict(LENGTH_MAX + 1), Verdict::Unknown(_)), "{isolation:?}");
     }
@@ -216,7 +219,7 @@ fn hand_written_histories() {
         for (isolation, expected) in
             [(Isolation::Serializable, serializable), (Isolation::Snapshot, snapshot)]
         {
-            let verdict = check(&history, isolation, Respect::Sessions, &Value::Nil);
+            let verdict = check(&history, isolation, OrderConstraint::Sessions, &Value::Nil);
             assert_eq!(verdict == Verdict::Pass, *expected, "{name}, {isolation:?}: {verdict:?}");
             if let Verdict::Fail(witness) = verdict {
                 assert!(witness.story.len() > 1 && witness.entries.len() > 1, "{name}: {witness:?}");

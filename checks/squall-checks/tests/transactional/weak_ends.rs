@@ -1,14 +1,13 @@
 //! Tests of weak consistency with failed transactions, unknown outcomes, compare-and-sets and non-unique values. The
 //! reference tries every subset of the transactions that may have committed.
 
-use checks::foreign::{Question, Words};
-use checks::format::{ReadOptions, read_bytes};
-use checks::weak::isolation::{Level, check};
+use checks::ReadOptions;
+use checks::consistency::weak::isolation::{Level, check};
+use checks::histories::read_bytes;
+use checks::query::{Query, QueryArgs};
 use proptest::collection::vec;
 use proptest::prelude::{ProptestConfig, proptest};
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Time;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};
 
 use super::weak_twins::{LEVELS, by_hand, history, plans};
 
@@ -16,8 +15,8 @@ use super::weak_twins::{LEVELS, by_hand, history, plans};
 fn with_ends(history: &History, ends: &[u8]) -> History {
     let mut changed = history.clone();
     for (entry, end) in changed.entries.iter_mut().zip(ends) {
-        let forget = |step: &Micro| match step {
-            Micro::Read(key, _) => Micro::Read(*key, None),
+        let forget = |step: &MicroOp| match step {
+            MicroOp::Read(key, _) => MicroOp::Read(*key, None),
             step => step.clone(),
         };
         if let Call::Txn(steps) = &mut entry.operation.call {
@@ -50,7 +49,8 @@ fn holds(history: &History, level: Level) -> bool {
             };
             let mut entry = entry.clone();
             if let (Outcome::Unknown(_), Call::Txn(steps)) = (&entry.outcome, &entry.operation.call) {
-                let writes = steps.iter().filter(|step| matches!(step, Micro::Write(..))).cloned().collect();
+                let writes =
+                    steps.iter().filter(|step| matches!(step, MicroOp::Write(..))).cloned().collect();
                 entry.outcome = Outcome::Ok(Answer::Txn(writes));
             }
             if happened {
@@ -120,8 +120,8 @@ fn a_compare_and_set_reads_and_writes() {
 fn asked(model: &str, consistency: &str, initial: Option<Value>, edn: &str) -> String {
     let consistency: Vec<String> =
         consistency.split(',').filter(|c| !c.is_empty()).map(str::to_owned).collect();
-    let words = Words { model, consistency: &consistency, initial, ..Words::default() };
-    let question = match Question::new(&words) {
+    let words = QueryArgs { model, consistency: &consistency, initial, ..QueryArgs::default() };
+    let question = match Query::new(&words) {
         Ok(question) => question,
         Err(reason) => return reason,
     };
@@ -147,7 +147,8 @@ fn what_does_not_say_who_wrote_it_is_not_judged() {
     assert_eq!(asked("key-value", "causal", None, &both("enqueue", "1")), "unknown");
     assert!(asked("queue", "causal", None, &both("enqueue", "1")).contains("applies only to registers"));
     assert!(
-        asked("queue", "", Some(Value::Int(1)), &both("enqueue", "1")).contains("cannot have the initial value 1")
+        asked("queue", "", Some(Value::Int(1)), &both("enqueue", "1"))
+            .contains("cannot have the initial value 1")
     );
     assert_eq!(asked("queue", "", Some(Value::List(vec![Value::Int(4)])), &both("dequeue", "4")), "pass");
     // A consistency level given as the model implies registers.

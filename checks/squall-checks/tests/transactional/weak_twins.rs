@@ -1,12 +1,12 @@
 //! Compares the read committed, read atomic and causal consistency checks with their axioms, evaluated on every commit
 //! order.
 
-use super::support::{Draws, script, transaction};
+use checks::consistency::weak::isolation::{Level, check};
 use checks::verdict::Verdict;
-use checks::weak::isolation::{Level, check};
 use proptest::prelude::{ProptestConfig, Strategy, any, prop, proptest};
-use sim_core::history::{Answer, History, Outcome};
-use sim_core::value::{Key, Micro, Value};
+use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};
+
+use super::support::{Draws, script, transaction};
 
 /// Per transaction: its process and steps. Per step: whether it writes, its key, and which write of that key it reads.
 pub(super) type Plan = Vec<(u32, Vec<(bool, u64, usize)>)>;
@@ -38,17 +38,17 @@ pub(super) fn history(plan: &Plan) -> History {
             let k = *key as usize;
             if *write {
                 own[k] = Some(value);
-                return Micro::Write(Key(*key), Value::Int(value));
+                return MicroOp::Write(Key(*key), Value::Int(value));
             }
             let seen = own[k].filter(|_| *pick != 0).or_else(|| written[k].get(*pick).copied());
-            Micro::Read(Key(*key), Some(seen.map_or(Value::Nil, Value::Int)))
+            MicroOp::Read(Key(*key), Some(seen.map_or(Value::Nil, Value::Int)))
         });
         transaction(*process, 2 * i as u64, 2 * i as u64 + 1, steps.collect())
     });
     History { entries: entries.collect() }
 }
 
-fn steps(history: &History, txn: usize) -> &[Micro] {
+fn steps(history: &History, txn: usize) -> &[MicroOp] {
     match &history.entries[txn].outcome {
         Outcome::Ok(Answer::Txn(steps)) => steps,
         _ => panic!("only ok transactions are generated"),
@@ -64,10 +64,10 @@ fn sources(history: &History) -> Option<Vec<Sources>> {
     for reader in 0..history.entries.len() {
         let mut reads = Vec::new();
         for (at, step) in steps(history, reader).iter().enumerate() {
-            let Micro::Read(key, Some(value)) = step else { continue };
+            let MicroOp::Read(key, Some(value)) = step else { continue };
             let last = |txn: usize, upto: usize| {
                 steps(history, txn)[..upto].iter().rev().find_map(|s| match s {
-                    Micro::Write(k, v) if k == key => Some(v.clone()),
+                    MicroOp::Write(k, v) if k == key => Some(v.clone()),
                     _ => None,
                 })
             };
@@ -82,7 +82,7 @@ fn sources(history: &History) -> Option<Vec<Sources>> {
                 continue;
             }
             let writer = (0..history.entries.len())
-                .find(|t| steps(history, *t).contains(&Micro::Write(*key, value.clone())))?;
+                .find(|t| steps(history, *t).contains(&MicroOp::Write(*key, value.clone())))?;
             if writer == reader || last(writer, steps(history, writer).len()).as_ref() != Some(value) {
                 return None;
             }
@@ -98,7 +98,7 @@ pub(super) fn by_hand(history: &History, level: Level) -> bool {
     let Some(sources) = sources(history) else { return false };
     let n = history.entries.len();
     let writes =
-        |t: usize, key: Key| steps(history, t).iter().any(|s| matches!(s, Micro::Write(k, _) if *k == key));
+        |t: usize, key: Key| steps(history, t).iter().any(|s| matches!(s, MicroOp::Write(k, _) if *k == key));
     let mut base = vec![vec![false; n]; n];
     for a in 0..n {
         // A transaction that never completed does not precede its session's later transactions.

@@ -1,13 +1,11 @@
 //! Tests of the single-invariant workload checkers: valid and invalid histories, reference implementations and
 //! deliberately broken stores.
 
+use checks::consistency::workloads::bank::{self, Bank};
+use checks::consistency::workloads::retained::{self, Retention};
+use checks::consistency::workloads::{counter, delivery, long_fork, set_full, write_skew};
 use checks::verdict::Verdict;
-use checks::workloads::bank::{self, Bank};
-use checks::workloads::retained::{self, Keeps};
-use checks::workloads::{counter, delivery, long_fork, set_full, write_skew};
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Span;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, SimDuration, Value};
 
 use super::support::{Draws, entry, script, transaction};
 
@@ -38,7 +36,7 @@ fn money(whole: bool, seed: u64) -> History {
         let cut = if whole { 0 } else { draws.below(5) as usize };
         let steps = (0..4).map(|k| {
             let n = if k < cut { before[k] } else { balances[k] };
-            Micro::Read(Key(k as u64), Some(Value::Int(n)))
+            MicroOp::Read(Key(k as u64), Some(Value::Int(n)))
         });
         history.entries.push(transaction(0, 2 * i, 2 * i + 1, steps.collect()));
     }
@@ -216,18 +214,19 @@ fn records_of_a_log_are_accounted_for() {
         ("~12 =21", Some("reordered records")),
         ("?1 ?2 =1 =2 +3 =13", Some("diverging reads")),
     ] {
-        assert_eq!(anomaly(&delivery::check(&log(text), Span::ZERO, Some(3))), found, "{text}");
+        assert_eq!(anomaly(&delivery::check(&log(text), SimDuration::ZERO, Some(3))), found, "{text}");
     }
     // Concurrent appends may appear in any order, unless the check requires send order.
-    assert_eq!(delivery::check(&log("~12 =21"), Span::ZERO, None), Verdict::Pass);
-    assert_eq!(delivery::check(&log("+1 =1"), Span(100), None).word(), "unknown");
-    assert_eq!(delivery::check(&log("+1 +1 =1"), Span::ZERO, None).word(), "unknown");
+    assert_eq!(delivery::check(&log("~12 =21"), SimDuration::ZERO, None), Verdict::Pass);
+    assert_eq!(delivery::check(&log("+1 =1"), SimDuration(100), None).word(), "unknown");
+    assert_eq!(delivery::check(&log("+1 +1 =1"), SimDuration::ZERO, None).word(), "unknown");
 }
 
 #[test]
 fn a_log_may_lack_only_what_it_may_remove() {
     // Each word of the history takes 10 ns, and a read ends after 9.
-    let (latest, newest, age) = (&[Keeps::Latest][..], &[Keeps::Newest(2)][..], &[Keeps::For(Span(35))][..]);
+    let (latest, newest, age) =
+        (&[Retention::Latest][..], &[Retention::Newest(2)][..], &[Retention::For(SimDuration(35))][..]);
     for (text, keeps, found) in [
         ("+1 +2 +3 =123", latest, None),
         ("+1 +2 +3 =3", latest, None),
@@ -246,12 +245,12 @@ fn a_log_may_lack_only_what_it_may_remove() {
         ("+1 +2 +3 +4 =34", age, None),
         ("+1 +2 +3 +4 =4", age, Some("lost record")),
         ("+1 +2 =2", age, Some("lost record")),
-        ("+1 +2 =2", &[Keeps::For(Span(35)), Keeps::Latest], None),
+        ("+1 +2 =2", &[Retention::For(SimDuration(35)), Retention::Latest], None),
     ] {
-        let verdict = retained::check(&log(text), Span::ZERO, Some(3), keeps);
+        let verdict = retained::check(&log(text), SimDuration::ZERO, Some(3), keeps);
         assert_eq!(anomaly(&verdict), found, "{text} {keeps:?}");
     }
-    assert_eq!(retained::check(&log("+1 =1"), Span(100), None, latest).word(), "unknown");
+    assert_eq!(retained::check(&log("+1 =1"), SimDuration(100), None, latest).word(), "unknown");
 }
 
 #[test]

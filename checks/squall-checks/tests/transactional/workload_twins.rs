@@ -1,14 +1,13 @@
 //! Compares the bank, set-full, delivery, counter, long fork, write skew, convergence and durability checkers with
 //! their definitions on small random histories.
 
-use super::support::{Draws, entry, transaction};
+use checks::consistency::weak::{convergence, durability};
+use checks::consistency::workloads::bank::{self, Bank};
+use checks::consistency::workloads::{counter, delivery, long_fork, set_full, write_skew};
 use checks::verdict::Verdict;
-use checks::weak::{convergence, durability};
-use checks::workloads::bank::{self, Bank};
-use checks::workloads::{counter, delivery, long_fork, set_full, write_skew};
-use sim_core::history::{Answer, Entry, History, Outcome, Reason};
-use sim_core::time::Span;
-use sim_core::value::{Call, Key, Micro, Operation, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, SimDuration, Value};
+
+use super::support::{Draws, entry, transaction};
 
 /// Counts of each verdict. On drop, asserts that both passes and failures were common enough for the test to be
 /// meaningful.
@@ -29,7 +28,7 @@ impl Drop for Tally {
     }
 }
 
-fn steps(entry: &Entry) -> &[Micro] {
+fn steps(entry: &Entry) -> &[MicroOp] {
     match &entry.outcome {
         Outcome::Ok(Answer::Txn(steps)) => steps,
         _ => &[],
@@ -39,13 +38,13 @@ fn steps(entry: &Entry) -> &[Micro] {
 /// Returns the value that a transaction read for `key`, if any.
 fn read(entry: &Entry, key: u64) -> Option<&Value> {
     steps(entry).iter().find_map(|step| match step {
-        Micro::Read(k, Some(value)) if k.0 == key => Some(value),
+        MicroOp::Read(k, Some(value)) if k.0 == key => Some(value),
         _ => None,
     })
 }
 
 fn wrote(entry: &Entry, key: u64) -> bool {
-    steps(entry).iter().any(|step| matches!(step, Micro::Write(k, _) if k.0 == key))
+    steps(entry).iter().any(|step| matches!(step, MicroOp::Write(k, _) if k.0 == key))
 }
 
 fn pairs(count: usize) -> impl Iterator<Item = (usize, usize)> {
@@ -64,8 +63,8 @@ fn banks_are_judged_by_every_sum() {
                 (draws.below(3) as usize, draws.below(3) as usize, draws.below(4) as i64);
             balances[from] -= amount;
             balances[to] += amount - i64::from(draws.below(12) == 0);
-            let seen =
-                (0..2 + draws.below(2)).map(|k| Micro::Read(Key(k), Some(Value::Int(balances[k as usize]))));
+            let seen = (0..2 + draws.below(2))
+                .map(|k| MicroOp::Read(Key(k), Some(Value::Int(balances[k as usize]))));
             history.entries.push(transaction(0, 2 * at, 2 * at + 1, seen.collect()));
         }
         let bank = Bank { accounts: (0..3).map(Key).collect(), total: 15, negative_allowed: seed % 2 == 0 };
@@ -98,17 +97,17 @@ fn long_forks_are_found_as_by_every_pair_of_reads() {
         let mut draws = Draws(seed);
         let mut history = History::default();
         for key in 0..3 {
-            history.entries.push(transaction(0, key, key + 1, vec![Micro::Write(Key(key), Value::Int(1))]));
+            history.entries.push(transaction(0, key, key + 1, vec![MicroOp::Write(Key(key), Value::Int(1))]));
         }
         let groups: [&[u64]; 4] = [&[0, 1], &[0, 1, 2], &[2, 1, 0], &[1, 2]];
         for at in 3..3 + draws.below(5) {
             let group = groups[draws.below(4) as usize];
-            let mut seen: Vec<Micro> = Vec::new();
+            let mut seen: Vec<MicroOp> = Vec::new();
             let newest = draws.below(4);
             for key in group {
                 // Reads usually see the writes in key order, but are occasionally random.
                 let there = if draws.below(6) == 0 { draws.below(2) == 0 } else { *key < newest };
-                seen.push(Micro::Read(Key(*key), Some(if there { Value::Int(1) } else { Value::Nil })));
+                seen.push(MicroOp::Read(Key(*key), Some(if there { Value::Int(1) } else { Value::Nil })));
             }
             history.entries.push(transaction(1, at, at + 1, seen));
         }
@@ -143,14 +142,14 @@ fn write_skews_are_found_as_by_every_pair_of_transactions() {
             let newest = past.len() - 1;
             let view = past[newest - (draws.below(2) as usize).min(newest)].clone();
             let mut state = past[newest].clone();
-            let mut made: Vec<Micro> = (0..2)
+            let mut made: Vec<MicroOp> = (0..2)
                 .filter(|_| draws.below(5) > 0)
-                .map(|key| Micro::Read(Key(key), Some(view[key as usize].clone())))
+                .map(|key| MicroOp::Read(Key(key), Some(view[key as usize].clone())))
                 .collect();
             let key = draws.below(2);
             let value = Value::Int(at as i64 + 1);
             state[key as usize] = value.clone();
-            made.push(Micro::Write(Key(key), value));
+            made.push(MicroOp::Write(Key(key), value));
             past.push(state);
             history.entries.push(transaction(at as u32, 2 * at, 2 * at + 1, made));
         }
@@ -203,7 +202,7 @@ fn writes(history: &History) -> impl Iterator<Item = (&Entry, &Value)> {
 }
 
 /// Returns the reads that began at least `settle` after the last write with a known outcome completed.
-fn late(history: &History, settle: Span, failed_too: bool) -> Vec<&Entry> {
+fn late(history: &History, settle: SimDuration, failed_too: bool) -> Vec<&Entry> {
     let calm = |read: &Entry| {
         let known = writes(history).filter(|(write, _)| write.is_ok() || failed_too && write.is_failed());
         known.into_iter().all(|(write, _)| read.invoked >= write.completed + settle)
@@ -216,7 +215,7 @@ fn convergence_is_agreement_of_every_pair_of_late_reads() {
     let mut tally = Tally::default();
     for seed in 0..6000 {
         let history = register(&mut Draws(seed));
-        let settle = Span(seed % 3 * 2);
+        let settle = SimDuration(seed % 3 * 2);
         let unsure = |value: &Value| {
             writes(&history).any(|(write, v)| v == value && !write.is_ok() && !write.is_failed())
         };
@@ -241,7 +240,7 @@ fn a_write_is_gone_if_the_last_read_saw_what_was_certainly_before_it() {
     let mut tally = Tally::default();
     for seed in 0..6000 {
         let history = register(&mut Draws(seed));
-        let settle = Span(seed % 3 * 2);
+        let settle = SimDuration(seed % 3 * 2);
         let acknowledged: Vec<&Entry> =
             writes(&history).map(|(write, _)| write).filter(|w| w.is_ok()).collect();
         let reads = history.entries.iter().filter(|entry| entry.operation.call == Call::Read);
@@ -370,7 +369,7 @@ fn log(seed: u64) -> History {
 fn records_fare_as_every_pair_of_them_tells() {
     let mut tally = Tally::default();
     for seed in 0..6000 {
-        let (history, settle, clients) = (log(seed), Span(seed % 3 * 2), (seed % 2 == 0).then_some(3));
+        let (history, settle, clients) = (log(seed), SimDuration(seed % 3 * 2), (seed % 2 == 0).then_some(3));
         let all = &history.entries;
         let appends: Vec<(&Entry, &Value)> = all
             .iter()

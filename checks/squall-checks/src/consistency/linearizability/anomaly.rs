@@ -1,0 +1,258 @@
+//! Classifies a minimized linearizability violation as a well-known anomaly, such as a stale read, and summarizes it in
+//! one sentence.
+
+use sim_core::{Call, Entry, Value};
+
+use super::Model;
+use super::explain::Explainer;
+use super::spec::Op;
+
+/// An anomaly's name and its one-sentence headline.
+type Diagnosis = (String, String);
+
+fn diagnosis(anomaly: &str, headline: String) -> Option<Diagnosis> {
+    Some((anomaly.to_owned(), headline))
+}
+
+/// Returns whether `a` completed before `b` was invoked.
+fn before(a: &Op<'_>, b: &Op<'_>) -> bool {
+    a.returned < b.invoked
+}
+
+impl Explainer<'_> {
+    /// Returns the anomaly's name and a one-sentence headline.
+    pub(super) fn classify(&self) -> Diagnosis {
+        let found = self.unwritten_value().or_else(|| self.taken_twice()).or_else(|| match self.model {
+            Model::Queue | Model::Stack | Model::PriorityQueue => self.overtaken(),
+            Model::Mutex => self.held_twice(),
+            _ => self.siblings().or_else(|| self.stale()).or_else(|| self.lost_update()),
+        });
+        found.unwrap_or_else(|| {
+            let object = self.object();
+            let words: Vec<String> = (0..self.deeds.len())
+                .map(|index| format!("{} {}", self.process(index), self.describe_action(index)))
+                .collect();
+            let all = if words.len() > 4 { format!("{} operations", words.len()) } else { words.join("; ") };
+            let headline = format!("no order of these operations on {object} gives their answers: {all}");
+            ("not linearizable".to_owned(), headline)
+        })
+    }
+
+    fn process(&self, index: usize) -> String {
+        self.options.names.process_label(self.entry(index).process)
+    }
+
+    /// Detects a read of a value that was never written, whose writes all failed, or that was written only later.
+    fn unwritten_value(&self) -> Option<Diagnosis> {
+        let object = self.object();
+        for (index, op) in self.deeds.iter().enumerate().rev() {
+            let Some(seen) = op.observed_value() else { continue };
+            if *seen == self.options.initial {
+                continue;
+            }
+            let verb = if matches!(op.call, Call::Dequeue | Call::Pop) { "took" } else { "saw" };
+            let what = format!("{} {verb} {seen} in {object}", self.process(index));
+            let mut writers =
+                self.history.entries.iter().filter(|entry| self.is_writer(entry, op, seen)).peekable();
+            let Some(first) = writers.peek() else {
+                let other = self.written_alike(seen).map_or_else(String::new, |value| {
+                    format!("; {value} was written, which is another value")
+                });
+                return diagnosis("phantom value", format!("{what}, which nobody ever put there{other}"));
+            };
+            let (who, failed) = (self.options.names.process_label(first.process), first.is_failed());
+            if writers.clone().all(Entry::is_failed) {
+                return diagnosis(
+                    "aborted value",
+                    format!("{what}, though {who} was told that putting it there failed"),
+                );
+            }
+            if !failed && writers.all(|entry| entry.invoked_index > op.returned) {
+                return diagnosis(
+                    "value from the future",
+                    format!("{what} before {who} began to put it there"),
+                );
+            }
+        }
+        None
+    }
+
+    /// Finds a written value that differs from `seen` only in type, such as `1` and `"1"`.
+    fn written_alike(&self, seen: &Value) -> Option<&Value> {
+        let plain = |value: &Value| match value {
+            Value::Text(text) => text.to_string(),
+            value => value.to_string(),
+        };
+        let mut written = self.history.entries.iter().filter_map(|entry| match &entry.operation.call {
+            Call::Write(value) if entry.operation.key == self.key => Some(value),
+            _ => None,
+        });
+        written.find(|value| *value != seen && plain(value) == plain(seen))
+    }
+
+    /// Returns whether `entry` writes the value `seen` to the object that `op` read.
+    pub(super) fn is_writer(&self, entry: &Entry, op: &Op<'_>, seen: &Value) -> bool {
+        let same = self.key.is_none() || entry.operation.key == self.key;
+        let call = &entry.operation.call;
+        same && call != op.call && (Op { call, answer: None, ..*op }).produces(seen)
+    }
+
+    /// Detects a value that was added once but removed twice.
+    fn taken_twice(&self) -> Option<Diagnosis> {
+        let takes = |op: &Op<'_>| matches!(op.call, Call::Dequeue | Call::Pop);
+        for (index, op) in self.deeds.iter().enumerate().filter(|(_, op)| takes(op)) {
+            let seen = op.observed_value()?;
+            let other = (0..index)
+                .find(|&other| takes(&self.deeds[other]) && self.deeds[other].observed_value() == Some(seen));
+            let brought = self.deeds.iter().filter(|other| other.produces(seen)).count();
+            if let (Some(other), 0 | 1) = (other, brought) {
+                let (a, b, object) = (self.process(other), self.process(index), self.object());
+                return diagnosis(
+                    "taken twice",
+                    format!("{a} and {b} both took {seen} from {object}, which was put there once"),
+                );
+            }
+        }
+        None
+    }
+
+    /// Detects a dequeue or pop that skipped a value which should have come first, or that wrongly found the container
+    /// empty.
+    fn overtaken(&self) -> Option<Diagnosis> {
+        let object = self.object();
+        for (index, op) in self.deeds.iter().enumerate().rev() {
+            if !matches!(op.call, Call::Dequeue | Call::Pop) || op.value().is_none() {
+                continue;
+            }
+            let taken = op.observed_value();
+            let there = self.deeds.iter().find_map(|put| {
+                let (Call::Enqueue(value) | Call::Push(value)) = put.call else { return None };
+                let mut takers = self.deeds.iter().filter(|other| other.observed_value() == Some(value));
+                let waits = before(put, op) && takers.all(|taker| taker.invoked > op.returned);
+                (waits && Some(value) != taken).then_some(value)
+            });
+            let process = self.process(index);
+            match (taken, there) {
+                (None, Some(there)) => {
+                    return diagnosis(
+                        "lost value",
+                        format!("{process} found {object} empty while {there} was in it"),
+                    );
+                }
+                (Some(taken), Some(there)) => {
+                    return diagnosis(
+                        "out of order",
+                        format!(
+                            "{process} took {taken} from {object} while {there} was in it and came first"
+                        ),
+                    );
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// Detects a lock that was acquired while another process held it.
+    fn held_twice(&self) -> Option<Diagnosis> {
+        let is_taken = |op: &Op<'_>| *op.call == Call::Acquire && op.is_required();
+        let last = self.deeds.iter().rposition(is_taken)?;
+        let holder = self.deeds[..last].iter().rposition(is_taken)?;
+        let (from, until) = (self.deeds[holder].returned, self.deeds[last].returned);
+        // Only a release by the holder counts.
+        let is_release = |entry: &Entry| {
+            entry.operation.call == Call::Release
+                && entry.operation.key == self.key
+                && entry.process == self.entry(holder).process
+                && (from..until).contains(&entry.invoked_index)
+        };
+        if self.history.entries.iter().any(is_release) {
+            return None;
+        }
+        let (a, b, object) = (self.process(holder), self.process(last), self.object());
+        diagnosis(
+            "lock held twice",
+            format!("{a} and {b} both acquired {object}, and nobody released it between"),
+        )
+    }
+
+    /// Detects a read that returned a list of siblings, although only single values were written.
+    fn siblings(&self) -> Option<Diagnosis> {
+        if !matches!(self.model, Model::Register | Model::KeyValue) {
+            return None;
+        }
+        let whole = |entry: &Entry| match &entry.operation.call {
+            Call::Read | Call::Delete => true,
+            Call::Write(value) => !matches!(value, Value::List(_)),
+            Call::Cas { to, .. } => !matches!(to, Value::List(_)),
+            _ => false,
+        };
+        if matches!(self.options.initial, Value::List(_)) || !self.history.entries.iter().all(whole) {
+            return None;
+        }
+        let several = |op: &Op<'_>| matches!(op.value(), Some(Value::List(_)));
+        let index = self.deeds.iter().position(several)?;
+        let (process, object) = (self.process(index), self.object());
+        let seen = self.deeds[index].value()?;
+        let what = format!(
+            "{process} read {seen} from {object}: siblings, where one object holds one value at a time"
+        );
+        diagnosis("siblings", what)
+    }
+
+    /// Detects a read that returned an overwritten value, or that missed a completed addition.
+    fn stale(&self) -> Option<Diagnosis> {
+        let object = self.object();
+        for (index, reader) in self.deeds.iter().enumerate().rev() {
+            let (Call::Read, Some(seen)) = (reader.call, reader.value()) else { continue };
+            let process = self.process(index);
+            for (other, op) in self.deeds.iter().enumerate().filter(|(_, op)| before(op, reader)) {
+                let who = self.process(other);
+                let lacks = match (op.call, seen) {
+                    (Call::Append(part), _) if !op.produces(seen) => Some(part),
+                    (Call::Insert(element), Value::List(items)) if !items.contains(element) => Some(element),
+                    _ => None,
+                };
+                if let Some(part) = lacks {
+                    let what = format!(
+                        "{process} read {seen} from {object}, without the {part} that {who} had added"
+                    );
+                    return diagnosis("stale read", what);
+                }
+                let Some(value) = value_after(op).filter(|value| *value != seen) else { continue };
+                let verb = if *op.call == Call::Read { "read" } else { "written" };
+                let what = format!("{process} read {seen} from {object} after {who} had {verb} {value}");
+                return diagnosis("stale read", what);
+            }
+        }
+        None
+    }
+
+    /// Detects two successful compare-and-sets from the same value.
+    fn lost_update(&self) -> Option<Diagnosis> {
+        let did = |op: &&Op<'_>| matches!((op.call, op.value()), (Call::Cas { .. }, Some(Value::Bool(true))));
+        let mut changes = self.deeds.iter().filter(did).filter_map(|op| match op.call {
+            Call::Cas { from, .. } => Some((self.history.entries[op.entry].process, from)),
+            _ => None,
+        });
+        let (first, second) = (changes.next()?, changes.next()?);
+        if first.1 != second.1 {
+            return None;
+        }
+        let (object, who) = (self.object(), |process| self.options.names.process_label(process));
+        diagnosis(
+            "lost update",
+            format!("{} and {} both changed {object} from {}", who(first.0), who(second.0), first.1),
+        )
+    }
+}
+
+/// Returns the object's value right after this operation, if the operation determines it.
+fn value_after<'a>(op: &Op<'a>) -> Option<&'a Value> {
+    match op.call {
+        Call::Write(value) => Some(value),
+        Call::Cas { to, .. } if op.value() == Some(&Value::Bool(true)) => Some(to),
+        Call::Read => op.value(),
+        _ => None,
+    }
+}

@@ -1,0 +1,135 @@
+//! Finds acknowledged writes that no replica stores any more, in registers with unique values. It uses samples of
+//! replica state instead of reads, which may be stale.
+//!
+//! A write is lost if, in a sample taken after it completed, all replicas of its key had older versions or none. A
+//! version is older than another if its write completed before the other's began.
+
+use std::collections::BTreeMap;
+
+use sim_core::records::ConvergedInterval;
+use sim_core::{Call, Entry, Key, Record, SimDuration, Time, Value};
+
+use super::agreement::{healed, settled};
+use crate::consistency::intern::Table;
+use crate::histories::key_names::format_instant;
+use crate::verdict::{Verdict, Witness};
+
+/// A version of a key: the history index of its write, or `None` for the initial state.
+pub(crate) type Version = Option<usize>;
+
+/// Maps a key and value to the history index of its write.
+pub(crate) type Writers<'h> = Table<(Option<Key>, &'h Value), usize>;
+
+/// Indexes a history's writes. Returns `None` unless the history has only reads and writes, and written values are
+/// unique per key.
+pub(crate) fn writers(entries: &[Entry]) -> Option<Writers<'_>> {
+    let mut writers = Table::default();
+    for (i, entry) in entries.iter().enumerate() {
+        match &entry.operation.call {
+            Call::Read => {}
+            Call::Write(value) => {
+                if writers.insert((entry.operation.key, value), i).is_some() {
+                    return None;
+                }
+            }
+            _ => return None,
+        }
+    }
+    (!writers.is_empty()).then_some(writers)
+}
+
+/// Returns true if `version` is certainly older than `than`.
+pub(crate) fn older(entries: &[Entry], version: Version, than: Version) -> bool {
+    match (version, than) {
+        (_, None) => false,
+        (None, Some(_)) => true,
+        (Some(version), Some(than)) => entries[version].completed < entries[than].invoked,
+    }
+}
+
+/// Returns the versions in a replica's value. A list that was never written as one value is treated as siblings.
+fn siblings<'v>(writers: &Writers<'_>, key: Option<Key>, value: &'v Value) -> &'v [Value] {
+    match value {
+        Value::List(all) if !all.is_empty() && !writers.contains_key(&(key, value)) => all,
+        value => std::slice::from_ref(value),
+    }
+}
+
+/// Returns the history index of each acknowledged write that a later replica sample covers, and whether the write is
+/// lost. `counts` selects the samples to use.
+pub(crate) fn classify_writes(
+    record: &Record,
+    writers: &Writers<'_>,
+    counts: impl Fn(&ConvergedInterval) -> bool,
+) -> Vec<(usize, bool)> {
+    let entries = &record.history.entries;
+    let mut held: BTreeMap<Option<Key>, Vec<(Time, Vec<Version>)>> = BTreeMap::new();
+    for agreed in record.agreed.iter().filter(|agreed| counts(agreed)) {
+        let source = |value: &Value| match value {
+            Value::Nil => Some(None),
+            value => writers.get(&(agreed.key, value)).map(|write| Some(*write)),
+        };
+        let values = agreed.values.iter().flat_map(|value| siblings(writers, agreed.key, value));
+        if let Some(versions) = values.map(source).collect::<Option<Vec<Version>>>() {
+            held.entry(agreed.key).or_default().push((agreed.until, versions));
+        }
+    }
+    let fate = |(i, entry): (usize, &Entry)| {
+        if !entry.is_ok() || !matches!(entry.operation.call, Call::Write(_)) {
+            return None;
+        }
+        let samples = held.get(&entry.operation.key)?;
+        let mut later = samples.iter().filter(|(until, _)| entry.completed < *until).peekable();
+        later.peek()?;
+        let gone = |versions: &[Version]| versions.iter().all(|version| older(entries, *version, Some(i)));
+        Some((i, later.any(|(_, versions)| gone(versions))))
+    };
+    entries.iter().enumerate().filter_map(fate).collect()
+}
+
+/// Checks the final replica state for lost writes. Considers only keys whose last write, and the last fault, ended at
+/// least `settle` before that sample. Returns `None` if there is nothing to check.
+#[must_use]
+pub fn check(record: &Record, settle: SimDuration) -> Option<Verdict> {
+    let writers = writers(&record.history.entries)?;
+    let last = record.agreed.iter().map(|agreed| agreed.until).max()?;
+    if last < healed(record) + settle {
+        return None;
+    }
+    let mut quiet: Table<Option<Key>, Time> = Table::default();
+    for entry in record.history.entries.iter().filter(|entry| !entry.operation.call.is_read_only()) {
+        let at = quiet.entry(entry.operation.key).or_insert(Time::ZERO);
+        *at = settled(entry).max(*at);
+    }
+    let is_quiet = |key: &Option<Key>| quiet.get(key).is_none_or(|at| last >= *at + settle);
+    let fates = classify_writes(record, &writers, |agreed| agreed.until == last && is_quiet(&agreed.key));
+    let lost: Vec<usize> = fates.iter().filter(|(_, lost)| *lost).map(|(write, _)| *write).collect();
+    match lost.last() {
+        None => (!fates.is_empty()).then_some(Verdict::Pass),
+        Some(gone) => Some(lost_write_verdict(record, last, *gone, lost.len())),
+    }
+}
+
+fn lost_write_verdict(record: &Record, last: Time, gone: usize, lost: usize) -> Verdict {
+    let write = &record.history.entries[gone];
+    let held = record.agreed.iter().find(|agreed| agreed.key == write.operation.key && agreed.until == last);
+    let values: Vec<String> =
+        held.into_iter().flat_map(|agreed| &agreed.values).map(Value::to_string).collect();
+    let holds = if values.is_empty() { "nothing".to_string() } else { values.join(" and ") };
+    let more = if lost > 1 { format!(" ({lost} lost writes in total)") } else { String::new() };
+    Verdict::Fail(Box::new(Witness {
+        anomaly: "lost write".to_string(),
+        headline: format!("no replica holds an acknowledged write, or anything newer{more}"),
+        story: vec![
+            format!(
+                "Operation {gone} (process {}) was acknowledged at {}: {}.",
+                write.process,
+                format_instant(write.completed, write.completed_index),
+                write.operation
+            ),
+            format!("At {last}, the replicas of its key held {holds}."),
+        ],
+        entries: vec![gone],
+        edges: Vec::new(),
+    }))
+}

@@ -1,0 +1,498 @@
+//! The reads-from relation of a history: committed transactions with dense IDs, their sessions, the writer behind each
+//! read, and the keys that each wrote.
+//!
+//! A transaction with an unknown outcome counts as committed if one of its writes was read. Otherwise it is ignored.
+
+use sim_core::{Call, MicroOp, Value};
+
+use crate::consistency::intern::Table;
+use crate::consistency::transactions::{Log, TxnOutcome};
+use crate::histories::key_names::NamedHistory;
+use crate::verdict::{Verdict, Witness, WitnessEdge};
+
+/// ID of the virtual transaction that wrote all initial values.
+pub(crate) const INITIAL: u32 = 0;
+const NONE: u32 = u32::MAX;
+
+/// A read of `key` that saw the write of another transaction, `from`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Read {
+    pub key: u32,
+    pub from: u32,
+}
+
+/// The committed transactions of a history, with their sessions, reads and writes. ID 0 is the initial transaction,
+/// which has no session.
+#[derive(Debug)]
+pub(crate) struct ReadsFrom<'h> {
+    pub log: Log<'h>,
+    /// Maps a transaction ID to its index in `log`. `u32::MAX` for the initial transaction.
+    pub txns: Vec<u32>,
+    /// The session of each transaction. `place` is its position in that session.
+    pub session: Vec<u32>,
+    pub place: Vec<u32>,
+    /// The transactions of each session, in order. An unknown-outcome transaction whose process continued gets a
+    /// separate session, because it may have committed after its successors.
+    pub sessions: Vec<Vec<u32>>,
+    /// For an unknown-outcome transaction in a separate session, its predecessor in the original session. Otherwise
+    /// `u32::MAX`.
+    pub after: Vec<u32>,
+    /// Offset of each transaction's reads in `reads`. Reads are in step order and exclude reads of the transaction's
+    /// own writes.
+    read_starts: Vec<u32>,
+    reads: Vec<Read>,
+    /// Offset of each transaction's sorted written keys in `writes`.
+    write_starts: Vec<u32>,
+    writes: Vec<u32>,
+}
+
+impl<'h> ReadsFrom<'h> {
+    /// Builds the reads-from relation. Returns an early verdict instead if a read is impossible in any order, or if
+    /// written values are not unique.
+    pub fn new(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Result<ReadsFrom<'h>, Verdict> {
+        Self::of(history.into(), initial)
+    }
+
+    fn of(history: NamedHistory<'h>, initial: &Value) -> Result<ReadsFrom<'h>, Verdict> {
+        let log = Log::new(history);
+        let (history, named) = (log.history, log.named);
+        let writers = Writers::new(&log)?;
+        let found = writers.of_reads(&log, initial)?;
+        let committed = committed(&log, &writers, &found);
+        let steps = log.step_keys.len() / 2;
+        let mut seen = ReadsFrom {
+            txns: vec![NONE],
+            session: vec![NONE],
+            place: vec![0],
+            sessions: Vec::new(),
+            after: vec![NONE],
+            read_starts: vec![0, 0],
+            reads: Vec::with_capacity(steps),
+            write_starts: vec![0, 0],
+            writes: Vec::with_capacity(steps),
+            log: Log { history, named, txns: Vec::new(), step_keys: Vec::new(), keys: Vec::new() },
+        };
+        let mut numbers = vec![NONE; log.txns.len()];
+        let mut last: Table<u32, u32> = Table::default();
+        for (i, txn) in log.numbered().filter(|(i, _)| committed[*i as usize]) {
+            last.insert(txn.process, i);
+        }
+        let mut by_process: Table<u32, u32> = Table::default();
+        for (i, txn) in log.numbered().filter(|(i, _)| committed[*i as usize]) {
+            let number = seen.txns.len() as u32;
+            numbers[i as usize] = number;
+            let fresh = seen.sessions.len() as u32;
+            let its = by_process.get(&txn.process).copied();
+            let is_overtaken = txn.end == TxnOutcome::Unknown && last[&txn.process] != i;
+            let after = its.filter(|_| is_overtaken).and_then(|its| seen.sessions[its as usize].last());
+            seen.after.push(after.copied().unwrap_or(NONE));
+            let session = match its {
+                _ if is_overtaken => fresh,
+                Some(its) => its,
+                None => {
+                    by_process.insert(txn.process, fresh);
+                    fresh
+                }
+            };
+            if session == fresh {
+                seen.sessions.push(Vec::new());
+            }
+            seen.txns.push(i);
+            seen.session.push(session);
+            seen.place.push(seen.sessions[session as usize].len() as u32);
+            seen.sessions[session as usize].push(number);
+        }
+        let mut own = vec![NONE; log.keys.len()];
+        for number in 1..seen.txns.len() {
+            seen.add_steps(&log, seen.txns[number], &numbers, (&writers, &found), &mut own)?;
+        }
+        drop(writers);
+        seen.log = log;
+        Ok(seen)
+    }
+
+    /// Records one transaction's reads and writes. The last argument tracks, per key, the latest write processed from
+    /// any transaction.
+    fn add_steps(
+        &mut self,
+        log: &Log<'_>,
+        txn: u32,
+        numbers: &[u32],
+        (writers, found): (&Writers<'_>, &[u32]),
+        own: &mut [u32],
+    ) -> Result<(), Verdict> {
+        let it = &log.txns[txn as usize];
+        let told = it.end == TxnOutcome::Ok || it.is_cas;
+        let mut write = writers.starts[txn as usize];
+        let begin = self.writes.len();
+        for (at, (key, step)) in (it.first as usize..).zip(log.steps(txn)) {
+            let mine = own[key as usize];
+            let is_mine = mine != NONE && writers.txns[mine as usize] == txn;
+            match step {
+                MicroOp::Write(..) => {
+                    own[key as usize] = write;
+                    write += 1;
+                    if !is_mine {
+                        self.writes.push(key);
+                    }
+                }
+                MicroOp::Read(_, Some(_)) if told => {
+                    let from = found[at];
+                    if is_mine {
+                        if from != mine {
+                            return Err(bad_own_read(log, txn, step, writers.values[mine as usize]));
+                        }
+                        continue;
+                    }
+                    let from = match from {
+                        INITIAL_WRITE => INITIAL,
+                        NONE => return Err(thin_air(log, txn, step)),
+                        write => {
+                            writers.check(log, txn, step, write)?;
+                            numbers[writers.txns[write as usize] as usize]
+                        }
+                    };
+                    self.reads.push(Read { key, from });
+                }
+                MicroOp::Read(..) | MicroOp::Append(..) => {}
+            }
+        }
+        self.writes[begin..].sort_unstable();
+        self.read_starts.push(self.reads.len() as u32);
+        self.write_starts.push(self.writes.len() as u32);
+        Ok(())
+    }
+
+    /// Returns the number of transactions, including the initial one.
+    pub fn len(&self) -> usize {
+        self.txns.len()
+    }
+
+    /// Returns a transaction's reads of other transactions' writes, in step order.
+    pub fn reads(&self, number: u32) -> &[Read] {
+        &self.reads
+            [self.read_starts[number as usize] as usize..self.read_starts[number as usize + 1] as usize]
+    }
+
+    /// Returns the keys that a transaction wrote, in ascending order.
+    pub fn writes(&self, number: u32) -> &[u32] {
+        &self.writes
+            [self.write_starts[number as usize] as usize..self.write_starts[number as usize + 1] as usize]
+    }
+
+    /// Returns true if the transaction wrote `key`. The initial transaction wrote every key.
+    pub fn wrote(&self, number: u32, key: u32) -> bool {
+        number == INITIAL || self.writes(number).binary_search(&key).is_ok()
+    }
+
+    /// Returns the number of versions: one initial version per key, plus one per key that each transaction wrote.
+    pub fn versions(&self) -> usize {
+        self.writes.len() + self.log.keys.len()
+    }
+
+    /// Returns the ID of the version of `key` that a transaction wrote. For the initial transaction, this is the
+    /// initial version.
+    pub fn version(&self, number: u32, key: u32) -> u32 {
+        let begin = self.write_starts[number as usize];
+        match self.writes(number).binary_search(&key) {
+            Ok(at) => begin + at as u32,
+            Err(_) => self.writes.len() as u32 + key,
+        }
+    }
+
+    /// Returns the previous transaction of the same process, which may be in another session.
+    pub fn predecessor(&self, number: u32) -> Option<u32> {
+        let session = self.sessions.get(self.session[number as usize] as usize)?;
+        match self.place[number as usize] {
+            0 => Some(self.after[number as usize]).filter(|after| *after != NONE),
+            place => Some(session[place as usize - 1]),
+        }
+    }
+
+    /// Returns true if `version` is the initial version of a key.
+    pub fn is_initial(&self, version: u32) -> bool {
+        version as usize >= self.writes.len()
+    }
+
+    /// Returns the ID of the transaction that wrote `version`.
+    pub fn writer(&self, version: u32) -> u32 {
+        if self.is_initial(version) {
+            return INITIAL;
+        }
+        self.write_starts.partition_point(|start| *start <= version) as u32 - 1
+    }
+
+    /// Returns a transaction's history index, or `None` for the initial transaction.
+    pub fn entry(&self, number: u32) -> Option<usize> {
+        (number != INITIAL).then(|| self.log.entry(self.txns[number as usize]))
+    }
+
+    /// Returns the history position of a transaction's completion, or 0 for the initial transaction.
+    pub fn ended(&self, number: u32) -> u64 {
+        if number == INITIAL { 0 } else { self.log.txns[self.txns[number as usize] as usize].completed }
+    }
+
+    /// Describes a transaction for messages.
+    pub fn describe(&self, number: u32) -> String {
+        match number {
+            INITIAL => "the initial state".to_string(),
+            _ => self.log.describe(self.txns[number as usize]),
+        }
+    }
+}
+
+/// Sentinel write ID for a read of the initial value.
+const INITIAL_WRITE: u32 = u32::MAX - 1;
+
+/// An index of all writes by key and value. Write IDs follow step order.
+struct Writers<'l> {
+    /// The ID of each transaction's first write.
+    starts: Vec<u32>,
+    /// Per write: its transaction, its value, and whether it is that transaction's final write of the key.
+    txns: Vec<u32>,
+    values: Vec<&'l Value>,
+    last: Vec<bool>,
+    /// Open-addressing hash table for writes of integers, so that a lookup touches one memory location.
+    slots: Vec<Slot>,
+    /// Writes of non-integer values.
+    others: Table<(u32, &'l Value), u32>,
+}
+
+#[derive(Clone, Copy)]
+struct Slot {
+    value: i64,
+    key: u32,
+    write: u32,
+}
+
+impl<'l> Writers<'l> {
+    fn new(log: &'l Log<'_>) -> Result<Writers<'l>, Verdict> {
+        let expected = log.step_keys.len() / 2;
+        let empty = Slot { value: 0, key: 0, write: NONE };
+        let mut writers = Writers {
+            starts: Vec::with_capacity(log.txns.len()),
+            txns: Vec::with_capacity(expected),
+            values: Vec::with_capacity(expected),
+            last: Vec::new(),
+            slots: vec![empty; (2 * expected + 8).next_power_of_two()],
+            others: Table::default(),
+        };
+        let mut latest = vec![NONE; log.keys.len()];
+        for (i, _) in log.numbered() {
+            let first = writers.txns.len() as u32;
+            writers.starts.push(first);
+            for (key, step) in log.steps(i) {
+                let value = match step {
+                    MicroOp::Write(_, value) => value,
+                    MicroOp::Append(..) if log.txns[i as usize].end != TxnOutcome::Failed => {
+                        return Err(Verdict::Unknown(format!(
+                            "{} appends; this check requires writes of whole values",
+                            log.describe(i)
+                        )));
+                    }
+                    MicroOp::Append(..) | MicroOp::Read(..) => continue,
+                };
+                let write = writers.txns.len() as u32;
+                writers.txns.push(i);
+                writers.values.push(value);
+                writers.last.push(true);
+                let before = std::mem::replace(&mut latest[key as usize], write);
+                if before != NONE && before >= first {
+                    writers.last[before as usize] = false;
+                }
+                if let Some(other) = writers.insert(key, value, write) {
+                    return Err(Verdict::Unknown(format!(
+                        "{value} was written to key {} twice, by operations {} and {}; this check requires unique values",
+                        log.key_label(key),
+                        log.entry(writers.txns[other as usize]),
+                        log.entry(i)
+                    )));
+                }
+            }
+        }
+        Ok(writers)
+    }
+
+    /// Returns the slot that contains (key, value), or the empty slot where it belongs.
+    #[inline]
+    fn slot(&self, key: u32, value: i64) -> usize {
+        let mask = self.slots.len() - 1;
+        let word = (value as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ u64::from(key);
+        let word = word.wrapping_mul(0xd6e8_feb8_6659_fd93);
+        let mut at = (word >> 32) as usize & mask;
+        loop {
+            let slot = &self.slots[at];
+            if slot.write == NONE || slot.value == value && slot.key == key {
+                return at;
+            }
+            at = (at + 1) & mask;
+        }
+    }
+
+    /// Indexes a write. Returns the earlier write of the same key and value, if any.
+    fn insert(&mut self, key: u32, value: &'l Value, write: u32) -> Option<u32> {
+        let Value::Int(value) = value else { return self.others.insert((key, value), write) };
+        if 2 * self.txns.len() > self.slots.len() {
+            self.grow();
+        }
+        let at = self.slot(key, *value);
+        let slot = Slot { value: *value, key, write };
+        let before = std::mem::replace(&mut self.slots[at], slot);
+        (before.write != NONE).then_some(before.write)
+    }
+
+    fn grow(&mut self) {
+        let empty = Slot { value: 0, key: 0, write: NONE };
+        let fresh = vec![empty; self.slots.len() * 2];
+        for slot in std::mem::replace(&mut self.slots, fresh) {
+            if slot.write != NONE {
+                let at = self.slot(slot.key, slot.value);
+                self.slots[at] = slot;
+            }
+        }
+    }
+
+    #[inline]
+    fn get(&self, key: u32, value: &Value) -> u32 {
+        match value {
+            Value::Int(value) => self.slots[self.slot(key, *value)].write,
+            other => self.others.get(&(key, other)).copied().unwrap_or(NONE),
+        }
+    }
+
+    /// Returns the write that completed last among a list of siblings. Returns `NONE` if `value` is not a list or some
+    /// sibling was never written.
+    fn newest_sibling(&self, log: &Log<'_>, key: u32, value: &Value) -> u32 {
+        let Value::List(siblings) = value else { return NONE };
+        let writes: Vec<u32> = siblings.iter().map(|own| self.get(key, own)).collect();
+        if writes.contains(&NONE) {
+            return NONE;
+        }
+        let ended = |write: &u32| log.txns[self.txns[*write as usize] as usize].completed;
+        writes.into_iter().max_by_key(ended).unwrap_or(NONE)
+    }
+
+    /// Returns, for each read step, the ID of the write that it saw. The entry is meaningless if the read's result is
+    /// unknown.
+    fn of_reads(&self, log: &Log<'_>, initial: &Value) -> Result<Vec<u32>, Verdict> {
+        let mut found = vec![NONE; log.step_keys.len()];
+        let mut unclear = None;
+        for (i, txn) in log.numbered() {
+            for (at, (key, step)) in (txn.first as usize..).zip(log.steps(i)) {
+                let MicroOp::Read(_, Some(value)) = step else { continue };
+                let write = match self.get(key, value) {
+                    NONE => self.newest_sibling(log, key, value),
+                    write => write,
+                };
+                found[at] = match (value == initial, write) {
+                    (true, NONE) => INITIAL_WRITE,
+                    (true, _) => {
+                        unclear = unclear.or(Some((key, write, value)));
+                        write
+                    }
+                    (false, _) => write,
+                };
+            }
+        }
+        match unclear {
+            None => Ok(found),
+            Some((key, write, value)) => Err(Verdict::Unknown(format!(
+                "key {} started as {value}, and operation {} wrote the same value; this check requires unique values",
+                log.key_label(key),
+                log.entry(self.txns[write as usize])
+            ))),
+        }
+    }
+
+    /// Fails on an aborted read (G1a), an intermediate read (G1b), or a read of the reader's later write.
+    fn check(&self, log: &Log<'_>, reader: u32, step: &MicroOp, write: u32) -> Result<(), Verdict> {
+        let writer = self.txns[write as usize];
+        let (anomaly, why) = match log.txns[writer as usize].end {
+            _ if writer == reader => ("future-read", "that the same transaction writes only later"),
+            TxnOutcome::Failed => ("G1a", "that an aborted transaction wrote"),
+            _ if !self.last[write as usize] => ("G1b", "that its writer overwrote in the same transaction"),
+            _ => return Ok(()),
+        };
+        let (from, to) = (log.entry(writer), log.entry(reader));
+        let told = log.step(step);
+        Err(Verdict::Fail(Box::new(Witness {
+            anomaly: anomaly.to_string(),
+            headline: format!("{told} read a value {why}"),
+            story: vec![
+                format!("T1 is {}.", log.describe(writer)),
+                format!("T2 is {}.", log.describe(reader)),
+                format!("T2's step {told} read T1's write, a value {why}."),
+            ],
+            entries: vec![from, to],
+            edges: vec![WitnessEdge { from, to, why: "wr".to_string() }],
+        })))
+    }
+}
+
+/// Returns a flag per transaction: true if it succeeded, or if its outcome is unknown and one of its writes was read.
+fn committed(log: &Log<'_>, writers: &Writers<'_>, found: &[u32]) -> Vec<bool> {
+    let mut committed: Vec<bool> = log.txns.iter().map(|txn| txn.end == TxnOutcome::Ok).collect();
+    if log.txns.iter().all(|txn| txn.end == TxnOutcome::Ok) {
+        return committed;
+    }
+    // Propagate transitively: a committed compare-and-set read the value that it replaced, so that write committed too.
+    let mut left: Vec<u32> = (0..log.txns.len() as u32).filter(|&i| committed[i as usize]).collect();
+    while let Some(i) = left.pop() {
+        let txn = &log.txns[i as usize];
+        for &write in &found[txn.first as usize..][..txn.steps.len()] {
+            let Some(&writer) = writers.txns.get(write as usize) else { continue };
+            if log.txns[writer as usize].end == TxnOutcome::Unknown && !committed[writer as usize] {
+                committed[writer as usize] = true;
+                if log.txns[writer as usize].is_cas {
+                    left.push(writer);
+                }
+            }
+        }
+    }
+    committed
+}
+
+fn single_txn_failure(log: &Log<'_>, txn: u32, anomaly: &str, headline: String, story: String) -> Verdict {
+    Verdict::Fail(Box::new(Witness {
+        anomaly: anomaly.to_string(),
+        headline,
+        story: vec![format!("T1 is {}.", log.describe(txn)), story],
+        entries: vec![log.entry(txn)],
+        edges: Vec::new(),
+    }))
+}
+
+/// Returns the verdict for a read of a value that no register write produced. It is unknown if the history has counter,
+/// set or list updates, which could have produced the value.
+pub(super) fn thin_air(log: &Log<'_>, txn: u32, step: &MicroOp) -> Verdict {
+    let changes = |call: &Call| {
+        let names =
+            matches!(call, Call::Write(_) | Call::Cas { .. } | Call::Delete | Call::Append(_) | Call::Txn(_));
+        !names && !call.is_read_only() && !matches!(call, Call::Invoke { .. })
+    };
+    if log.history.entries.iter().any(|entry| changes(&entry.operation.call)) {
+        return Verdict::Unknown(
+            "this check supports only registers, but the history updates counters, sets, lists or queues"
+                .to_string(),
+        );
+    }
+    let headline = "a read returned a value that was never written".to_string();
+    single_txn_failure(
+        log,
+        txn,
+        "thin-air read",
+        headline,
+        format!("No operation wrote the value that its step {} returned.", log.step(step)),
+    )
+}
+
+fn bad_own_read(log: &Log<'_>, txn: u32, step: &MicroOp, mine: &Value) -> Verdict {
+    let headline = "a transaction did not see its own write".to_string();
+    single_txn_failure(
+        log,
+        txn,
+        "internal",
+        headline,
+        format!("Its step {} should have returned {mine}, which it had just written.", log.step(step)),
+    )
+}

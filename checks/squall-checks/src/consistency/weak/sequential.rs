@@ -1,0 +1,63 @@
+//! Checks sequential consistency (Lamport, IEEE Trans. Computers 1979): there must be a total order of operations that
+//! respects each session's order, in which each read sees the last write of its key.
+//!
+//! For registers with unique values, this is session-respecting serializability of single operations, so
+//! [`crate::consistency::transactions::version_search`] decides it. Other objects and repeated values use
+//! [`crate::consistency::linearizability::sequential`]. The problem is NP-complete, so long histories with many writers per key may
+//! end as unknown.
+
+use sim_core::{Call, Entry, History, MicroOp, Value};
+
+use crate::consistency::linearizability::{self, Model};
+use crate::consistency::transactions::version_search::{self, Isolation, OrderConstraint};
+use crate::histories::key_names::NamedHistory;
+use crate::verdict::Verdict;
+
+/// Checks sequential consistency for any model. Tries linearizability first, which implies it, then the checker for
+/// registers with unique values, then a general search.
+#[must_use]
+pub fn check_model(history: &History, model: Model, options: &linearizability::Options) -> Verdict {
+    decide_model(history, model, options)
+        .unwrap_or_else(|| linearizability::sequential::explain(history, model, options))
+}
+
+/// Like `check_model`, but returns `None` for a violation whose witness needs a separate search.
+pub(crate) fn decide_model(
+    history: &History,
+    model: Model,
+    options: &linearizability::Options,
+) -> Option<Verdict> {
+    if linearizability::decide(history, model, options).word() == "pass" {
+        return Some(Verdict::Pass);
+    }
+    let plain = |entry: &Entry| match &entry.operation.call {
+        Call::Read | Call::Write(_) => true,
+        Call::Txn(steps) => !steps.iter().any(|step| matches!(step, MicroOp::Append(..))),
+        _ => false,
+    };
+    if matches!(model, Model::Register | Model::KeyValue | Model::MultiRegister)
+        && history.entries.iter().all(plain)
+    {
+        let verdict = check(NamedHistory::new(history, &options.names), &options.initial);
+        if !matches!(verdict, Verdict::Unknown(_)) {
+            return Some(verdict);
+        }
+    }
+    linearizability::sequential::verdict(history, model, options)
+}
+
+/// Checks sequential consistency of registers with unique values. `initial` is each register's value before the first
+/// write.
+#[must_use]
+pub fn check<'h>(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Verdict {
+    match version_search::check(history, Isolation::Serializable, OrderConstraint::Sessions, initial) {
+        Verdict::Fail(mut witness) => {
+            if witness.anomaly == "serializability violation" {
+                witness.anomaly = "sequential consistency violation".to_string();
+                witness.headline = witness.headline.replace("serializability", "sequential consistency");
+            }
+            Verdict::Fail(witness)
+        }
+        other => other,
+    }
+}

@@ -1,0 +1,15 @@
+//! Per-file conventions that the history format does not fix.
+
+use super::Format;
+
+/// The format of a history file and the conventions for interpreting it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Dialect {
+    pub(crate) format: Format,
+    pub(crate) is_native: bool,
+    pub(crate) nil_is_anything: bool,
+    /// Whether timestamps are in seconds, which is assumed when some are fractional.
+    pub(crate) seconds: bool,
+    /// Whether an event's `node` field substitutes for a missing process.
+    pub(crate) by_node: bool,
+}

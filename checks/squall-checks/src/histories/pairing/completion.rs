@@ -1,0 +1,103 @@
+//! Converts a completion event into an operation's outcome, by the conventions of the file's format.
+
+use sim_core::{Answer, Call, Entry, Outcome, Reason, Time, Value};
+
+use crate::histories::Format;
+use crate::histories::calls::{self, Payload};
+use crate::histories::dialect::Dialect;
+use crate::histories::event::{ErrorCause, Event, Kind};
+use crate::histories::method::{self, Method};
+use crate::histories::syntax::value::Datum;
+
+/// Applies a completion event to an entry, setting its outcome and completion time.
+#[inline]
+pub(crate) fn apply_completion(
+    entry: &mut Entry,
+    event: &mut Event,
+    kind: Kind,
+    position: u64,
+    dialect: Dialect,
+) -> Result<(), String> {
+    entry.attempts = event.attempts;
+    entry.answered_by = event.node;
+    if let Some((method, _)) = Method::of(&entry.operation.call).filter(|_| !dialect.is_native)
+        && method.has_steps()
+    {
+        // Even a transaction that did not commit reports the offsets that it saw.
+        match std::mem::take(&mut event.payload).into_datum() {
+            Some(Datum::Nil) if kind != Kind::Ok => {}
+            steps => {
+                let steps = method::steps(steps.unwrap_or(Datum::Nil), event.rebalance_log.as_deref())?;
+                entry.operation.call = method.call(steps);
+            }
+        }
+    }
+    let reason = event.reason();
+    let time = Time(event.time.unwrap_or(position));
+    entry.outcome = match kind {
+        Kind::Info | Kind::Invoke => Outcome::Unknown(reason),
+        Kind::Fail if dialect.format == Format::PorcupineEtcd => {
+            etcd_failure(&entry.operation.call, reason, event.error.is_some())
+        }
+        Kind::Fail if dialect.is_native && event.error == Some(ErrorCause::Mismatch) => {
+            Outcome::Ok(Answer::Value(Value::Bool(false)))
+        }
+        Kind::Fail => Outcome::Failed(reason),
+        Kind::Ok => ok_outcome(entry, event, dialect),
+    };
+    if !matches!(entry.outcome, Outcome::Unknown(_)) {
+        entry.completed = time;
+        entry.completed_index = position;
+    }
+    Ok(())
+}
+
+/// Interprets `:fail` in Porcupine's etcd logs. A compare-and-set without an error saw a different value. Timeouts and
+/// failed reads have unknown outcomes.
+fn etcd_failure(call: &Call, reason: Reason, has_error: bool) -> Outcome {
+    match call {
+        _ if reason == Reason::Timeout => Outcome::Unknown(reason),
+        Call::Cas { .. } if !has_error => Outcome::Ok(Answer::Value(Value::Bool(false))),
+        Call::Read => Outcome::Unknown(reason),
+        _ => Outcome::Failed(reason),
+    }
+}
+
+#[inline]
+fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome {
+    if let Some(answer) = event.answer.take() {
+        return Outcome::Ok(Answer::Value(answer.into_value()));
+    }
+    let call = &mut entry.operation.call;
+    if !dialect.is_native
+        && let Payload::Plain(Datum::Bool(is_done)) = event.payload
+        && calls::has_success_flag(call)
+    {
+        return match is_done {
+            true => Outcome::Ok(Answer::Value(calls::answer(call, Value::Nil))),
+            false => Outcome::Failed(Reason::Rejected),
+        };
+    }
+    let reported = match std::mem::take(&mut event.payload) {
+        Payload::Steps(steps) => return Outcome::Ok(Answer::Txn(steps)),
+        Payload::Absent | Payload::Plain(Datum::Nil) => Value::Nil,
+        reported => {
+            if dialect.format == Format::JepsenEdn && !dialect.is_native {
+                // Knossos takes the argument from the completion, so that value wins if it differs from the
+                // invocation's.
+                calls::amend(call, &reported);
+            }
+            match reported {
+                Payload::Pair(..) if matches!(call, Call::Cas { .. }) => Value::Nil,
+                reported => reported.into_datum().map_or(Value::Nil, Datum::into_value),
+            }
+        }
+    };
+    if matches!(call, Call::Txn(_)) {
+        return Outcome::Ok(Answer::Txn(Vec::new()));
+    }
+    if dialect.nil_is_anything && reported == Value::Nil && *call == Call::Read {
+        return Outcome::Unknown(Reason::Unstated);
+    }
+    Outcome::Ok(Answer::Value(calls::answer(call, reported)))
+}

@@ -1,0 +1,262 @@
+//! Measures the longest outage that clients saw, with bounds that are valid at any request rate.
+//!
+//! Operations only sample the service. An outage lies in a gap between two successes: it begins with the gap's first
+//! invocation and ends with the next success. Idle time after a failure counts as outage; idle time after a success
+//! does not. If a fault began in that idle time and clients then noticed it, the outage begins with the fault. The wait
+//! for a run's first success counts as start-up, unless a fault came first or nothing ever succeeded.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+
+use sim_core::{Call, Entry, Record, SimDuration, Time};
+
+use crate::metric::availability::in_flight::{InFlight, is_open};
+
+/// A silence of this many mean inter-arrival times counts as a pause in the workload. Poisson arrivals produce such a
+/// gap once in 10⁹.
+const PAUSE_INTERVALS: u64 = 21;
+
+/// The longest outage seen by a set of operations.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Downtime {
+    /// The estimated length of the outage.
+    pub length: SimDuration,
+    /// Time of the success that ended the outage; `None` if no later operation succeeded.
+    pub recovered: Option<Time>,
+    /// Lower bound: the longest outage that the operations prove.
+    pub min: SimDuration,
+    /// Upper bound: the longest outage that the operations cannot rule out.
+    pub max: SimDuration,
+}
+
+impl Downtime {
+    /// Returns the longest outage across all operations of a run.
+    #[must_use]
+    pub fn of(record: &Record) -> Option<Downtime> {
+        Timeline::new(record, record.ended, InFlight::of(record)).overall_downtime()
+    }
+
+    /// Returns the largest possible error of `length`.
+    #[must_use]
+    pub fn resolution(&self) -> SimDuration {
+        SimDuration(self.max.0.saturating_sub(self.length.0).max(self.length.0.saturating_sub(self.min.0)))
+    }
+
+    /// Returns the longer of two outages, with the larger of each bound.
+    fn longer(self, other: Downtime) -> Downtime {
+        let longer = if other.length > self.length { other } else { self };
+        Downtime { min: self.min.max(other.min), max: self.max.max(other.max), ..longer }
+    }
+}
+
+/// A run's record with the fault timeline needed to find outages.
+pub(crate) struct Timeline<'r> {
+    record: &'r Record,
+    /// The time at which clients stop sending requests. Later waiting does not count as an outage.
+    end: Time,
+    in_flight: InFlight,
+    /// The start of each effective fault, in order, with the running maximum of the faults' end times.
+    faults: Vec<(Time, Time)>,
+}
+
+impl<'r> Timeline<'r> {
+    pub(crate) fn new(record: &'r Record, stop_at: Time, in_flight: InFlight) -> Timeline<'r> {
+        let mut reach = Time::ZERO;
+        let mut faults = Vec::new();
+        for fault in record.effective_faults() {
+            reach = reach.max(fault.until.or(record.healed).unwrap_or(record.ended)).max(fault.at);
+            faults.push((fault.at, reach));
+        }
+        Timeline { record, end: stop_at.min(record.ended), in_flight, faults }
+    }
+
+    /// Returns the longest outage across all operations.
+    pub(crate) fn overall_downtime(&self) -> Option<Downtime> {
+        self.sweep_classes(1, |_| Some(0)).map(Sweep::finish).next()
+    }
+
+    /// Returns the longest outage of any single client, with its reads and updates counted separately.
+    pub(crate) fn client_downtime(&self) -> Option<Downtime> {
+        let clients = self.record.clients.len();
+        let class = |entry: &Entry| {
+            let client = (entry.process as usize).checked_rem(clients)?;
+            Some(2 * client + usize::from(entry.operation.call.is_read_only()))
+        };
+        self.sweep_classes(2 * clients, class).map(Sweep::finish).reduce(Downtime::longer)
+    }
+
+    /// Returns the longest outage of writes. Each service method counts separately, because each may use a different
+    /// database.
+    pub(crate) fn write_downtime(&self) -> Option<Downtime> {
+        let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
+        let class = |entry: &Entry| match entry.operation.call {
+            Call::Invoke { method, .. } => {
+                let next = methods.len() + 1;
+                Some(*methods.entry(method).or_insert(next))
+            }
+            ref call => (!call.is_read_only()).then_some(0),
+        };
+        let sweeps = self.sweep_classes(1, class).filter(Sweep::has_success);
+        sweeps.map(Sweep::finish).reduce(Downtime::longer)
+    }
+
+    /// Runs one sweep for each class of operations that occurs in the run.
+    fn sweep_classes(
+        &self,
+        classes: usize,
+        mut class: impl FnMut(&Entry) -> Option<usize>,
+    ) -> impl Iterator<Item = Sweep<'_>> {
+        let mut sweeps: Vec<Sweep<'_>> = Vec::with_capacity(classes);
+        for entry in &self.record.history.entries {
+            let Some(class) = class(entry) else { continue };
+            if sweeps.len() <= class {
+                sweeps.resize_with(class + 1, || Sweep::new(self));
+            }
+            sweeps[class].invoke(entry);
+        }
+        sweeps.into_iter().filter(|sweep| sweep.invocations > 0)
+    }
+
+    /// Returns the start of the first fault that begins in the interval.
+    fn first_fault(&self, from: Time, until: Time) -> Option<Time> {
+        let next = self.faults.partition_point(|(at, _)| *at < from);
+        self.faults.get(next).map(|(at, _)| *at).filter(|at| *at <= until)
+    }
+
+    /// Returns whether a fault was active at any time in the interval.
+    fn is_faulty(&self, from: Time, until: Time) -> bool {
+        let begun = self.faults.partition_point(|(at, _)| *at <= until);
+        self.faults[..begun].last().is_some_and(|(_, reach)| *reach >= from)
+    }
+}
+
+/// A successful operation.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Success {
+    completed: Time,
+    invoked: Time,
+    attempts: u32,
+}
+
+/// The operations invoked since the latest success.
+#[derive(Clone, Copy, Default)]
+struct Gap {
+    /// Time of the latest success; `None` before the first.
+    since: Option<Time>,
+    first: Option<Time>,
+    /// Times of the last two invocations, latest first.
+    last: [Option<Time>; 2],
+    /// Invocation time of the gap's latest operation that is known not to have succeeded.
+    failed: Option<Time>,
+    /// Whether an operation of the gap was still pending at the end of the run.
+    is_open: bool,
+}
+
+/// A scan over operations in invocation order that tracks the longest outage.
+struct Sweep<'t> {
+    timeline: &'t Timeline<'t>,
+    /// Successful operations whose completion the scan has not reached, earliest first.
+    ahead: BinaryHeap<Reverse<Success>>,
+    gap: Gap,
+    start: Time,
+    invocations: u64,
+    longest: Downtime,
+}
+
+impl<'t> Sweep<'t> {
+    fn new(timeline: &'t Timeline<'t>) -> Sweep<'t> {
+        let (ahead, gap, longest) = (BinaryHeap::new(), Gap::default(), Downtime::default());
+        Sweep { timeline, ahead, gap, start: Time::ZERO, invocations: 0, longest }
+    }
+
+    fn has_success(&self) -> bool {
+        self.gap.since.is_some() || !self.ahead.is_empty()
+    }
+
+    fn invoke(&mut self, entry: &Entry) {
+        let Entry { invoked, completed, attempts, .. } = *entry;
+        self.advance(invoked);
+        if self.invocations == 0 {
+            self.start = invoked;
+        }
+        self.invocations += 1;
+        let gap = &mut self.gap;
+        gap.first.get_or_insert(invoked);
+        gap.last = [Some(invoked), gap.last[0]];
+        if entry.is_ok() {
+            self.ahead.push(Reverse(Success { completed, invoked, attempts }));
+        } else {
+            gap.is_open |= is_open(entry);
+            if !self.timeline.in_flight.contains(entry) {
+                gap.failed = Some(invoked);
+            }
+        }
+    }
+
+    /// Closes a gap at each success up to `until`.
+    fn advance(&mut self, until: Time) {
+        while let Some(&Reverse(success)) = self.ahead.peek().filter(|next| next.0.completed <= until) {
+            self.ahead.pop();
+            let end = success.completed.min(self.timeline.end);
+            let gap = std::mem::replace(&mut self.gap, Gap { since: Some(end), ..Gap::default() });
+            // An outage cannot be longer than its gap, so most gaps can be skipped.
+            if gap.since.is_none_or(|since| end.since(since) > self.longest.min) {
+                self.close(&gap, success, end);
+            }
+        }
+    }
+
+    fn close(&mut self, gap: &Gap, success: Success, end: Time) {
+        let waits = gap.first.map_or(success.invoked, |first| first.min(success.invoked));
+        let Some(since) = gap.since.or_else(|| Some(self.timeline.first_fault(Time::ZERO, end)?.max(waits)))
+        else {
+            return;
+        };
+        let waits = waits.max(since).min(end);
+        // The service may have recovered up to one retry interval before the successful attempt.
+        let retry_interval = end.since(success.invoked).0.checked_div(u64::from(success.attempts.max(1)) - 1);
+        let own_wait = end.since(success.invoked.max(since)).0.saturating_sub(retry_interval.unwrap_or(0));
+        let other = if gap.last[0] == Some(success.invoked) { gap.last[1] } else { gap.last[0] };
+        let unserved = other.max(gap.failed).unwrap_or(waits).min(end);
+        let mean_interval = unserved.since(self.start).0 / self.invocations.saturating_sub(2).max(1);
+        let is_paused = gap.failed.is_some()
+            && self.invocations > PAUSE_INTERVALS
+            && success.invoked.since(unserved).0 / PAUSE_INTERVALS
+                > mean_interval.max(SimDuration::secs(1).0);
+        let until = if is_paused { unserved } else { end };
+        let min = unserved.since(waits).max(SimDuration(own_wait));
+        self.record_outage(gap, [since, waits, until, end], min, Some(success.completed));
+    }
+
+    /// Records the outage within the gap from `since` to `end`. Clients were not served from `waits` to `until`.
+    fn record_outage(
+        &mut self,
+        gap: &Gap,
+        [since, waits, until, end]: [Time; 4],
+        min: SimDuration,
+        recovered: Option<Time>,
+    ) {
+        let timeline = self.timeline;
+        let is_noticed = |fault: &Time| gap.failed.is_some() || until.since(waits) >= waits.since(*fault);
+        let from = timeline.first_fault(since, waits).filter(is_noticed).unwrap_or(waits);
+        let length = until.since(from);
+        // In a run with faults, only a gap that has a fault or a failure may hide a longer outage.
+        let is_suspect = gap.failed.is_some()
+            || timeline.is_faulty(since, end)
+            || timeline.faults.is_empty() && recovered.is_some();
+        let max = if is_suspect { end.since(since) } else { length };
+        self.longest = self.longest.longer(Downtime { length, recovered, min: min.min(length), max });
+    }
+
+    fn finish(mut self) -> Downtime {
+        self.advance(Time::NEVER);
+        let (gap, end) = (self.gap, self.timeline.end);
+        let since =
+            gap.since.or(self.timeline.first_fault(Time::ZERO, self.start)).unwrap_or(self.start).min(end);
+        let waits = gap.first.unwrap_or(end).min(end);
+        let until = if gap.is_open { end } else { gap.failed.unwrap_or(waits).min(end) };
+        self.record_outage(&gap, [since, waits, until, end], until.since(waits), None);
+        self.longest
+    }
+}

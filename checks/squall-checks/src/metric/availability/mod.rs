@@ -1,0 +1,118 @@
+//! Availability metrics: operation counts by outcome, and the success rate before, during and after faults.
+
+pub mod downtime;
+pub mod in_flight;
+pub(crate) mod leadership;
+pub mod outage;
+pub(crate) mod recovery;
+
+use std::ops::Range;
+
+use sim_core::{Entry, Record, Time};
+
+use super::MetricDescriptor;
+use crate::metric::scan::HistoryScan;
+use crate::metric::{Metrics, Phases, share_of, share_ok};
+
+pub(super) const METRICS: &[MetricDescriptor] = &[
+    MetricDescriptor::neutral("operations", "operations that clients invoked"),
+    MetricDescriptor::more("operations_ok", "operations that succeeded"),
+    MetricDescriptor::less("operations_failed", "operations that certainly did not take effect"),
+    MetricDescriptor::less("operations_unknown", "operations with an unknown outcome"),
+    MetricDescriptor::neutral(
+        "operations_in_flight",
+        "operations that the end of the run cut off while a reply was still likely",
+    ),
+    MetricDescriptor::more(
+        "availability",
+        "share of operations that succeeded, without those in flight at the end",
+    ),
+    MetricDescriptor::more(
+        "availability_before",
+        "availability of operations invoked before the first fault",
+    ),
+    MetricDescriptor::more(
+        "availability_during",
+        "availability of operations invoked while a fault was active",
+    ),
+    MetricDescriptor::more("availability_after", "availability of operations invoked after the last fault"),
+    MetricDescriptor::more(
+        "availability_calm",
+        "availability in the quiet period, when the faults have healed and the system has settled",
+    ),
+    MetricDescriptor::less("error_rate", "1 − availability, in `compare` and `sweep`"),
+    MetricDescriptor::less(
+        "error_rate_<part>",
+        "error rate by time of invocation: before, during, after and calm",
+    ),
+    MetricDescriptor::more(
+        "throughput_per_s",
+        "successful operations per second, from the start of the first clients until the last are done",
+    ),
+    MetricDescriptor::less("attempts_per_operation", "mean number of attempts per operation"),
+];
+
+/// Records the availability metrics and returns the number of successful operations.
+pub(super) fn measure(
+    record: &Record,
+    phases: &Phases,
+    walk: &HistoryScan,
+    load: Range<Time>,
+    metrics: &mut Metrics,
+) -> u64 {
+    let entries = &record.history.entries;
+    if entries.is_empty() {
+        return 0;
+    }
+    let [ok, failed, unknown] = walk.outcomes;
+    let count = entries.len() as f64;
+    let (all, ended) = (entries.len() as u64, ok + failed + unknown);
+    for (name, count) in
+        [("", all), ("_ok", ok), ("_failed", failed), ("_unknown", unknown), ("_in_flight", all - ended)]
+    {
+        metrics.insert(format!("operations{name}"), count as f64);
+    }
+    let mut put = |name: &str, share: Option<f64>| {
+        if let Some(share) = share {
+            metrics.insert(name.to_string(), share);
+        }
+    };
+    put("availability", share_of(ok, ended));
+    let faulty = faulty_spans(record, phases);
+    if let (Some((first, _)), Some(last)) = (faulty.first(), faulty.iter().map(|span| span.1).max()) {
+        let during = |entry: &&Entry| {
+            // The intervals are sorted and disjoint, so only the last one that starts by the invocation can contain it.
+            let next = faulty.partition_point(|(from, _)| *from <= entry.invoked);
+            next > 0 && entry.invoked < faulty[next - 1].1
+        };
+        let ended = || walk.in_flight.others(record);
+        put("availability_before", share_ok(ended().filter(|entry| entry.invoked < *first)));
+        put("availability_during", share_ok(ended().filter(during)));
+        put("availability_after", share_ok(ended().filter(|entry| entry.invoked >= last)));
+    }
+    let [ok_in_calm, not_ok] = walk.quiet_outcomes;
+    put("availability_calm", share_of(ok_in_calm, ok_in_calm + not_ok));
+    // A burst of work may take long after its clients have stopped.
+    let last_success = walk.successes.iter().map(|done| done.completed).max().unwrap_or(Time::ZERO);
+    let load_seconds =
+        load.end.max(last_success.min(phases.stop_at)).min(record.ended).since(load.start).as_secs_f64();
+    if load_seconds > 0.0 {
+        metrics.insert("throughput_per_s".into(), ok as f64 / load_seconds);
+    }
+    metrics.insert("attempts_per_operation".into(), walk.attempts as f64 / count);
+    ok
+}
+
+/// Returns the sorted, merged intervals during which at least one fault was active.
+fn faulty_spans(record: &Record, phases: &Phases) -> Vec<(Time, Time)> {
+    let mut spans: Vec<(Time, Time)> = Vec::new();
+    for fault in record.effective_faults() {
+        // An instantaneous fault ends when it is injected. A fault with no end lasts until the heal phase.
+        let until = fault.until.unwrap_or(phases.heal_at.min(record.ended)).max(fault.at);
+        match spans.last_mut() {
+            Some(last) if fault.at <= last.1 => last.1 = last.1.max(until),
+            _ => spans.push((fault.at, until)),
+        }
+    }
+    spans
+}

@@ -1,0 +1,153 @@
+//! Job metrics that compare three ways to hand off work: a record for the consumers of a log, a task for the workers of
+//! a queue, and a synchronous call to a service.
+
+use sim_core::{Call, Entry, Record, Time, Value};
+
+use crate::consistency::intern::Table;
+use crate::consistency::workloads::effects::call_value;
+use crate::metric::availability::in_flight::InFlight;
+use crate::metric::messaging::backlog;
+use crate::metric::{MetricDescriptor, Metrics};
+use crate::stats::summary::percentile;
+
+pub(crate) const METRICS: &[MetricDescriptor] = &[
+    MetricDescriptor::less("job_ms_p50", "median time from the request for a job until it is done"),
+    MetricDescriptor::less(
+        "job_ms_p99",
+        "99th percentile of the time from the request for a job until it is done",
+    ),
+    MetricDescriptor::less("job_ms_max", "longest time from the request for a job until it was done"),
+    MetricDescriptor::less(
+        "jobs_lost",
+        "acknowledged jobs that are neither done nor in the backlog at the end of the run",
+    ),
+    MetricDescriptor::less(
+        "jobs_undone_share",
+        "share of requested jobs that nobody did by the end of the run, the backlog included",
+    ),
+];
+
+/// Names of the measures that nodes record, with the job's value, when they finish a job.
+const DONE: [&str; 2] = ["handled", "task_done"];
+
+pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metrics) {
+    let mut ends: Table<i64, Time> = Table::default();
+    for measure in DONE.iter().filter_map(|name| record.measures.get(*name)).flatten() {
+        ends.entry(measure.value).or_insert(measure.at);
+    }
+    let backlog = backlog::values(record);
+    // `None` if the entry is not a trackable job, otherwise its completion time if it finished.
+    let end = |entry: &Entry| match call_value(&entry.operation.call)? {
+        // A service with a backlog goes on working after its reply, and the record does not link that work to the call.
+        _ if matches!(entry.operation.call, Call::Invoke { .. }) => {
+            backlog.is_none().then(|| entry.is_ok().then_some(entry.completed))
+        }
+        Value::Int(job) if !ends.is_empty() => Some(ends.get(job).copied()),
+        _ => None,
+    };
+    let jobs: Vec<(&Entry, Option<Time>)> =
+        in_flight.others(record).filter_map(|entry| Some((entry, end(entry)?))).collect();
+    if jobs.is_empty() {
+        return;
+    }
+    let mut took: Vec<u64> =
+        jobs.iter().filter_map(|(entry, end)| Some((*end)?.since(entry.invoked).0)).collect();
+    took.sort_unstable();
+    let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
+    for (name, share) in [("job_ms_p50", 0.5), ("job_ms_p99", 0.99), ("job_ms_max", 1.0)] {
+        if let Some(ns) = percentile(&took, share) {
+            put(name, ns as f64 / 1e6);
+        }
+    }
+    let mut undone = jobs.iter().filter(|(entry, end)| entry.is_ok() && end.is_none()).peekable();
+    match &backlog {
+        Some(backlog) => {
+            let waits = |entry: &Entry| {
+                call_value(&entry.operation.call)
+                    .and_then(Value::as_int)
+                    .is_some_and(|job| backlog.contains(&job))
+            };
+            put("jobs_lost", undone.filter(|(entry, _)| !waits(entry)).count() as f64);
+        }
+        None if undone.peek().is_none() => put("jobs_lost", 0.0),
+        // Without the backlog, a late job looks like a lost one.
+        None => {}
+    }
+    put("jobs_undone_share", (jobs.len() - took.len()) as f64 / jobs.len() as f64);
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::{
+        Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, Record, SimDuration, Time, Value,
+    };
+
+    use super::measure;
+    use crate::metric::Metrics;
+    use crate::metric::availability::in_flight::InFlight;
+    use crate::metric::messaging::backlog;
+
+    fn at(ms: u64) -> Time {
+        Time::ZERO + SimDuration::ms(ms)
+    }
+
+    fn job(call: Call, ms: u64, is_ok: bool) -> Entry {
+        let outcome =
+            if is_ok { Outcome::Ok(Answer::Value(Value::Nil)) } else { Outcome::Failed(Reason::Rejected) };
+        Entry {
+            process: 0,
+            operation: Operation { key: None, call },
+            invoked: at(ms),
+            invoked_index: ms,
+            completed: at(ms + 3),
+            completed_index: ms + 3,
+            outcome,
+            attempts: 1,
+            answered_by: None,
+        }
+    }
+
+    fn metrics(entries: Vec<Entry>, done: Option<&[(u64, i64)]>) -> Metrics {
+        let mut record = Record::default();
+        record.history.entries = entries;
+        if let Some(done) = done {
+            let measure =
+                |(ms, value): &(u64, i64)| Measure { at: at(*ms), node: Peer::node(0), value: *value };
+            record.measures.insert("handled".into(), done.iter().map(measure).collect());
+            backlog::store(&mut record, vec![(Peer::node(0), 5)]);
+        }
+        let mut metrics = Metrics::new();
+        measure(&record, InFlight::of(&record), &mut metrics);
+        metrics
+    }
+
+    #[test]
+    fn a_job_takes_until_somebody_has_done_it() {
+        let append = |value: i64, ms, is_ok| job(Call::Append(value.into()), ms, is_ok);
+        let call = |ms, is_ok| job(Call::Invoke { method: 0, payload: Value::Nil }, ms, is_ok);
+        let log = metrics(
+            vec![
+                append(1, 0, true),
+                append(2, 10, true),
+                append(3, 20, true),
+                append(4, 30, false),
+                append(5, 40, true),
+            ],
+            Some(&[(50, 1), (70, 3), (90, 1)]),
+        );
+        let calls = metrics(vec![call(0, true), call(10, false)], None);
+        for (found, name, value) in [
+            (&log, "job_ms_p50", 50.0),
+            (&log, "job_ms_max", 50.0),
+            (&log, "jobs_lost", 1.0),
+            (&log, "jobs_undone_share", 0.6),
+            (&calls, "job_ms_max", 3.0),
+            (&calls, "jobs_lost", 0.0),
+            (&calls, "jobs_undone_share", 0.5),
+        ] {
+            assert!((found[name] - value).abs() < 1e-9, "{name}: {found:?}");
+        }
+        // A run without consumers has no job metrics.
+        assert!(metrics(vec![append(1, 0, true)], None).is_empty());
+    }
+}

@@ -1,0 +1,6 @@
+//! Metrics of logs and queues: end-to-end delay, consumer lag and backlog.
+
+pub mod backlog;
+pub(crate) mod consumer_lag;
+pub(crate) mod jobs;
+pub(crate) mod tasks;

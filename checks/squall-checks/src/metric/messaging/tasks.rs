@@ -1,0 +1,141 @@
+//! Task-queue metrics: the time from enqueue to result, redeliveries, and queue depth and age.
+//!
+//! Nodes record the value of each task when its result is written, and the time that they worked on it.
+
+use sim_core::{Call, Measure, Record, Time, Value};
+
+use crate::consistency::intern::Table;
+use crate::metric::{MetricDescriptor, Metrics};
+use crate::stats::summary::percentile;
+
+pub(crate) const METRICS: &[MetricDescriptor] = &[
+    MetricDescriptor::more("tasks_done", "tasks with a result"),
+    MetricDescriptor::less("tasks_repeated", "duplicate results of tasks that were already done"),
+    MetricDescriptor::less("task_ms_p50", "median time from the enqueueing of a task to its first result"),
+    MetricDescriptor::less(
+        "task_ms_p99",
+        "99th percentile of the time from the enqueueing of a task to its first result",
+    ),
+    MetricDescriptor::less("task_ms_max", "maximum time from the enqueueing of a task to its first result"),
+    MetricDescriptor::more(
+        "worker_tasks_per_s",
+        "tasks that a worker completes per second, excluding idle time",
+    ),
+    MetricDescriptor::less(
+        "redeliveries",
+        "tasks or messages that returned to their queue or topic for another delivery",
+    ),
+    MetricDescriptor::less(
+        "dead_letters",
+        "tasks or messages that their queue or topic gave up after too many deliveries",
+    ),
+    MetricDescriptor::less(
+        "queue_depth_mean",
+        "mean number of tasks in the queue, those at workers included",
+    ),
+    MetricDescriptor::less(
+        "queue_depth_max",
+        "maximum number of tasks in the queue, those at workers included",
+    ),
+    MetricDescriptor::less("queue_age_ms_max", "maximum age of the oldest task in the queue"),
+];
+
+pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+    let measures_of = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
+    let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
+    let depths: Vec<f64> = measures_of("queue_depth").iter().map(|measure| measure.value as f64).collect();
+    let marks = |name: &str| record.marks.get(name).copied().unwrap_or(0) as f64;
+    // Topics have dead letters too, and none of the other measures.
+    if !depths.is_empty() || ["delivered", "dead letter"].iter().any(|mark| marks(mark) > 0.0) {
+        put("redeliveries", marks("returned") + marks("redelivered"));
+        put("dead_letters", marks("dead letter"));
+    }
+    let Some(deepest) = depths.iter().copied().reduce(f64::max) else { return };
+    put("queue_depth_mean", depths.iter().sum::<f64>() / depths.len() as f64);
+    put("queue_depth_max", deepest);
+    let oldest = measures_of("queue_age_ns").iter().map(|measure| measure.value).max().unwrap_or(0);
+    put("queue_age_ms_max", oldest as f64 / 1e6);
+    let work = measures_of("task_work_ns");
+    let worked: f64 = work.iter().map(|measure| measure.value as f64 / 1e9).sum();
+    if worked > 0.0 {
+        put("worker_tasks_per_s", work.len() as f64 / worked);
+    }
+    let done = measures_of("task_done");
+    let took = task_latencies(record, done);
+    put("tasks_done", took.len() as f64);
+    put("tasks_repeated", (done.len() - took.len()) as f64);
+    for (name, share) in [("p50", 0.5), ("p99", 0.99), ("max", 1.0)] {
+        if let Some(ns) = percentile(&took, share) {
+            put(&format!("task_ms_{name}"), ns as f64 / 1e6);
+        }
+    }
+}
+
+/// Returns the time from enqueue to first result for each task, in ascending order.
+fn task_latencies(record: &Record, done: &[Measure]) -> Vec<u64> {
+    let mut ends: Table<i64, Time> = Table::default();
+    done.iter().for_each(|measure| _ = ends.entry(measure.value).or_insert(measure.at));
+    let took = record.history.entries.iter().filter_map(|entry| match entry.operation.call {
+        Call::Enqueue(Value::Int(task)) => Some(ends.get(&task)?.since(entry.invoked).0),
+        _ => None,
+    });
+    let mut took: Vec<u64> = took.collect();
+    took.sort_unstable();
+    took
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::{
+        Answer, Call, Entry, Measure, Operation, Outcome, Peer, Record, SimDuration, Time, Value,
+    };
+
+    use super::measure;
+    use crate::metric::Metrics;
+
+    fn at(ms: u64) -> Time {
+        Time::ZERO + SimDuration::ms(ms)
+    }
+
+    #[test]
+    fn a_task_takes_until_its_first_result() {
+        let mut record = Record::default();
+        let enqueued = |task: u32, ms| Entry {
+            process: task,
+            operation: Operation { key: None, call: Call::Enqueue(Value::Int(i64::from(task))) },
+            invoked: at(ms),
+            invoked_index: ms,
+            completed: at(ms + 1),
+            completed_index: ms + 1,
+            outcome: Outcome::Ok(Answer::Value(Value::Nil)),
+            attempts: 1,
+            answered_by: None,
+        };
+        record.history.entries = vec![enqueued(7, 10), enqueued(8, 20), enqueued(9, 30)];
+        let mut keep = |name: &str, values: &[(u64, i64)]| {
+            let measure =
+                |(ms, value): &(u64, i64)| Measure { at: at(*ms), node: Peer::node(0), value: *value };
+            record.measures.insert(name.into(), values.iter().map(measure).collect());
+        };
+        keep("task_done", &[(50, 7), (60, 8), (90, 7)]);
+        keep("task_work_ns", &[(50, 10_000_000), (60, 10_000_000), (90, 20_000_000)]);
+        keep("queue_depth", &[(40, 3), (80, 1)]);
+        keep("queue_age_ns", &[(40, 30_000_000), (80, 50_000_000)]);
+        record.marks.insert("returned".into(), 1);
+        let mut metrics = Metrics::new();
+        measure(&record, &mut metrics);
+        for (name, value) in [
+            ("tasks_done", 2.0),
+            ("tasks_repeated", 1.0),
+            ("task_ms_p50", 40.0),
+            ("task_ms_max", 40.0),
+            ("worker_tasks_per_s", 75.0),
+            ("redeliveries", 1.0),
+            ("dead_letters", 0.0),
+            ("queue_depth_mean", 2.0),
+            ("queue_age_ms_max", 50.0),
+        ] {
+            assert!((metrics[name] - value).abs() < 1e-9, "{name}: {metrics:?}");
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Computes the named metrics of one finished run. [`crate::stats`] summarizes them over many runs.
+//!
+//! Metrics depend only on the run's record. A metric that does not apply to a run is absent rather than zero.
+
+pub mod availability;
+pub mod critical_path;
+mod custom;
+pub mod descriptor;
+pub mod direction;
+pub mod gossip;
+mod latency;
+pub mod messaging;
+mod phases;
+pub mod replicas;
+mod scan;
+pub mod services;
+#[cfg(test)]
+mod tests;
+mod traffic;
+
+use std::ops::Range;
+
+use sim_core::{Entry, Record, Time};
+
+pub use availability::leadership::{elections_won, leaderless, leads};
+pub(crate) use availability::recovery::downtime;
+pub use availability::recovery::{resolution, sustained_recovery};
+pub use custom::{MetricSet, add, all, is_extended};
+pub use descriptor::{MetricDescriptor, Metrics};
+
+use scan::HistoryScan;
+
+/// The times that divide a run into phases.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Phases {
+    /// Time at which all faults end permanently.
+    pub heal_at: Time,
+    /// Start of the quiet period, in which liveness is checked.
+    pub calm_from: Time,
+    /// Time at which clients stop sending requests.
+    pub stop_at: Time,
+}
+
+/// Computes all metrics of a run.
+#[must_use]
+pub fn compute(record: &Record, phases: &Phases) -> Metrics {
+    compute_for_load(record, phases, Time::ZERO..phases.stop_at)
+}
+
+/// Computes all metrics of a run whose clients generate load during `load`.
+#[must_use]
+pub fn compute_for_load(record: &Record, phases: &Phases, load: Range<Time>) -> Metrics {
+    let mut metrics = Metrics::new();
+    let walk = HistoryScan::over(record, phases);
+    let ok = availability::measure(record, phases, &walk, load, &mut metrics);
+    latency::measure(record, walk.kinds.clone(), &walk.successes, &mut metrics);
+    availability::recovery::measure(record, phases, walk.in_flight, &mut metrics);
+    traffic::measure(record, ok, &mut metrics);
+    availability::leadership::measure(record, &mut metrics);
+    services::edges::measure(record, &mut metrics);
+    critical_path::measure(record, &mut metrics);
+    replicas::staleness::measure(record, &mut metrics);
+    replicas::anomalies::measure(record, &mut metrics);
+    replicas::convergence::measure(record, &mut metrics);
+    replicas::visibility::measure(record, &mut metrics);
+    messaging::tasks::measure(record, &mut metrics);
+    gossip::measure(record, &mut metrics);
+    gossip::detection::measure(record, &mut metrics);
+    messaging::consumer_lag::measure(record, &mut metrics);
+    services::cost::measure(record, &mut metrics);
+    messaging::jobs::measure(record, walk.in_flight, &mut metrics);
+    messaging::backlog::measure(record, &mut metrics);
+    custom::measure(record, phases, &mut metrics);
+    metrics
+}
+
+/// Returns the share of operations that succeeded, or `None` if there are no operations.
+pub fn share_ok<'a>(entries: impl Iterator<Item = &'a Entry>) -> Option<f64> {
+    let (mut all, mut ok) = (0_u64, 0_u64);
+    for entry in entries {
+        all += 1;
+        ok += u64::from(entry.is_ok());
+    }
+    share_of(ok, all)
+}
+
+/// Returns `some / all`, or `None` if `all` is zero.
+fn share_of(some: u64, all: u64) -> Option<f64> {
+    (all > 0).then(|| some as f64 / all as f64)
+}
+
+/// The metrics that each module declares and computes.
+const DECLARED: [&[MetricDescriptor]; 18] = [
+    availability::METRICS,
+    latency::METRICS,
+    availability::recovery::METRICS,
+    traffic::METRICS,
+    availability::leadership::METRICS,
+    services::edges::METRICS,
+    critical_path::METRICS,
+    gossip::METRICS,
+    gossip::detection::METRICS,
+    replicas::staleness::METRICS,
+    replicas::anomalies::METRICS,
+    replicas::convergence::METRICS,
+    replicas::visibility::METRICS,
+    messaging::consumer_lag::METRICS,
+    messaging::tasks::METRICS,
+    services::cost::METRICS,
+    messaging::jobs::METRICS,
+    messaging::backlog::METRICS,
+];
+
+const COUNT: usize = descriptor::count(&DECLARED);
+
+/// The built-in metrics. [`all`] also includes custom metrics.
+pub const METRICS: &[MetricDescriptor] = &descriptor::flat::<COUNT>(&DECLARED);
+
+/// The name and description of each built-in metric. `<…>` is a placeholder for a variable part.
+#[deprecated = "METRICS also says which way each is better"]
+pub const CATALOGUE: &[(&str, &str)] = &descriptor::pairs::<COUNT>(METRICS);
+
+/// Looks up a metric's descriptor by name. An exact match takes priority over a pattern.
+#[must_use]
+pub fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
+    all().find(|metric| metric.name == name).or_else(|| all().find(|metric| metric.matches(name)))
+}
+
+/// Returns true if `name` matches a built-in or custom metric.
+#[must_use]
+pub fn is_known(name: &str) -> bool {
+    descriptor(name).is_some()
+}
+
+/// Measures that are excluded from the generic `measure_<name>_*` metrics. They feed dedicated metrics, and most of
+/// their values are IDs (of a node or an update), not quantities.
+pub const IDENTITIES: &[&str] = &[
+    "applied",
+    messaging::backlog::MEASURE,
+    Record::COST_KEY,
+    Record::GROUPS_KEY,
+    "declared_dead",
+    "effect",
+    "error_ppb",
+    "handled",
+    "lost_write_ns",
+    "settled",
+    "suspected",
+    "task_done",
+    "trusted",
+    "unanswered",
+    "watches",
+];
+
+/// Returns true for a per-client metric. Tables and charts omit these, but JSON output includes them.
+#[must_use]
+pub fn is_per_client(metric: &str) -> bool {
+    let client = metric.strip_prefix("latency_c").or_else(|| metric.strip_prefix("stale_c"));
+    let digits = client.and_then(|rest| rest.split_once('_')).map(|(digits, _)| digits);
+    digits.is_some_and(|digits| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()))
+}

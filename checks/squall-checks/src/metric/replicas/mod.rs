@@ -1,0 +1,7 @@
+//! Metrics of replicated stores: stale reads, lost writes and convergence.
+
+pub(crate) mod anomalies;
+pub(crate) mod convergence;
+pub mod lost_writes;
+pub(crate) mod staleness;
+pub(crate) mod visibility;

@@ -1,0 +1,38 @@
+//! The `cost` metric: the cost of a run at the prices in its scenario. The model counts the billable usage.
+
+use sim_core::Record;
+
+use crate::metric::{MetricDescriptor, Metrics};
+
+pub(crate) const METRICS: &[MetricDescriptor] =
+    &[MetricDescriptor::less(NAME, "cost of the run by the prices in the scenario, in their currency")];
+
+pub const NAME: &str = "cost";
+
+/// The same as [`Record::set_cost`].
+pub fn store(record: &mut Record, cost: f64) {
+    record.set_cost(cost);
+}
+
+pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+    if let Some(cost) = record.cost() {
+        metrics.insert(NAME.to_string(), cost);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::Record;
+
+    use super::{Metrics, measure, store};
+
+    #[test]
+    fn what_is_kept_is_measured() {
+        let (mut record, mut metrics) = (Record::default(), Metrics::new());
+        measure(&record, &mut metrics);
+        assert!(metrics.is_empty());
+        store(&mut record, 12.345);
+        measure(&record, &mut metrics);
+        assert_eq!(metrics["cost"], 12.345);
+    }
+}

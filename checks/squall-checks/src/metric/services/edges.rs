@@ -1,0 +1,52 @@
+//! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
+//! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `requests` and `errors`.
+
+use indexmap::IndexMap;
+use sim_core::Record;
+
+use crate::metric::services::instance::service_of;
+use crate::metric::{MetricDescriptor, Metrics};
+
+pub(crate) const METRICS: &[MetricDescriptor] = &[
+    MetricDescriptor::less("amplification_<edge>", "attempts per call on an edge between services"),
+    MetricDescriptor::neutral("failures_<edge>", "share of calls on an edge that failed"),
+    MetricDescriptor::neutral(
+        "lesser_<edge>",
+        "share of calls on an edge that got a degraded reply from a fallback",
+    ),
+    MetricDescriptor::neutral(
+        "error_share_<service>",
+        "share of a service's requests that ended in an error",
+    ),
+];
+
+pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+    let sum = |name: &str| -> f64 {
+        let list = record.measures.get(name).map_or(&[][..], Vec::as_slice);
+        list.iter().map(|measure| measure.value as f64).sum()
+    };
+    for name in record.measures.keys() {
+        let Some(edge) = name.strip_prefix("calls ") else { continue };
+        let calls = sum(name);
+        if calls > 0.0 {
+            metrics.insert(format!("amplification_{edge}"), sum(&format!("attempts {edge}")) / calls);
+            metrics.insert(format!("failures_{edge}"), sum(&format!("failures {edge}")) / calls);
+            let degraded = format!("lesser {edge}");
+            if record.measures.contains_key(&degraded) {
+                metrics.insert(format!("lesser_{edge}"), sum(&degraded) / calls);
+            }
+        }
+    }
+    let mut services: IndexMap<&str, (f64, f64)> = IndexMap::new();
+    for (name, first) in [("requests", true), ("errors", false)] {
+        for measure in record.measures.get(name).into_iter().flatten() {
+            let entry = services.entry(service_of(record, measure.node)).or_default();
+            *(if first { &mut entry.0 } else { &mut entry.1 }) += measure.value as f64;
+        }
+    }
+    for (service, (requests, errors)) in services {
+        if requests > 0.0 {
+            metrics.insert(format!("error_share_{service}"), errors / requests);
+        }
+    }
+}

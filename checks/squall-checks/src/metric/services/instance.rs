@@ -1,0 +1,9 @@
+//! The service of a node.
+
+use sim_core::{Peer, Record};
+
+/// The service that a node is an instance of. Each service is one node group.
+#[must_use]
+pub fn service_of(record: &Record, node: Peer) -> &str {
+    record.group_of(node)
+}

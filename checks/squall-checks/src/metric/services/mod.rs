@@ -1,0 +1,289 @@
+//! Summarizes a run of a service graph from the measures that its nodes record per time window. The summary has RED
+//! (rate, errors, duration) per service, USE (utilisation, saturation, errors) of its workers, the load on each edge,
+//! and the critical path of requests.
+//!
+//! Models must use these measure names: `requests`, `errors`, `turned away`, `latency p50 us`, `latency p99 us`,
+//! `utilisation %`, `queue`, and for an edge `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `breaker a→b`,
+//! `hosts open a→b`. Per-window percentiles cannot be combined, so the summary has those of the median window and the
+//! worst window. [`tables`] exports the data as CSV.
+
+pub mod cost;
+pub mod edges;
+mod instance;
+pub mod tables;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use indexmap::{IndexMap, IndexSet};
+use sim_core::{Measure, Peer, Record, Time};
+
+use crate::metric::critical_path;
+pub use instance::service_of;
+
+/// Names of the per-service measures.
+pub const SERVICE_MEASURES: [&str; 8] = [
+    "requests",
+    "errors",
+    "turned away",
+    "taken back",
+    "latency p50 us",
+    "latency p99 us",
+    "utilisation %",
+    "queue",
+];
+/// Name prefixes of the per-edge measures.
+pub const EDGE_PREFIXES: [&str; 6] =
+    ["calls ", "attempts ", "failures ", "lesser ", "breaker ", "hosts open "];
+
+/// Totals of one service over a run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ServiceStats {
+    pub name: String,
+    /// Number of instances that recorded measures.
+    pub instances: usize,
+    /// Number of requests completed.
+    pub requests: i64,
+    /// Requests per second, over the time in which clients sent requests or the service worked off its queue. Over the
+    /// whole run if there are no client operations.
+    pub rate: f64,
+    /// Number of requests that ended in an error.
+    pub errors: i64,
+    /// Number of requests rejected by admission control.
+    pub turned_away: i64,
+    /// Median latency in microseconds: `(median window, worst window)`.
+    pub p50_us: Option<(i64, i64)>,
+    /// 99th percentile latency in microseconds: `(median window, worst window)`.
+    pub p99_us: Option<(i64, i64)>,
+    /// Worker utilisation in percent: `(mean, max)` over all windows.
+    pub utilisation: Option<(f64, i64)>,
+    /// Peak queue length per window: `(mean, max)` over all windows.
+    pub queue: Option<(f64, i64)>,
+}
+
+/// Totals of one caller-to-callee edge over a run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct EdgeStats {
+    /// The calling service.
+    pub from: String,
+    /// The called service.
+    pub to: String,
+    /// Number of calls. One call may make several attempts.
+    pub calls: i64,
+    pub attempts: i64,
+    pub failures: i64,
+    /// Number of calls that got a degraded reply from a fallback, on this edge or downstream.
+    pub lesser: i64,
+    /// The share of windows that ended with an open breaker; `None` without breakers.
+    pub open: Option<f64>,
+}
+
+impl EdgeStats {
+    /// Returns attempts per call, or 1 if there were no calls.
+    #[must_use]
+    pub fn amplification(&self) -> f64 {
+        if self.calls > 0 { self.attempts as f64 / self.calls as f64 } else { 1.0 }
+    }
+    /// Returns the share of calls that failed, or 0 if there were no calls.
+    #[must_use]
+    pub fn failed(&self) -> f64 {
+        if self.calls > 0 { self.failures as f64 / self.calls as f64 } else { 0.0 }
+    }
+}
+
+/// Totals of a service graph over a run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GraphStats {
+    /// The services in the cluster's order.
+    pub services: Vec<ServiceStats>,
+    /// The edges, in the order in which they first appear in the record.
+    pub edges: Vec<EdgeStats>,
+    /// Each critical-path segment's share of the total traced time (self time only), largest first.
+    pub path: Vec<(String, f64)>,
+    /// Number of requests with a complete trace.
+    pub traces: usize,
+}
+
+/// Returns the values that nodes recorded for the measure `name`.
+#[must_use]
+pub fn measures_named<'a>(record: &'a Record, name: &str) -> &'a [Measure] {
+    record.measures.get(name).map_or(&[], Vec::as_slice)
+}
+
+/// Returns each edge as `("a→b", "a", "b")`.
+pub fn edges(record: &Record) -> impl Iterator<Item = (&str, &str, &str)> {
+    record.measures.keys().filter_map(|name| {
+        let edge = name.strip_prefix("calls ")?;
+        let (from, to) = edge.split_once('→')?;
+        Some((edge, from, to))
+    })
+}
+
+/// Summarizes a run's service graph. Returns `None` if no node recorded the `requests` measure.
+#[must_use]
+pub fn graph_stats(record: &Record) -> Option<GraphStats> {
+    if !record.measures.contains_key("requests") {
+        return None;
+    }
+    let sum = |name: String| measures_named(record, &name).iter().map(|measure| measure.value).sum::<i64>();
+    let edge = |(name, from, to): (&str, &str, &str)| {
+        let breaker = measures_named(record, &format!("breaker {name}"));
+        let open = breaker.iter().filter(|measure| measure.value == 2).count();
+        EdgeStats {
+            from: from.to_string(),
+            to: to.to_string(),
+            calls: sum(format!("calls {name}")),
+            attempts: sum(format!("attempts {name}")),
+            failures: sum(format!("failures {name}")),
+            lesser: sum(format!("lesser {name}")),
+            open: (!breaker.is_empty()).then(|| open as f64 / breaker.len() as f64),
+        }
+    };
+    let traces = critical_path::traces(record);
+    let mut shares: IndexMap<String, f64> = IndexMap::new();
+    for piece in traces.values().flat_map(|spans| critical_path::path(spans)) {
+        *shares.entry(piece.name).or_default() += piece.own.0 as f64;
+    }
+    let whole: f64 = shares.values().sum();
+    let mut path: Vec<(String, f64)> =
+        shares.into_iter().map(|(name, time)| (name, time / whole.max(1.0))).collect();
+    path.sort_by(|a, b| b.1.total_cmp(&a.1));
+    Some(GraphStats {
+        services: services(record),
+        edges: edges(record).map(edge).collect(),
+        path,
+        traces: traces.len(),
+    })
+}
+
+fn services(record: &Record) -> Vec<ServiceStats> {
+    let mut by_service: IndexMap<&str, BTreeMap<&str, Vec<Measure>>> = IndexMap::new();
+    let names: IndexSet<&str> =
+        (0..record.nodes.len()).map(|i| service_of(record, Peer::node(i as u32))).collect();
+    for name in SERVICE_MEASURES {
+        for measure in measures_named(record, name) {
+            let service = service_of(record, measure.node);
+            by_service.entry(service).or_default().entry(name).or_default().push(*measure);
+        }
+    }
+    // Compute rates only up to the last invocation, because the run merely drains after that.
+    let last_invoked = record.history.entries.iter().map(|entry| entry.invoked).max();
+    let last_invoked = last_invoked.unwrap_or(record.ended).min(record.ended);
+    let one = |name: &str| {
+        let told = by_service.get(name)?;
+        let list = |what: &str| told.get(what).map_or(&[][..], Vec::as_slice);
+        let sum = |what: &str| list(what).iter().map(|measure| measure.value).sum::<i64>();
+        let requests = sum("requests");
+        Some(ServiceStats {
+            name: name.to_string(),
+            // Instances that the autoscaler never started record nothing, and are not counted.
+            instances: list("requests").iter().map(|own| own.node).collect::<BTreeSet<Peer>>().len(),
+            requests,
+            rate: requests as f64 / last_invoked.max(served_until(list("requests"))).as_secs_f64().max(1e-9),
+            errors: sum("errors"),
+            turned_away: sum("turned away"),
+            p50_us: median_and_max(list("latency p50 us")),
+            p99_us: median_and_max(list("latency p99 us")),
+            utilisation: mean_and_max(list("utilisation %")),
+            queue: mean_and_max(list("queue")),
+        })
+    };
+    names.into_iter().filter_map(one).collect()
+}
+
+/// Returns the start of the window in which a service reached 99% of its completed requests. For a queue consumer, this
+/// can be long after the last client request.
+fn served_until(windows: &[Measure]) -> Time {
+    let mut windows: Vec<(Time, i64)> = windows.iter().map(|measure| (measure.at, measure.value)).collect();
+    windows.sort_unstable();
+    let threshold = windows.iter().map(|(_, requests)| requests).sum::<i64>() as f64 * 0.99;
+    let (mut sum, mut began) = (0, Time::ZERO);
+    for window in windows.chunk_by(|a, b| a.0 == b.0) {
+        sum += window.iter().map(|(_, requests)| requests).sum::<i64>();
+        if sum as f64 >= threshold {
+            break;
+        }
+        began = window[0].0;
+    }
+    began
+}
+
+fn median_and_max(list: &[Measure]) -> Option<(i64, i64)> {
+    let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect();
+    values.sort_unstable();
+    Some((*values.get(values.len() / 2)?, *values.last()?))
+}
+
+fn mean_and_max(list: &[Measure]) -> Option<(f64, i64)> {
+    let max = list.iter().map(|measure| measure.value).max()?;
+    let sum: i64 = list.iter().map(|measure| measure.value).sum();
+    Some((sum as f64 / list.len() as f64, max))
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use sim_core::records::NodeInfo;
+    use sim_core::{Measure, Peer, Record, Time};
+
+    use super::{graph_stats, served_until};
+
+    /// Builds a record with two windows, one user node and two database instances.
+    pub(crate) fn record() -> Record {
+        let mut record = Record { ended: Time(2_000_000_000), ..Record::default() };
+        for name in ["users0", "db0", "db1"] {
+            record.nodes.push(NodeInfo { name: name.into(), place: String::new() });
+        }
+        let mut tell = |name: &str, second: u64, node: u32, value: i64| {
+            let measure = Measure { at: Time(second * 1_000_000_000), node: Peer::node(node), value };
+            record.measures.entry(name.to_string()).or_default().push(measure);
+        };
+        for second in [1, 2] {
+            tell("requests", second, 0, 100);
+            tell("errors", second, 0, 10 * second as i64);
+            tell("calls users→db", second, 0, 100);
+            tell("attempts users→db", second, 0, 150);
+            tell("failures users→db", second, 0, 15);
+            tell("breaker users→db", second, 0, if second == 1 { 0 } else { 2 });
+            for db in [1, 2] {
+                tell("requests", second, db, 75);
+                tell("utilisation %", second, db, 40 * i64::from(db));
+                tell("queue", second, db, second as i64);
+            }
+        }
+        record
+    }
+
+    #[test]
+    fn instances_are_one_service_and_windows_one_run() {
+        let found = graph_stats(&record()).expect("a graph");
+        let names: Vec<&str> = found.services.iter().map(|service| service.name.as_str()).collect();
+        assert_eq!(names, ["users", "db"]);
+        let (users, db) = (&found.services[0], &found.services[1]);
+        assert_eq!((users.requests, users.errors, users.rate), (200, 30, 100.0));
+        assert_eq!((db.instances, db.requests), (2, 300));
+        assert_eq!((db.utilisation, db.queue), (Some((60.0, 80)), Some((1.5, 2))));
+        let edge = &found.edges[0];
+        assert!((edge.amplification() - 1.5).abs() < 1e-12 && (edge.failed() - 0.15).abs() < 1e-12);
+        assert_eq!(edge.open, Some(0.5));
+    }
+
+    #[test]
+    fn a_rate_is_over_the_time_in_which_a_service_worked() {
+        let tell = |list: &[(u64, i64)]| -> Vec<Measure> {
+            let one = |(s, value): &(u64, i64)| Measure { at: Time(*s), node: Peer::node(0), value: *value };
+            list.iter().map(one).collect()
+        };
+        assert_eq!(
+            served_until(&tell(&[(10, 500), (20, 500), (30, 5)])),
+            Time(10),
+            "a late few do not count"
+        );
+        assert_eq!(served_until(&tell(&[(10, 500), (10, 500)])), Time::ZERO, "two instances, one window");
+        assert_eq!(served_until(&tell(&[(10, 5), (20, 5), (30, 5), (40, 0)])), Time(20));
+        assert_eq!(served_until(&[]), Time::ZERO);
+    }
+
+    #[test]
+    fn a_run_without_services_has_no_figures() {
+        assert_eq!(graph_stats(&Record::default()), None);
+    }
+}

@@ -1,0 +1,6 @@
+//! Consensus protocols: Raft, Multi-Paxos, Zab and PBFT.
+
+pub mod paxos;
+pub mod pbft;
+pub mod raft;
+pub mod zab;

@@ -1,0 +1,96 @@
+//! Multi-Paxos (Lamport, "The Part-Time Parliament", 1998; "Paxos Made Simple", 2001) under the key-value store of
+//! [`crate::kit`].
+//!
+//! | section of "Paxos Made Simple" | in |
+//! |---|---|
+//! | §2.1: the safety requirements | [`invariants`] |
+//! | §2.2: choosing a value | `acceptor`, `proposer` |
+//! | §2.3: learning a chosen value | `learner` |
+//! | §2.4: progress, with a distinguished proposer and without | `proposer` |
+//! | §3: a replicated state machine | `proposer`, `learner` |
+//!
+//! Reads as in Raft's dissertation, §6.4, are in `read`. The log is never cut at its front.
+
+mod acceptor;
+mod config;
+mod invariants;
+mod learner;
+pub(crate) mod message;
+mod proposer;
+mod read;
+mod server;
+mod view;
+
+use std::sync::Arc;
+
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+
+use crate::interface::{Cluster, Contents, Model, NodeState, StateView, Vocabulary};
+pub use config::{Bug, Paxos, Proposers, Reads};
+pub use invariants::Invariants;
+pub use message::{Message, Timer};
+pub use server::{NodeConfig, Server};
+
+impl Model for Paxos {
+    type Node = Server;
+    type Invariants = Invariants;
+
+    const NAME: &'static str = "Paxos";
+    const SUMMARY: &'static str = "Multi-Paxos under a replicated key-value store (Lamport 1998, 2001)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &["acceptor", "candidate", "leader"],
+        marks: &[
+            "disk failed",
+            "early election",
+            "election started",
+            "leader elected",
+            "log refused",
+            "outbid",
+            "retry answered",
+        ],
+        messages: <Server as Node>::MESSAGE_KINDS,
+    });
+
+    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+        self.check()
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        crate::kit::KvStore::offers(call)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
+        cluster.alike(Arc::new(NodeConfig { settings: self.clone(), count: cluster.nodes }))
+    }
+
+    fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Server)>) -> Option<Contents> {
+        view::leader_contents(nodes)
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("acceptor", RoleClass::Follower)
+            .role("candidate", RoleClass::Candidate)
+            .role("leader", RoleClass::Leader)
+            .epoch(EpochName::Ballot)
+            .election_marks(&["early election", "election started", "leader elected"])
+            .label("prepare", "Prepare")
+            .label("promise", "Promise")
+            .label("accept", "Accept")
+            .label("accepted", "Accepted")
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+}

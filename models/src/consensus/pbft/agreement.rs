@@ -1,0 +1,219 @@
+//! PBFT's normal operation: three phases assign each request a sequence number, and replicas execute requests in that
+//! order (§4.2).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use sim_core::{Answer, Peer};
+
+use super::message::{Message, Proposal, Request, Sequence, Timer, Value, View};
+use super::record::Record;
+use super::replica::{Ctx, PendingRequest, Replica};
+use crate::kit::Command;
+
+/// The votes of one phase: each replica's latest (view, digest).
+pub(super) type Votes = BTreeMap<Peer, (View, u64)>;
+
+/// A replica's state for one sequence number.
+#[derive(Debug, Default)]
+pub(super) struct Slot {
+    /// A pre-prepare that arrived before its view started at this replica.
+    pub(super) early: Option<Proposal>,
+    /// The latest proposal that this replica has accepted.
+    pub(super) accepted: Option<Proposal>,
+    pub(super) prepares: Votes,
+    pub(super) commits: Votes,
+    /// The latest proposal that this replica has prepared, which means that 2f backups accepted it.
+    pub(super) prepared: Option<Proposal>,
+    /// The committed value, which 2f + 1 replicas have prepared.
+    pub(super) decided: Option<Value>,
+}
+
+impl Slot {
+    /// Returns the proposal that this replica accepted in `view`, if any.
+    pub(super) fn accepted_in(&self, view: View) -> Option<&Proposal> {
+        self.accepted.as_ref().filter(|proposal| proposal.view == view)
+    }
+
+    /// Returns the proposal that this replica prepared in `view`, if any.
+    pub(super) fn prepared_in(&self, view: View) -> Option<&Proposal> {
+        self.prepared.as_ref().filter(|proposal| proposal.view == view)
+    }
+}
+
+impl Replica {
+    /// Handles a request from its client (possibly a retry) or relayed by a backup. A backup relays only requests that
+    /// it has not executed, so the primary orders a relayed request even if it has already executed it.
+    pub(super) fn on_submit(&mut self, from: Peer, request: Arc<Request>, ctx: &mut Ctx<'_>) {
+        let Command { process, serial, .. } = request.command;
+        let known =
+            self.results.get(&process).filter(|(latest, _)| from == request.client && *latest >= serial);
+        if let Some((latest, answer)) = known.cloned() {
+            if latest == serial {
+                self.send_result(&request, answer, ctx);
+            }
+            return;
+        }
+        self.await_execution(&request, None, ctx);
+        if self.is_primary() {
+            self.propose(ctx);
+        } else if from == request.client {
+            self.send(self.shared.primary(self.view), Message::Submit(request), ctx);
+        }
+    }
+
+    /// Adds a request to the waiting list. `view` is the view in which the request received a sequence number, if any.
+    fn await_execution(&mut self, request: &Arc<Request>, view: Option<View>, ctx: &mut Ctx<'_>) {
+        let is_same = |own: &&mut PendingRequest| {
+            let (own, other) = (&own.request.command, &request.command);
+            (own.process, own.serial) == (other.process, other.serial)
+        };
+        if let Some(known) = self.waiting.iter_mut().find(is_same) {
+            known.view = known.view.max(view);
+            return;
+        }
+        self.waiting.push_back(PendingRequest { request: request.clone(), view });
+        if self.waiting.len() == 1 {
+            self.reset_view_timer(ctx);
+        }
+    }
+
+    /// Restarts the view-change timer for the oldest waiting request, or stops the timer if no request waits.
+    pub(super) fn reset_view_timer(&self, ctx: &mut Ctx<'_>) {
+        if self.is_changing {
+            return;
+        }
+        if self.waiting.is_empty() {
+            ctx.disarm(Timer::Suspect)
+        } else {
+            ctx.arm(Timer::Suspect, self.view_timeout())
+        }
+    }
+
+    /// At the primary, assigns sequence numbers to the requests that have none in this view (pre-prepare).
+    pub(super) fn propose(&mut self, ctx: &mut Ctx<'_>) {
+        let view = self.view;
+        while self.is_primary() {
+            let last = self.slots.iter().rev().find(|(_, slot)| slot.accepted_in(view).is_some());
+            let sequence =
+                last.map_or(0, |(last, _)| *last).max(self.checkpoints.stable).max(self.executed) + 1;
+            let next = self.waiting.iter().find(|own| own.view.is_none_or(|assigned| assigned < view));
+            let Some(next) = next.filter(|_| self.is_in_window(sequence, 2)) else { return };
+            let value = Some(next.request.clone());
+            self.accept(sequence, value.clone(), ctx);
+            self.multicast(Message::PrePrepare { view, sequence, value }, ctx);
+        }
+    }
+
+    /// Accepts and logs a proposal in the current view, and returns its digest.
+    pub(super) fn accept(&mut self, sequence: Sequence, value: Value, ctx: &mut Ctx<'_>) -> u64 {
+        assert!(sequence > self.checkpoints.stable, "proposals lie above the low water mark");
+        if let Some(request) = value.as_ref().filter(|_| sequence > self.executed) {
+            self.await_execution(request, Some(self.view), ctx);
+        }
+        let proposal = Proposal::new(self.view, value);
+        let digest = proposal.digest;
+        self.persist(&Record::Accepted { sequence, proposal: proposal.clone() }, ctx);
+        self.slots.entry(sequence).or_default().accepted = Some(proposal);
+        digest
+    }
+
+    /// Handles the primary's pre-prepare: accepts the proposal and multicasts a prepare.
+    pub(super) fn on_pre_prepare(
+        &mut self,
+        from: Peer,
+        view: View,
+        sequence: Sequence,
+        value: Value,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if from != self.shared.primary(view) || view < self.view || !self.is_in_window(sequence, 4) {
+            return;
+        }
+        let slot = self.slots.entry(sequence).or_default();
+        if view > self.view || self.is_changing {
+            slot.early = Some(Proposal::new(view, value));
+            return;
+        }
+        if slot.accepted_in(view).is_some() {
+            return;
+        }
+        let digest = self.accept(sequence, value, ctx);
+        self.multicast(Message::Prepare { view, sequence, digest }, ctx);
+        self.echo_votes(from, view, sequence, digest, ctx);
+    }
+
+    /// Records a prepare or commit vote. A vote may arrive before its proposal or the start of its view.
+    pub(super) fn on_vote(
+        &mut self,
+        from: Peer,
+        vote: (View, u64),
+        sequence: Sequence,
+        phase: impl Fn(&mut Slot) -> &mut Votes,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if vote.0 < self.view {
+            return;
+        }
+        self.highest_seen = self.highest_seen.max(sequence);
+        if self.is_in_window(sequence, 4) {
+            phase(self.slots.entry(sequence).or_default()).insert(from, vote);
+            self.tally_votes(sequence, ctx);
+        }
+    }
+
+    /// Advances a proposal to prepared (2f backups have accepted it) or committed (2f + 1 replicas have prepared it).
+    fn tally_votes(&mut self, sequence: Sequence, ctx: &mut Ctx<'_>) {
+        let (view, faulty, primary) = (self.view, self.faulty(), self.shared.primary(self.view));
+        let Some(slot) = self.slots.get_mut(&sequence).filter(|_| !self.is_changing) else { return };
+        let Some(accepted) = slot.accepted_in(view).cloned() else { return };
+        let vote = (view, accepted.digest);
+        let is_matching = |(peer, own): &(&Peer, &(View, u64))| **peer != primary && **own == vote;
+        if slot.prepared_in(view).is_none() && slot.prepares.iter().filter(is_matching).count() >= 2 * faulty
+        {
+            slot.prepared = Some(accepted);
+            self.persist(&Record::Prepared { sequence }, ctx);
+            return self.multicast(Message::Commit { view, sequence, digest: vote.1 }, ctx);
+        }
+        let commits = slot.commits.values().filter(|own| **own == vote).count();
+        if slot.prepared_in(view).is_some() && slot.decided.is_none() && commits > 2 * faulty {
+            slot.decided = Some(accepted.value);
+            self.execute(ctx);
+        }
+    }
+
+    /// Executes committed requests in sequence order, up to the first gap.
+    pub(super) fn execute(&mut self, ctx: &mut Ctx<'_>) {
+        let next = |own: &Replica| own.slots.get(&(own.executed + 1)).and_then(|slot| slot.decided.clone());
+        while let Some(value) = next(self) {
+            self.persist(&Record::Executed { value: value.clone() }, ctx);
+            let answer = self.apply_next(&value);
+            if let Some(request) = &value {
+                self.remove_waiting(request, ctx);
+                if let Some(answer) = answer {
+                    self.send_result(request, answer, ctx);
+                }
+            }
+            self.announce_checkpoint(self.executed, ctx);
+        }
+    }
+
+    fn remove_waiting(&mut self, request: &Request, ctx: &mut Ctx<'_>) {
+        let Command { process, serial, .. } = request.command;
+        let is_done = |own: &PendingRequest| {
+            own.request.command.process == process && own.request.command.serial <= serial
+        };
+        let was_watched = self.waiting.front().is_some_and(is_done);
+        self.waiting.retain(|own| !is_done(own));
+        if was_watched {
+            self.failed_views = 0;
+            self.reset_view_timer(ctx);
+        }
+    }
+
+    fn send_result(&self, request: &Request, answer: Answer, ctx: &mut Ctx<'_>) {
+        let Command { process, serial, .. } = request.command;
+        let answer = self.wrong_answer(&request.command).unwrap_or(answer);
+        self.send(request.client, Message::Result { view: self.view, process, serial, answer }, ctx);
+    }
+}

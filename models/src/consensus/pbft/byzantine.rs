@@ -1,0 +1,60 @@
+//! Byzantine replicas, which alter or drop the messages that they send. They cannot forge other replicas' messages,
+//! because all messages are signed (§2).
+
+use sim_core::{Answer, Peer};
+
+use super::config::ByzantineBehavior;
+use super::message::{Message, Sequence, View};
+use super::replica::{Ctx, Replica};
+use crate::kit::{Command, KvStore};
+
+impl Replica {
+    /// Sends a message. A Byzantine replica may alter or drop it.
+    pub(super) fn send(&self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
+        let message = match self.shared.lie(self.me) {
+            None | Some(ByzantineBehavior::WrongAnswers) => Some(message),
+            Some(ByzantineBehavior::Silence) => None,
+            Some(ByzantineBehavior::Equivocation) => self.equivocate(to, message),
+        };
+        if let Some(message) = message {
+            ctx.send(to, message);
+        }
+    }
+
+    /// Returns the message that an equivocating replica sends instead, if any. Other Byzantine replicas receive the
+    /// original. Honest replicas receive its votes only through [`Replica::echo_votes`].
+    fn equivocate(&self, to: Peer, message: Message) -> Option<Message> {
+        match message {
+            message if self.shared.lie(to).is_some() => Some(message),
+            Message::Prepare { .. } | Message::Commit { .. } => None,
+            Message::PrePrepare { view, sequence, .. } if to.index() % 2 == 1 => {
+                let oldest = self.slots.values().find_map(|slot| slot.accepted.as_ref());
+                let value = oldest.and_then(|proposal| proposal.value.clone());
+                Some(Message::PrePrepare { view, sequence, value })
+            }
+            message => Some(message),
+        }
+    }
+
+    /// If this replica equivocates, sends an honest replica prepare and commit votes for the digest that it sent.
+    pub(super) fn echo_votes(
+        &self,
+        to: Peer,
+        view: View,
+        sequence: Sequence,
+        digest: u64,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if self.shared.lie(self.me) == Some(ByzantineBehavior::Equivocation) && self.shared.lie(to).is_none()
+        {
+            ctx.send(to, Message::Prepare { view, sequence, digest });
+            ctx.send(to, Message::Commit { view, sequence, digest });
+        }
+    }
+
+    /// Returns the result that an empty store would give, if this replica's behaviour is `WrongAnswers`.
+    pub(super) fn wrong_answer(&self, command: &Command) -> Option<Answer> {
+        let lies = self.shared.lie(self.me) == Some(ByzantineBehavior::WrongAnswers);
+        if lies { KvStore::default().apply(command, true) } else { None }
+    }
+}

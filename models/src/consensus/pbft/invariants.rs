@@ -1,0 +1,34 @@
+//! The safety property of §4.2, checked at every step: honest replicas execute the same request for each sequence
+//! number.
+
+use std::ops::ControlFlow;
+
+use sim_core::{Involved, Observer, Step, Violation};
+
+use super::Member;
+use super::message::format_value;
+use crate::kit::agreement::Agreement;
+
+/// Checks that honest replicas execute the same requests in the same order.
+#[derive(Clone, Debug, Default)]
+pub struct Invariants(Agreement);
+
+impl Observer<Member> for Invariants {
+    const NODES_ONLY: bool = true;
+
+    fn involved(&self) -> Option<Involved> {
+        self.0.involved()
+    }
+
+    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+        match step.states.get(step.node) {
+            Some(Member::Replica(replica)) if replica.shared.lie(step.node).is_none() => self.0.compare(
+                (step.at, step.node),
+                replica.executed,
+                |sequence| replica.slots.get(&sequence)?.decided.as_ref(),
+                |sequence, value| format!("{} under sequence number {sequence}", format_value(value)),
+            ),
+            _ => ControlFlow::Continue(()),
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI'99) under the key-value store of [`crate::kit`].
+//!
+//! | section | in |
+//! |---|---|
+//! | §2: authenticated messages, and what a liar can do | `liar` |
+//! | §4.1: the client | [`library`](ClientLibrary) |
+//! | §4.2: normal operation | `agreement`, [`invariants`] |
+//! | §4.3: checkpoints | `checkpoint` |
+//! | §4.4: view changes | `view_change` |
+//!
+//! `status` repeats messages that were lost, and `record` lets replicas restart. The paper's optimisations are left out: every
+//! operation, reads included, takes all three phases, and each request has a number of its own.
+
+mod agreement;
+mod byzantine;
+mod checkpoint;
+mod client;
+mod config;
+mod invariants;
+pub(crate) mod message;
+mod record;
+mod replica;
+mod status;
+mod view;
+mod view_change;
+
+use std::sync::Arc;
+
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+
+use crate::interface::{Cluster, Contents, Model, NodeState, StateView, Vocabulary};
+pub use client::ClientLibrary;
+pub use config::{ByzantineBehavior, Liar, Pbft};
+pub use invariants::Invariants;
+pub use message::{Message, Timer};
+pub use replica::{NodeConfig, Replica};
+
+sim_core::node_kinds! {
+    /// A node of the cluster: a replica or a client library.
+    pub enum Member {
+        /// One of the 3f + 1 nodes that order and execute requests.
+        Replica(Replica),
+        /// A node that submits requests for clients.
+        Library(ClientLibrary),
+    }
+    /// Boot configuration for each kind of node.
+    pub enum MemberConfig;
+    messages Message, timers Timer;
+}
+
+impl Model for Pbft {
+    type Node = Member;
+    type Invariants = Invariants;
+
+    const NAME: &'static str = "Pbft";
+    const SUMMARY: &'static str =
+        "a replicated key-value store that tolerates Byzantine replicas (Castro & Liskov 1999)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &["primary", "backup", "view-change", "library"],
+        marks: &["disk failed", "log refused", "state copied", "view begun", "view change started"],
+        messages: <Member as Node>::MESSAGE_KINDS,
+    });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        crate::kit::KvStore::offers(call)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
+        let replicas = self.replicas();
+        let libraries = cluster.nodes.saturating_sub(replicas);
+        let shared = Arc::new(NodeConfig { settings: self.clone(), libraries });
+        vec![
+            cluster.group("n", replicas, MemberConfig::Replica(shared.clone())),
+            cluster.group("library", libraries, MemberConfig::Library(shared)),
+        ]
+    }
+
+    fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Contents> {
+        view::honest_contents(nodes)
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("primary", RoleClass::Leader)
+            .role("backup", RoleClass::Follower)
+            .role("view-change", RoleClass::Electing)
+            .role("library", RoleClass::Other)
+            .epoch(EpochName::View)
+            .label("submit", "REQUEST")
+            .label("pre-prepare", "PRE-PREPARE")
+            .label("prepare", "PREPARE")
+            .label("commit", "COMMIT")
+            .label("result", "REPLY")
+            .label("checkpoint", "CHECKPOINT")
+            .label("view-change", "VIEW-CHANGE")
+            .label("new-view", "NEW-VIEW")
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+}

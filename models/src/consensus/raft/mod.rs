@@ -1,0 +1,191 @@
+//! Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC'14; Ongaro's
+//! dissertation, Stanford 2014), section by section.
+//!
+//! | section | in |
+//! |---|---|
+//! | settings, the administrator's plan | [`config`], [`membership::admin`] |
+//! | figure 2: state, messages | `node`, [`message`], [`log::entry`], [`log`] |
+//! | §5.2, §5.4.1, D 9.6, D 4.2.3: elections | `election` |
+//! | §5.3, §5.4.2, D 10.2.1: replication, commitment | `replication`, `progress`, `follower` |
+//! | figure 3: the five properties | [`invariants`] |
+//! | §5 persistence | `storage`, `codec`, over [`crate::kit::wal`] |
+//! | §7, D 5: snapshots | [`snapshot`] |
+//! | §6, D 4: membership | [`membership`], `reconfigure`, `catch_up` |
+//! | D 3.10: leadership transfer | `transfer` |
+//! | §8, D 6.3, D 6.4: clients | [`crate::kit::KvStore`], `state`, `read` |
+//! | servers inside nodes of other models | `hosted` |
+//!
+//! A number with D is of the dissertation.
+
+mod committed_state;
+pub(crate) mod config;
+mod election;
+pub(crate) mod embedded;
+mod follower;
+pub mod invariants;
+mod lazy_apply;
+pub(crate) mod log;
+pub(crate) mod membership;
+pub mod message;
+pub(crate) mod node;
+mod progress;
+pub(crate) mod read;
+mod replication;
+pub(crate) mod snapshot;
+mod storage;
+pub(crate) mod types;
+mod view;
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time, Violation, World};
+
+pub use config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};
+pub use invariants::Invariants;
+pub use membership::admin::{Action, Admin, MembershipChange};
+pub use node::{RaftConfig, RaftNode, Role};
+
+use crate::interface::{Cluster, Contents, Loop, Model, NodeState, StateView, Vocabulary};
+
+/// Role, mark and message names that Raft servers emit.
+pub(crate) const WORDS: Vocabulary = Vocabulary {
+    roles: &["follower", "pre-candidate", "candidate", "leader"],
+    marks: &[
+        "pre-vote started",
+        "election started",
+        "leader elected",
+        "vote disregarded",
+        "quorum lost",
+        "stepped down",
+        "log truncated",
+        "log repaired",
+        "log refused",
+        "disk failed",
+        "snapshot unreadable",
+        "retry answered",
+        "read under lease",
+        "membership changed",
+        "change refused",
+        "change given up",
+        "leader removed",
+        "snapshot taken",
+        "snapshot sent",
+        "snapshot begun",
+        "snapshot installed",
+        "transfer started",
+        "transfer taken",
+        "transfer given up",
+        "transfer refused",
+        "priority yielded",
+        "early election",
+        "small batch",
+    ],
+    messages: <RaftNode as Node>::MESSAGE_KINDS,
+};
+
+fn run_until(
+    world: &mut World<RaftNode>,
+    until: Time,
+    invariants: Option<&mut Invariants>,
+) -> ControlFlow<Violation> {
+    match invariants {
+        Some(own) => world.run(until, own),
+        None => world.run(until, &mut ()),
+    }
+}
+
+impl Model for Raft {
+    type Node = RaftNode;
+    type Invariants = Invariants;
+
+    const NAME: &'static str = "Raft";
+    const SUMMARY: &'static str =
+        "Raft consensus under a replicated key-value store (Ongaro & Ousterhout 2014)";
+    const FAST: Option<Loop<Raft>> = Some(run_until);
+
+    const WORDS: Option<Vocabulary> = Some(WORDS);
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    /// Estimates memory use, which is quadratic because each server stores the member list.
+    fn memory(&self, cluster: &Cluster) -> u64 {
+        cluster.squared(4)
+    }
+
+    fn doubtful(&self) -> Option<(&'static str, String)> {
+        let min_timeout = self.election_timeout.least();
+        (self.heartbeat >= min_timeout).then(|| {
+            let reason = format!(
+                "{} is not below the shortest election_timeout, {min_timeout}: servers will start elections while the leader is healthy",
+                self.heartbeat
+            );
+            ("heartbeat", reason)
+        })
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        crate::kit::KvStore::offers(call)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<RaftNode as Node>::Config>> {
+        let members: Vec<_> = (0..cluster.nodes).map(Peer::node).collect();
+        cluster.alike(Arc::new(RaftConfig { raft: self.clone(), members }))
+    }
+
+    fn invariants(&self, _cluster: &Cluster) -> Invariants {
+        Invariants::new()
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("follower", RoleClass::Follower)
+            .role("pre-candidate", RoleClass::PreCandidate)
+            .role("candidate", RoleClass::Candidate)
+            .role("leader", RoleClass::Leader)
+            .epoch(EpochName::Term)
+            .election_marks(&["pre-vote started", "early election", "election started", "leader elected"])
+            .label("pre-vote", "PreVote")
+            .label("pre-vote reply", "PreVote reply")
+            .label("vote", "RequestVote")
+            .label("vote reply", "RequestVote reply")
+            .label("append", "AppendEntries")
+            .label("heartbeat", "AppendEntries (heartbeat)")
+            .label("append reply", "AppendEntries reply")
+            .label("snapshot", "InstallSnapshot")
+            .label("snapshot reply", "InstallSnapshot reply")
+            .label("timeout now", "TimeoutNow")
+            .label("read index", "ReadIndex")
+            .label("read index reply", "ReadIndex reply")
+            .reply("pre-vote reply", "pre-vote")
+            .reply("vote reply", "vote")
+            .reply("append reply", "append")
+            .reply("snapshot reply", "snapshot")
+            .reply("read index reply", "read index")
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                node.glance(out);
+                if let Some(moment) = out.moment() {
+                    out.text(|| node.view(moment));
+                    out.json(|| node.view_json(moment));
+                }
+            }
+            NodeState::Down(raft, disk) => {
+                if let Some(stored) = view::disk::stored(raft, disk) {
+                    out.stored(stored);
+                }
+            }
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+
+    fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n RaftNode)>) -> Option<Contents> {
+        committed_state::committed_state(&nodes.map(|(_, node)| node).collect::<Vec<_>>())
+    }
+}

@@ -1,0 +1,71 @@
+//! Settings of Zab, with their defaults and validation.
+
+use serde::{Deserialize, Serialize};
+use sim_core::{Describe, SimDuration};
+
+/// A key-value store replicated with Zab, ZooKeeper's atomic broadcast protocol. Clients may contact any server.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields, default)]
+pub struct Zab {
+    /// Handling of reads. Default: `Local`.
+    pub reads: Reads,
+    /// Interval between a leader's heartbeats, and between retransmissions of lost messages. Default: 50 ms.
+    pub heartbeat: SimDuration,
+    /// Time without contact after which a follower starts a new election. A leader does the same without contact with a
+    /// majority. Default: 200 ms.
+    pub timeout: SimDuration,
+    /// Time for which a server waits for a better candidate once a majority agrees on one: `finalizeWait` in ZooKeeper, where
+    /// it is fixed. Default: 200 ms.
+    pub election_wait: SimDuration,
+}
+
+/// Handling of reads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Reads {
+    /// The contacted server reads its own state. The result may be stale, but is never older than what the session has
+    /// seen for that key.
+    #[default]
+    Local,
+    /// A local read after a `sync`: the server first catches up with the leader. A deposed leader that has not noticed
+    /// yet can still return stale data.
+    Sync,
+    /// The read goes through the log as a transaction, like a write.
+    Log,
+}
+
+impl Default for Zab {
+    /// Returns the defaults that are documented on the fields.
+    fn default() -> Zab {
+        Zab {
+            reads: Reads::Local,
+            heartbeat: SimDuration::ms(50),
+            timeout: SimDuration::ms(200),
+            election_wait: SimDuration::ms(200),
+        }
+    }
+}
+
+/// Minimum heartbeat interval, which bounds the number of messages.
+const MIN_HEARTBEAT: SimDuration = SimDuration::ms(1);
+
+impl Zab {
+    /// Checks the settings.
+    ///
+    /// # Errors
+    /// The invalid field, and why it is invalid.
+    pub fn check(&self) -> Result<(), (String, String)> {
+        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+        if self.heartbeat < MIN_HEARTBEAT {
+            return fail("heartbeat", format!("{MIN_HEARTBEAT} at least, found {}", self.heartbeat));
+        }
+        let min_timeout = self.heartbeat + self.heartbeat;
+        if self.timeout < min_timeout {
+            return fail(
+                "timeout",
+                format!("2 * heartbeat = {min_timeout} at least, found {}", self.timeout),
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,101 @@
+//! Zab (Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN'11), ZooKeeper's
+//! protocol, under the key-value store of [`crate::kit`].
+//!
+//! | part | in |
+//! |---|---|
+//! | agreement and total order | [`invariants`] |
+//! | phase 1, discovery, and phase 2, synchronisation | `recovery` |
+//! | phase 3, broadcast | `broadcast` |
+//!
+//! `election` finds the leader, and `server` has the requests of clients: both as in ZooKeeper. A transaction's zxid is its epoch and
+//! its place in the whole history, where ZooKeeper counts from the beginning of the epoch; the order is the same. The history is
+//! never cut at its front, so there are no snapshots.
+
+mod broadcast;
+mod config;
+mod election;
+mod invariants;
+pub(crate) mod message;
+mod recovery;
+mod server;
+mod view;
+
+use std::sync::Arc;
+
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+
+use crate::interface::{Cluster, Contents, Model, NodeState, StateView, Vocabulary};
+pub use config::{Reads, Zab};
+pub use invariants::Invariants;
+pub use message::{Message, Timer};
+pub use server::{NodeConfig, Server};
+
+impl Model for Zab {
+    type Node = Server;
+    type Invariants = Invariants;
+
+    const NAME: &'static str = "Zab";
+    const SUMMARY: &'static str =
+        "ZooKeeper's atomic broadcast under a replicated key-value store (Junqueira, Reed & Serafini 2011)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &["looking", "follower", "candidate", "leader"],
+        marks: &[
+            "disk failed",
+            "early election",
+            "election started",
+            "history cut",
+            "leader elected",
+            "leader gave up",
+            "log refused",
+            "retry answered",
+        ],
+        messages: <Server as Node>::MESSAGE_KINDS,
+    });
+
+    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+        self.check()
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        crate::kit::KvStore::offers(call)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
+        cluster.alike(Arc::new(NodeConfig { settings: self.clone(), count: cluster.nodes }))
+    }
+
+    fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Server)>) -> Option<Contents> {
+        view::contents(nodes)
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("looking", RoleClass::Electing)
+            .role("follower", RoleClass::Follower)
+            .role("candidate", RoleClass::Candidate)
+            .role("leader", RoleClass::Leader)
+            .epoch(EpochName::Epoch)
+            .election_marks(&["early election", "election started", "leader elected"])
+            .label("cepoch", "CEPOCH")
+            .label("new-epoch", "NEWEPOCH")
+            .label("ack-epoch", "ACK-E")
+            .label("new-leader", "NEWLEADER")
+            .label("propose", "PROPOSE")
+            .label("ack", "ACK")
+            .label("commit", "COMMIT")
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+}

@@ -1,0 +1,46 @@
+//! The atomic commitment invariant, checked after every step: no service commits a transaction that another has
+//! aborted.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use sim_core::{Involved, Observer, Peer, Step, Violation};
+
+use super::Member;
+use super::message::Tx;
+use super::service::State;
+
+/// The decisions that services have applied so far in two-phase commits.
+#[derive(Clone, Debug, Default)]
+pub struct Invariants {
+    /// For each transaction, whether it was committed, and the first service that decided.
+    decisions: BTreeMap<Tx, (bool, Peer)>,
+    involved: Option<Involved>,
+}
+
+impl Observer<Member> for Invariants {
+    const NODES_ONLY: bool = true;
+
+    fn involved(&self) -> Option<Involved> {
+        self.involved.clone()
+    }
+
+    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+        let Some(Member::Service(service)) = step.states.get(step.node) else {
+            return ControlFlow::Continue(());
+        };
+        for (tx, state) in service.decided() {
+            let commits = *state == State::Done;
+            let (known, by) = *self.decisions.entry(*tx).or_insert((commits, step.node));
+            if known == commits {
+                continue;
+            }
+            let verb = |commits: bool| if commits { "committed" } else { "aborted" };
+            let detail = format!("{} {} {tx}, and {by} {} it", step.node, verb(commits), verb(known));
+            let property = "atomic commitment".into();
+            self.involved = Some(Involved::new([step.node, by], []));
+            return ControlFlow::Break(Violation { at: step.at, node: step.node, property, detail });
+        }
+        ControlFlow::Continue(())
+    }
+}

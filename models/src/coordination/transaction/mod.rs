@@ -1,0 +1,144 @@
+//! Transactions across services that each have their own database: two-phase commit, sagas, events and idempotency
+//! keys.
+//!
+//! | file | content |
+//! |---|---|
+//! | `config` | the settings |
+//! | `message` | orders, transaction ids, messages |
+//! | `coordinator`, `ledger` | client requests, idempotency keys, decisions, and the coordinator's durable log |
+//! | `service` | votes, locks, compensations, events with or without an outbox |
+//! | `invariants` | atomic commitment |
+//! | `backlog` | orders that are unfinished at the end of a run |
+//! | `view` | a node's state as text and JSON |
+//!
+//! Sources: Gray & Lamport, "Consensus on Transaction Commit" (2006), on two-phase commit and coordinators that block;
+//! Garcia-Molina & Salem, "Sagas" (SIGMOD 1987); Richardson's patterns "Saga" and "Transactional outbox"
+//! (microservices.io); Stripe's API reference on idempotent requests.
+
+mod backlog;
+mod config;
+mod coordinator;
+mod invariants;
+mod ledger;
+pub(crate) mod message;
+mod service;
+mod view;
+
+use std::sync::Arc;
+
+use sim_core::nodes::node_enum;
+use sim_core::{Call, NodeGroup, Peer, RequestId};
+
+use crate::consensus::raft::{self, RaftConfig};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use config::SERVICES;
+pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
+pub use coordinator::Coordinator;
+pub use invariants::Invariants;
+pub use message::{Message, Timer};
+pub use service::Service;
+
+/// The configuration that all nodes share.
+#[derive(Debug)]
+pub struct NodeConfig {
+    pub settings: Transactions,
+    /// Number of coordinators, which are the first nodes of the cluster. The services follow them.
+    pub coordinators: u32,
+    /// Raft configuration for replicated coordinators.
+    raft: Arc<RaftConfig>,
+}
+
+impl NodeConfig {
+    fn service(&self, index: u32) -> Peer {
+        Peer::node(self.coordinators + index)
+    }
+
+    /// Returns the coordinator to redirect a client's attempt to. Successive attempts rotate through the coordinators.
+    fn coordinator_of(&self, id: &RequestId) -> Peer {
+        Peer::node((id.process + id.attempt) % self.coordinators)
+    }
+
+    /// Returns a node's service index, or `None` for a coordinator.
+    fn service_index(&self, node: Peer) -> Option<u32> {
+        (node.index() as u32).checked_sub(self.coordinators)
+    }
+}
+
+sim_core::node_kinds! {
+    /// A node of the cluster: a coordinator or a service.
+    pub enum Member {
+        Coordinator(Coordinator),
+        Service(Service),
+    }
+    /// The boot configuration of a `Member`.
+    pub enum MemberConfig;
+    messages Message, timers Timer;
+}
+
+/// The vocabularies of this model and of the Raft servers in replicated coordinators.
+const VOCABULARIES: &[Option<Vocabulary>] = &[
+    Some(Vocabulary {
+        roles: &[],
+        marks: &[
+            "compensation failed",
+            "compensation given up",
+            "key expired",
+            "order refused",
+            "order locked out",
+            "repeated event ignored",
+            "retry recognised",
+            "saga cancelled",
+            "transaction aborted",
+            "transaction resumed",
+        ],
+        messages: Message::KINDS,
+    }),
+    Some(raft::WORDS),
+];
+const ROLES: [&str; node_enum::count(VOCABULARIES, 0)] = node_enum::join(VOCABULARIES, 0);
+const MARKS: [&str; node_enum::count(VOCABULARIES, 1)] = node_enum::join(VOCABULARIES, 1);
+const MESSAGES: [&str; node_enum::count(VOCABULARIES, 2)] = node_enum::join(VOCABULARIES, 2);
+
+impl Model for Transactions {
+    type Node = Member;
+    type Invariants = Invariants;
+
+    const NAME: &'static str = "Transactions";
+    const SUMMARY: &'static str =
+        "orders that several services carry out together: two-phase commit, sagas, outbox, idempotency keys";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        matches!(call, Call::Append(_) | Call::Read)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
+        let coordinators = cluster.nodes - SERVICES;
+        let raft = raft::embedded::config((0..coordinators).map(Peer::node).collect::<Vec<_>>());
+        let shared = Arc::new(NodeConfig { settings: self.clone(), coordinators, raft });
+        let service = |(index, name): (u32, &str)| {
+            cluster.group(name, 1, MemberConfig::Service((index, shared.clone())))
+        };
+        let services = (0..).zip(["orders", "payments", "stock"]).map(service);
+        let first = cluster.group("n", coordinators, MemberConfig::Coordinator(shared.clone()));
+        [first].into_iter().chain(services).collect()
+    }
+
+    fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Vec<(Peer, i64)>> {
+        Some(backlog::unfinished_orders(nodes))
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        view::glance(node, out);
+        out.text(|| view::text(node));
+        out.json(|| view::object(node));
+    }
+
+    crate::compat::views::deprecated_views!();
+}

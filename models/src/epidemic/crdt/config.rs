@@ -1,0 +1,159 @@
+//! Scenario settings of the CRDT model.
+
+use serde::{Deserialize, Serialize};
+use sim_core::{Describe, SimDuration};
+
+use crate::epidemic::gossip::anti_entropy::Compare;
+use crate::epidemic::gossip::plumtree::Tree;
+use crate::epidemic::gossip::rumor::StopRule;
+
+/// A key-value store of conflict-free replicated data types (CRDTs), with a full copy at every node. A node serves
+/// clients from its own copy, and gossip spreads the changes. Each node deduplicates retries only locally, so an
+/// addition or insertion that a client retries at another node counts twice.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Crdt {
+    /// Data type of every object.
+    pub kind: Kind,
+    /// Whether nodes send whole states or deltas.
+    #[serde(alias = "mode")]
+    #[describe(prefer_alias)]
+    pub sends: DeltaMode,
+    /// Protocol that spreads updates. Default: `Push`.
+    #[serde(default, alias = "dissemination")]
+    #[describe(prefer_alias)]
+    pub via: Dissemination,
+    /// Interval between a node's gossip rounds.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
+    pub every: SimDuration,
+    /// Number of random peers that a node contacts in each round. Default: 1.
+    #[serde(default = "one")]
+    pub fanout: u32,
+    /// Number of recent deltas that a node buffers for lagging peers. A peer that is further behind receives the whole
+    /// state. Default: 1024.
+    #[serde(default = "kept", alias = "delta_buffer")]
+    #[describe(prefer_alias)]
+    pub keep: u32,
+}
+
+/// Replicated data type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Kind {
+    /// Grow-only counter.
+    GCounter,
+    /// Counter with increments and decrements.
+    PnCounter,
+    /// Grow-only set.
+    GSet,
+    /// Two-phase set: a removed element can never be added again.
+    TwoPhaseSet,
+    /// Observed-remove set: an insertion wins over a concurrent removal.
+    OrSet,
+    /// Last-write-wins register: the write with the latest wall-clock time survives.
+    LwwRegister,
+    /// Multi-value register: stores the values of all concurrent writes.
+    MvRegister,
+    /// Replicated list (RGA).
+    Rga,
+}
+
+/// Content of the messages between nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "Sends")]
+pub enum DeltaMode {
+    /// The whole state.
+    States,
+    /// Only the changes that the receiver has not acknowledged.
+    Deltas,
+}
+
+/// Protocol that spreads updates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "Via")]
+pub enum Dissemination {
+    /// Each node sends to random nodes until they have acknowledged the update.
+    #[default]
+    Push,
+    /// Each delta spreads as a rumor, until a node has sent it to too many peers that already had it. Rumors can die
+    /// out early, so nodes also compare their states periodically.
+    Rumor {
+        /// Condition under which a node stops spreading a rumor.
+        #[serde(alias = "stop_rule")]
+        #[describe(prefer_alias)]
+        interest: StopRule,
+        /// Number of rounds between state comparisons with another node. 0: never.
+        compare_every: u32,
+    },
+    /// Nodes compare their states with random nodes, and exchange the objects that differ.
+    AntiEntropy(Compare),
+    /// Each delta travels once along a broadcast tree. Nodes that are down or disconnected miss it, so nodes also
+    /// compare their states periodically.
+    Plumtree {
+        /// Settings of the broadcast tree.
+        tree: Tree,
+        /// Number of rounds between state comparisons with another node. 0: never.
+        compare_every: u32,
+    },
+}
+
+fn one() -> u32 {
+    1
+}
+
+fn kept() -> u32 {
+    1024
+}
+
+impl Crdt {
+    /// Validates the settings for a cluster of `nodes` nodes.
+    ///
+    /// # Errors
+    /// Returns the name of the invalid field and the reason.
+    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
+        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+        if self.every == SimDuration::ZERO {
+            return fail("every", "must be longer than 0".into());
+        }
+        if self.fanout == 0 || (self.fanout >= nodes && nodes > 1) {
+            return fail(
+                "fanout",
+                format!("1 to {}, the number of other nodes, found {}", nodes.max(2) - 1, self.fanout),
+            );
+        }
+        if self.keep == 0 {
+            return fail("keep", "1 at least".into());
+        }
+        match (self.via, self.sends) {
+            (Dissemination::Push, _) => {}
+            (Dissemination::Rumor { .. } | Dissemination::Plumtree { .. }, DeltaMode::States) => {
+                return fail("via", "rumors and payloads are deltas: mode: Deltas".into());
+            }
+            (Dissemination::Plumtree { tree, .. }, _) => {
+                if nodes < 2 {
+                    return fail("via", "a broadcast needs at least 2 nodes".into());
+                }
+                tree.check().map_err(|(path, reason)| (format!("via.Plumtree.tree.{path}"), reason))?;
+            }
+            (Dissemination::Rumor { interest: StopRule::Coin { k }, .. }, _)
+                if !(k >= 1.0 && k.is_finite()) =>
+            {
+                return fail("via", format!("k is a number of 1 or more, found {k}"));
+            }
+            (Dissemination::Rumor { interest: StopRule::Counter { k: 0, .. }, .. }, _) => {
+                return fail("via", "k is 1 or more".into());
+            }
+            (Dissemination::Rumor { .. }, _) => {}
+            (Dissemination::AntiEntropy(_), DeltaMode::Deltas) => {
+                return fail("via", "comparisons exchange states: mode: States".into());
+            }
+            (Dissemination::AntiEntropy(compare), _) => {
+                compare.check().map_err(|reason| ("via".to_string(), reason))?
+            }
+        }
+        Ok(())
+    }
+}

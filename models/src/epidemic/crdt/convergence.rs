@@ -1,0 +1,57 @@
+//! Convergence check for CRDT replicas, which compares their states directly from outside the protocol.
+
+use std::collections::BTreeSet;
+
+use sim_core::{Peer, Value};
+
+use super::node::CrdtNode;
+use super::state::State;
+use crate::interface::{Contents, ReplicaState, Replicas};
+
+/// Compares the states of the running nodes, and reports which keys have converged and which nodes lag.
+pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
+    let mut found = Replicas::default();
+    let all_up = nodes.first().is_some_and(|(_, node)| nodes.len() == node.nodes() as usize);
+    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
+    let keys: BTreeSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
+    for key in keys {
+        let own = |index: usize| nodes[index].1.objects().states.get(key);
+        let first = own(0);
+        let all_equal = (1..nodes.len()).all(|index| own(index) == first);
+        if let Some(state) = first.filter(|_| all_equal && all_up) {
+            found.agreed.push((*key, values(state)));
+        } else {
+            found.unsettled += 1;
+        }
+        // Compute the join of all replicas only for keys on which they differ.
+        let all = (!all_equal).then(|| joined((0..nodes.len()).filter_map(own))).flatten();
+        for (index, (_, state)) in found.states.iter_mut().enumerate() {
+            state.versions = state.versions.max(own(index).map_or(0, |own| values(own).len() as u64));
+            state.behind += u64::from(all.is_some() && own(index) != all.as_ref());
+        }
+    }
+    found
+}
+
+/// Returns the values that the replicas will converge to: the join of their states for each key.
+pub(super) fn converged_contents(nodes: &[(Peer, &CrdtNode)]) -> Contents {
+    let keys: BTreeSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
+    let join = |key| joined(nodes.iter().filter_map(|(_, node)| node.objects().states.get(key)));
+    keys.into_iter().filter_map(|key| Some((*key, values(&join(key)?)))).collect()
+}
+
+fn joined<'s>(mut states: impl Iterator<Item = &'s State>) -> Option<State> {
+    let mut all = states.next()?.clone();
+    for state in states {
+        all.join(state);
+    }
+    Some(all)
+}
+
+/// Returns an object's values: all concurrent values of a multi-value register, or else its single value.
+fn values(state: &State) -> Vec<Value> {
+    match (state, state.value()) {
+        (State::MvRegister(_), Value::List(values)) => values,
+        (_, value) => vec![value],
+    }
+}

@@ -1,0 +1,110 @@
+//! A key-value store of conflict-free replicated data types, with a full copy at every node (Shapiro, Preguiça, Baquero
+//! & Zawirski, "Conflict-free Replicated Data Types", SSS'11). It stays available on all sides of a partition and
+//! converges afterwards.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `config` | settings |
+//! | `lattice` | traits for joins, deltas and values |
+//! | `g_counter`, `pn_counter`, `g_set`, `two_phase_set`, `or_set`, `lww_register`, `mv_register`, `rga` | one data type each |
+//! | `dots` | update IDs and causal contexts |
+//! | `state` | an object of any type, and the map of all objects |
+//! | `spread` | the deltas that each peer still needs |
+//! | `gossip` | rumor mongering and Merkle tree anti-entropy |
+//! | `broadcast` | deltas over a broadcast tree |
+//! | `replicas` | the convergence check |
+//! | `node`, `message`, `bytes` | a replica, its messages and its disk format |
+//!
+//! Not modelled: operation-based types, which need exactly-once causal delivery; partial replication.
+
+mod broadcast;
+mod codec;
+mod config;
+mod convergence;
+pub(crate) mod delta_buffer;
+pub(crate) mod dots;
+mod gossip;
+pub(crate) mod lattice;
+mod message;
+mod node;
+pub(crate) mod state;
+#[cfg(test)]
+mod tests;
+pub(crate) mod types;
+
+use sim_core::{Call, Node, NodeGroup, Peer, Time};
+
+use crate::interface::{Cluster, Contents, Model, NodeState, Replicas, StateView, Vocabulary};
+
+pub use config::{Crdt, DeltaMode, Dissemination, Kind};
+pub use message::Message;
+pub use node::{CrdtConfig, CrdtNode};
+
+impl Model for Crdt {
+    type Node = CrdtNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "Crdt";
+    const SUMMARY: &'static str = "conflict-free replicated objects: every node serves clients from its local copy, and copies merge (SSS'11)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &[],
+        marks: &[
+            "applied",
+            "delta sent",
+            "grafted",
+            "known update",
+            "lost interest",
+            "merged",
+            "neighbour given up",
+            "path shortened",
+            "payload sent",
+            "rumors told",
+            "state sent",
+            "the disk failed",
+            "the log is damaged",
+        ],
+        messages: <CrdtNode as Node>::MESSAGE_KINDS,
+    });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        let nobody = lattice::Author { node: Peer::node(0), wall: 0 };
+        call.is_read_only() || state::State::new(self.kind).delta(call, nobody).is_some()
+    }
+
+    /// Estimates 4 KiB per node, for its log, a file and an object's state.
+    fn memory(&self, cluster: &Cluster) -> u64 {
+        u64::from(cluster.nodes) * 4096
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<CrdtConfig>> {
+        cluster.alike(CrdtConfig { crdt: self.clone(), nodes: cluster.nodes })
+    }
+
+    const REPLICATED: bool = true;
+
+    fn replicas(nodes: &[(Peer, &CrdtNode)], _: Time) -> Option<Replicas> {
+        Some(convergence::compare(nodes))
+    }
+
+    fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n CrdtNode)>) -> Option<Contents> {
+        Some(convergence::converged_contents(&nodes.collect::<Vec<_>>()))
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+        out.text(|| {
+            let name = |key: &Option<sim_core::Key>| key.map_or_else(String::new, |key| format!("x{key}: "));
+            let lines =
+                node.objects().states.iter().map(|(key, state)| format!("{}{}", name(key), state.value()));
+            lines.collect::<Vec<_>>().join("\n")
+        });
+    }
+
+    crate::compat::views::deprecated_views!();
+}

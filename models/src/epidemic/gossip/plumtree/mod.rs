@@ -1,0 +1,68 @@
+//! Plumtree over HyParView: broadcast along a tree that gossip repairs (Leitão, Pereira & Rodrigues, SRDS'07 and
+//! DSN'07).
+//!
+//! [`views`] contains HyParView's active and passive views, and [`node`] the tree. Payloads go to eager neighbours and
+//! announcements to lazy ones. A node fetches a missing payload from a neighbour that announced it, which grafts that
+//! link into the tree. If [`Tree::threshold`] is set, a node switches to a link that saves at least that many hops
+//! (§3.8).
+//!
+//! The engine does not simulate broken connections, so neighbours send keep-alives to a [`crate::kit::detector`]. [`config`]
+//! contains the settings. Other models, such as [`crate::epidemic::crdt`], broadcast over a [`Tree`] by implementing [`transport`].
+//! Not modelled: batching of announcements.
+
+mod config;
+pub(crate) mod message;
+pub(crate) mod node;
+mod optimize;
+pub(crate) mod transport;
+pub(crate) mod views;
+
+use std::sync::Arc;
+
+use sim_core::{Call, NodeGroup, Terminology};
+
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+pub use config::{Plumtree, Tree};
+use node::{NodeConfig, PlumtreeNode};
+
+impl Model for Plumtree {
+    type Node = PlumtreeNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "Plumtree";
+    const SUMMARY: &'static str =
+        "broadcast along a tree that gossip repairs, over HyParView's partial views (SRDS'07, DSN'07)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &[],
+        marks: &["applied", "grafted", "neighbour given up", "path shortened", "payload sent"],
+        messages: &["payload", "ihave", "graft", "prune", "keepalive", "membership"],
+    });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn offers(&self, _: &Call) -> bool {
+        false
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
+        cluster.alike(Arc::new(NodeConfig { settings: self.clone() }))
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .label("payload", "GOSSIP")
+            .label("ihave", "IHAVE")
+            .label("graft", "GRAFT")
+            .label("prune", "PRUNE")
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+    }
+
+    crate::compat::views::deprecated_views!();
+}

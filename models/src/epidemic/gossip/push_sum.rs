@@ -1,0 +1,174 @@
+//! Push-sum: the average of all nodes' values by gossip (Kempe, Dobra & Gehrke, FOCS'03, §2.1).
+//!
+//! Each node has a sum and a weight. In every round it sends half of both to a random node, and it adds the halves that
+//! it receives. At every node, sum divided by weight converges to the average, as long as no message is lost or
+//! duplicated. A lost or duplicated message causes a permanent error. The model does not include the known remedy, flow
+//! updating.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
+
+use crate::epidemic::gossip::random_peer;
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+
+/// Push-sum: the average of all nodes' values by gossip.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct PushSum {
+    /// Length of a round.
+    pub round: SimDuration,
+    /// Initial values of the nodes.
+    pub values: Values,
+    /// Maximum relative error at which a node's estimate counts as converged. Must be above 0.
+    pub tolerance: f64,
+    /// Number of rounds between a node's reports of its error. 0: never. Default: 1.
+    #[serde(default = "every_round", alias = "report_every")]
+    #[describe(prefer_alias)]
+    pub told: u32,
+}
+
+fn every_round() -> u32 {
+    1
+}
+
+/// Initial values of the nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Values {
+    /// Each node's index plus one.
+    Index,
+    /// One at the first node and zero elsewhere. The average is 1/n, so the protocol counts the nodes.
+    OneHot,
+}
+
+/// Half of the sender's sum and weight.
+#[derive(Clone, Debug)]
+pub struct Half {
+    sum: f64,
+    weight: f64,
+}
+
+impl std::hash::Hash for Half {
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        (self.sum.to_bits(), self.weight.to_bits()).hash(state);
+    }
+}
+
+/// Settings that the nodes of a run share.
+#[derive(Debug)]
+pub struct NodeConfig {
+    settings: PushSum,
+    nodes: u32,
+    average: f64,
+}
+
+/// A push-sum node, with its current sum and weight.
+pub struct PushSumNode {
+    shared: Arc<NodeConfig>,
+    sum: f64,
+    weight: f64,
+    rounds: u32,
+    settled: bool,
+}
+
+type Ctx<'a> = Context<'a, Half, ()>;
+
+impl Node for PushSumNode {
+    type Config = Arc<NodeConfig>;
+    type Message = Half;
+    type Timer = ();
+    const MESSAGE_KINDS: &'static [&'static str] = &["half"];
+
+    fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> PushSumNode {
+        let sum = match shared.settings.values {
+            Values::Index => f64::from(ctx.me().raw()) + 1.0,
+            Values::OneHot => f64::from(u8::from(ctx.me().raw() == 0)),
+        };
+        ctx.arm((), shared.settings.round);
+        PushSumNode { shared: Arc::clone(shared), sum, weight: 1.0, rounds: 0, settled: false }
+    }
+
+    fn on_message(&mut self, _: Peer, half: Half, _: &mut Ctx<'_>) {
+        self.sum += half.sum;
+        self.weight += half.weight;
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Ctx<'_>) {
+        let error = (self.estimate() / self.shared.average - 1.0).abs();
+        let settled = error <= self.shared.settings.tolerance;
+        if settled != self.settled {
+            self.settled = settled;
+            ctx.mark(if settled { "settled" } else { "unsettled" });
+            ctx.measure("settled", i64::from(settled));
+        }
+        self.rounds += 1;
+        let period = self.shared.settings.told;
+        if period > 0 && self.rounds.is_multiple_of(period) {
+            // Cap the reported error at nine times the average.
+            ctx.measure("error_ppb", (error * 1e9).min(9e9) as i64);
+        }
+        (self.sum, self.weight) = (self.sum / 2.0, self.weight / 2.0);
+        let to = random_peer(self.shared.nodes, ctx);
+        ctx.send(to, Half { sum: self.sum, weight: self.weight });
+        ctx.arm((), self.shared.settings.round);
+    }
+
+    fn message_kind(_: &Half) -> &'static str {
+        "half"
+    }
+}
+
+impl PushSumNode {
+    /// Returns the current estimate of the average.
+    #[must_use]
+    pub fn estimate(&self) -> f64 {
+        self.sum / self.weight
+    }
+}
+
+impl Model for PushSum {
+    type Node = PushSumNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "PushSum";
+    const SUMMARY: &'static str = "the average of all nodes' values by gossip (Kempe et al., FOCS'03)";
+
+    const WORDS: Option<Vocabulary> =
+        Some(Vocabulary { roles: &[], marks: &["settled", "unsettled"], messages: &["half"] });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        if cluster.nodes < 2 {
+            return Err((String::new(), "an average needs at least 2 nodes".into()));
+        }
+        if self.round == SimDuration::ZERO {
+            return Err(("round".into(), "more than 0".into()));
+        }
+        if !(self.tolerance.is_finite() && self.tolerance > 0.0) {
+            return Err(("tolerance".into(), "a finite number above 0".into()));
+        }
+        Ok(())
+    }
+
+    fn offers(&self, _: &Call) -> bool {
+        false
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
+        let n = f64::from(cluster.nodes);
+        let average = match self.values {
+            Values::Index => (n + 1.0) / 2.0,
+            Values::OneHot => 1.0 / n,
+        };
+        cluster.alike(Arc::new(NodeConfig { settings: self.clone(), nodes: cluster.nodes, average }))
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        out.put("estimate", format_args!("{:.4}", node.estimate()));
+        out.put("settled", node.settled);
+    }
+
+    crate::compat::views::deprecated_views!();
+}

@@ -1,0 +1,66 @@
+//! Rumor mongering: one update spreads through calls between random nodes (Demers et al., PODC'87, §1.4).
+//!
+//! Every variant in the paper is a setting: push or pull ([`Exchange`]), blind or with feedback ([`Feedback`]), the
+//! stop rule ([`StopRule`]), the connection limit and the hunt limit. Nodes call in synchronous cycles or at random
+//! intervals ([`CallSchedule`]).
+//!
+//! With cycles, nodes act on their state at the start of the cycle. A node spreads a rumor from the cycle after it
+//! hears it, and a second caller in the same cycle still finds it uninformed. Each node stores the cycle in which it
+//! heard the rumor, so the order of events does not matter. This requires that a whole contact (call, reply and
+//! feedback) fits in one cycle.
+//!
+//! [`config`] contains the settings and [`node`] the protocol. Not modelled: multiple rumors (see
+//! [`crate::epidemic::gossip::anti_entropy`]) and membership. Every node can call every other node.
+
+pub(crate) mod config;
+pub(crate) mod node;
+
+use std::sync::Arc;
+
+use sim_core::{Call, NetworkConfig, NodeGroup, SimDuration};
+
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+pub use config::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
+use node::{NodeConfig, RumorNode};
+
+impl Model for Rumor {
+    type Node = RumorNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "Rumor";
+    const SUMMARY: &'static str =
+        "rumor mongering in all variants of Demers et al. (PODC'87): one rumor, random calls";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &[],
+        marks: &["heard", "lost interest", "rumor sent", "turned away"],
+        messages: &["call", "answer", "told", "busy"],
+    });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
+        self.check_network(network)
+    }
+
+    fn offers(&self, _: &Call) -> bool {
+        false
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
+        let interval = match &self.pace {
+            CallSchedule::Cycles(length) => *length,
+            CallSchedule::Freely(gap) => gap.mean().unwrap_or(SimDuration(1)),
+        };
+        cluster.alike(Arc::new(NodeConfig { settings: self.clone(), nodes: cluster.nodes, interval }))
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+    }
+
+    crate::compat::views::deprecated_views!();
+}

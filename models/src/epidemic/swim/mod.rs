@@ -1,0 +1,72 @@
+//! SWIM: membership by random probing and piggybacked gossip (Das et al., DSN'02), with Lifeguard (Dadgar et al.,
+//! DSN'18) as memberlist implements it.
+//!
+//! [`node`] has the protocol, [`members`] the member states and update queue, and `membership` the convergence check.
+//! [`config`] has the settings, [`formulas`] the papers' formulas, and [`memberlist`] a preset.
+//!
+//! Every node knows all members from the start. Not modelled: joins of unknown members, graceful leaves, and
+//! encryption.
+
+pub(crate) mod config;
+pub mod formulas;
+mod memberlist;
+pub(crate) mod members;
+mod membership;
+pub(crate) mod node;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use sim_core::{Call, NodeGroup, Peer, Time};
+
+use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+pub use config::Swim;
+pub use memberlist::Memberlist;
+use node::{NodeConfig, SwimNode};
+
+impl Model for Swim {
+    type Node = SwimNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "Swim";
+    const SUMMARY: &'static str =
+        "SWIM membership with Lifeguard's additions by memberlist's formulas (DSN'02, DSN'18)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &[],
+        marks: &["declared dead", "refuted"],
+        messages: &["ping", "ping-req", "ack", "nack", "gossip", "sync", "state"],
+    });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster)
+    }
+
+    /// Estimates memory use: each node stores the status and the probe order of all members.
+    fn memory(&self, cluster: &Cluster) -> u64 {
+        cluster.squared(12)
+    }
+
+    fn offers(&self, _: &Call) -> bool {
+        false
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
+        cluster.alike(Arc::new(NodeConfig::new(self.clone(), cluster.nodes)))
+    }
+
+    const REPLICATED: bool = true;
+
+    fn replicas(nodes: &[(Peer, &SwimNode)], _: Time) -> Option<Replicas> {
+        Some(membership::compare(nodes))
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+        out.text(|| membership::view(node));
+    }
+
+    crate::compat::views::deprecated_views!();
+}

@@ -1,3 +1,0 @@
-//! Code that only keeps older public items working.
-
-pub(crate) mod views;

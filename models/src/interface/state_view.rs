@@ -1,0 +1,134 @@
+//! The arguments of [`Model::inspect`]: a node's state, and the view that the model fills from it.
+
+use std::ops::{Deref, DerefMut};
+
+use serde_json::{Map, Value};
+use sim_core::Disk;
+use sim_core::records::recording::StateSnapshot;
+
+use crate::interface::{DiskView, Model, ObservedAt};
+
+/// The state of one node.
+#[non_exhaustive]
+#[expect(missing_debug_implementations, reason = "a node need not be printable")]
+pub enum NodeState<'a, M: Model> {
+    /// The node is running.
+    Up(&'a M::Node),
+    /// The node is down, and would boot with these settings from this disk.
+    Down(&'a M, &'a Disk),
+}
+
+/// A node's state for people and programs.
+///
+/// A model adds fields with the methods of [`StateSnapshot`]. The player and `diagnose` follow the fields from step to step, and
+/// `replay --at` derives its text and JSON from them. A model may replace those two with longer versions.
+#[derive(Debug)]
+pub struct StateView<'a> {
+    fields: &'a mut StateSnapshot,
+    is_full: bool,
+    moment: Option<&'a ObservedAt>,
+    text: String,
+    json: Option<Value>,
+}
+
+impl<'a> StateView<'a> {
+    /// A view that collects only fields, cheaply enough to follow every step.
+    #[must_use]
+    pub fn brief(fields: &'a mut StateSnapshot) -> StateView<'a> {
+        StateView { fields, is_full: false, moment: None, text: String::new(), json: None }
+    }
+
+    /// A view that collects text and JSON too. A node that is up requires `moment`.
+    #[must_use]
+    pub fn full(fields: &'a mut StateSnapshot, moment: Option<&'a ObservedAt>) -> StateView<'a> {
+        StateView { is_full: true, moment, ..StateView::brief(fields) }
+    }
+
+    /// The time and the node's clock, in a full view of a node that is up.
+    #[must_use]
+    pub fn moment(&self) -> Option<&'a ObservedAt> {
+        self.moment
+    }
+
+    /// Replaces the derived text. Only a full view calls `text`. With a text of its own, a view has no derived JSON.
+    pub fn text(&mut self, text: impl FnOnce() -> String) {
+        if self.is_full {
+            self.text = text();
+        }
+    }
+
+    /// Replaces the derived JSON. Only a full view calls `json`.
+    pub fn json(&mut self, json: impl FnOnce() -> Value) {
+        if self.is_full {
+            self.json = Some(json());
+        }
+    }
+
+    /// Replaces both text and JSON with the contents of a disk.
+    pub fn stored(&mut self, stored: DiskView) {
+        (self.text, self.json) = (stored.text, Some(stored.json));
+    }
+
+    /// The text and the JSON. They are empty and `None` if the model shows nothing.
+    #[must_use]
+    pub fn finish(self) -> (String, Option<Value>) {
+        if !self.text.is_empty() {
+            return (self.text, self.json);
+        }
+        let (mut text, mut object) = (String::new(), Map::new());
+        for (name, item, value) in self.fields.fields() {
+            let name = if item.is_empty() { name.to_string() } else { format!("{name} {item}") };
+            text.push_str(&format!("{name}: {value}\n"));
+            object.insert(name, value.into());
+        }
+        (text, self.json.or((!object.is_empty()).then_some(Value::Object(object))))
+    }
+
+    /// The text and the JSON that the model set itself.
+    pub(crate) fn into_explicit(self) -> (String, Option<Value>) {
+        (self.text, self.json)
+    }
+}
+
+impl Deref for StateView<'_> {
+    type Target = StateSnapshot;
+
+    fn deref(&self) -> &StateSnapshot {
+        self.fields
+    }
+}
+
+impl DerefMut for StateView<'_> {
+    fn deref_mut(&mut self) -> &mut StateSnapshot {
+        self.fields
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use sim_core::records::recording::StateSnapshot;
+
+    use super::StateView;
+
+    #[test]
+    fn text_and_json_derive_from_fields() {
+        let mut fields = StateSnapshot::default();
+        let mut view = StateView::full(&mut fields, None);
+        view.put("term", 3);
+        view.indexed("next", 0, 12);
+        assert_eq!(
+            view.finish(),
+            ("term: 3\nnext 0: 12\n".into(), Some(json!({ "term": "3", "next 0": "12" })))
+        );
+    }
+
+    #[test]
+    fn only_a_full_view_builds_the_long_text() {
+        let mut fields = StateSnapshot::default();
+        StateView::brief(&mut fields).text(|| unreachable!("too expensive for every step"));
+        let mut view = StateView::full(&mut fields, None);
+        view.text(|| "long".into());
+        assert_eq!(view.finish(), ("long".into(), None));
+    }
+}

@@ -1,0 +1,248 @@
+//! A partitioned log with Kafka's semantics: leaders with in-sync replicas, acknowledgements, idempotent producers.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `config` | settings |
+//! | `batch`, `replica` | records and batches; a replica's log with its epochs and producers |
+//! | `metadata` | the state of brokers and partitions |
+//! | `controller` | broker sessions, leader election, in-sync replicas |
+//! | `broker`, `leader`, `follower` | appending, replication, the high watermark, truncation |
+//! | `application`, `producer` | the client library |
+//! | `storage` | the brokers' disk format |
+//! | `groups` | consumer groups |
+//! | `producers`, `transactions` | per-producer state of a log; transactions |
+//! | `projection` | a read model of the log, with queries |
+//! | `cleanup` | retention and compaction |
+//! | `view` | text and JSON views of a node |
+//!
+//! Sources: Kafka's documentation (design, producer configuration) and its code (`Partition.scala`,
+//! `PartitionChangeBuilder`, `ProducerStateEntry`, `ProducerConfig`, `ReplicationConfigs`, `KRaftConfigs`); KIP-101 and
+//! KIP-279 on truncation.
+//!
+//! Not modelled: eligible leader replicas (KIP-966), and moving leadership back to the preferred replica.
+
+mod application;
+pub(crate) mod batch;
+mod broker;
+pub mod cleanup;
+mod config;
+mod controller;
+mod follower;
+pub(crate) mod groups;
+mod leader;
+pub(crate) mod message;
+pub(crate) mod metadata;
+mod producer;
+pub(crate) mod producer_state;
+pub(crate) mod projection;
+pub(crate) mod replica;
+mod storage;
+pub(crate) mod transactions;
+mod view;
+
+use std::sync::Arc;
+
+use sim_core::{
+    Answer, Call, ClientConfig, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, Terminology, Time, Value,
+};
+
+use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+pub use application::Application;
+pub use broker::Broker;
+pub use config::{Acks, PartitionedLog, Partitioner, Truncation};
+pub use controller::Controller;
+pub use groups::consumer::Consumer;
+pub use message::{Message, Timer};
+use projection::config::Reads;
+pub use projection::node::ProjectionNode;
+use projection::query::token;
+
+/// Boot configuration shared by all nodes.
+#[derive(Debug)]
+pub struct NodeConfig {
+    /// The model's settings from the scenario.
+    pub settings: PartitionedLog,
+    /// Number of brokers, which are the first nodes of the cluster. The controller follows them, then the members of
+    /// consumer groups, the nodes of the projection, and the applications.
+    pub brokers: u32,
+}
+
+impl NodeConfig {
+    fn controller(&self) -> Peer {
+        Peer::node(self.brokers)
+    }
+
+    /// Iterates over the brokers that replicate a partition, preferred leader first.
+    fn replicas(&self, partition: u32) -> impl Iterator<Item = Peer> + use<> {
+        let brokers = self.brokers;
+        (0..self.settings.replication_factor).map(move |index| Peer::node((partition + index) % brokers))
+    }
+
+    /// Returns the application to which other nodes redirect `client`.
+    fn application_of(&self, client: Peer) -> Peer {
+        let first = self.brokers + 1 + self.settings.consumers();
+        Peer::node(first + client.index() as u32 % self.settings.applications)
+    }
+
+    /// Returns the index of the first projection node.
+    fn first_view(&self) -> u32 {
+        let members: u32 = self.settings.groups.iter().map(|group| group.members).sum();
+        self.brokers + 1 + members
+    }
+
+    /// Returns the reply for a client whose record was stored at `offset`.
+    fn append_reply(&self, offset: u64) -> Reply {
+        match &self.settings.projection {
+            None => Reply::value(Value::Int(i64::try_from(offset).unwrap_or(i64::MAX))),
+            Some(config) if config.reads == Reads::Session => {
+                Reply::Told(Answer::Value(Value::Nil), token(offset + 1))
+            }
+            Some(_) => Reply::done(),
+        }
+    }
+
+    /// Returns the index of the consumer group to which a node belongs, if any.
+    fn group_of(&self, node: Peer) -> Option<usize> {
+        let mut index = (node.index() as u32).checked_sub(self.brokers + 1)?;
+        self.settings.groups.iter().position(|group| {
+            let is_member = index < group.members;
+            index = index.saturating_sub(group.members);
+            is_member
+        })
+    }
+}
+
+sim_core::node_kinds! {
+    /// A node of the cluster, in any of its five roles.
+    pub enum Member {
+        /// A node that stores partition replicas.
+        Broker(Broker),
+        /// The node that elects leaders and coordinates groups and transactions.
+        Controller(Controller),
+        /// A node that produces and reads for clients.
+        Application(Application),
+        /// A member of a consumer group.
+        Consumer(Consumer),
+        /// A node that serves the projection's read model.
+        View(ProjectionNode),
+    }
+    /// Boot configuration for each kind of node.
+    pub enum MemberConfig;
+    messages Message, timers Timer;
+}
+
+impl Model for PartitionedLog {
+    type Node = Member;
+    type Invariants = ();
+
+    const NAME: &'static str = "PartitionedLog";
+    const SUMMARY: &'static str =
+        "a topic with partitions: leaders, in-sync replicas, acknowledgements, idempotent producers (Kafka)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &["leader", "follower", "controller", "consumer", "rebalancing", "replaying", "view"],
+        marks: &[
+            "batch given up",
+            "broker fenced",
+            "commit refused",
+            "disk failed",
+            "group rebalanced",
+            "leader elected",
+            "log compacted",
+            "log refused",
+            "log truncated",
+            "member removed",
+            "offset out of range",
+            "poll interval exceeded",
+            "producer epoch raised",
+            "read model discarded",
+            "records expired",
+            "repeated batch ignored",
+            "replica in sync",
+            "replica out of sync",
+            "transaction aborted",
+            "transaction committed",
+            "unclean election",
+        ],
+        messages: <Member as Node>::MESSAGE_KINDS,
+    });
+
+    const REPLICATED: bool = true;
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        if let Some(rate) = self.background.filter(|rate| rate.get() > 1e8) {
+            return Err(("background".into(), format!("at most 100000000/s, found {rate}")));
+        }
+        self.check(cluster.nodes)
+    }
+
+    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        self.check_clients(cluster.nodes, clients)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        match call {
+            Call::Read => true,
+            Call::Append(_) => self.projection.is_none(),
+            Call::Write(_) | Call::Delete => self.projection.is_some(),
+            _ => false,
+        }
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
+        let brokers = self.brokers(cluster.nodes);
+        let shared = Arc::new(NodeConfig { settings: self.clone(), brokers });
+        let mut groups = vec![
+            cluster.group("n", brokers, MemberConfig::Broker(shared.clone())),
+            cluster.group("controller", 1, MemberConfig::Controller(shared.clone())),
+        ];
+        let consumers = self.groups.iter();
+        groups.extend(
+            consumers.map(|group| {
+                cluster.group(&group.name, group.members, MemberConfig::Consumer(shared.clone()))
+            }),
+        );
+        if let Some(projection) = &self.projection {
+            groups.push(cluster.group("view", projection.replicas, MemberConfig::View(shared.clone())));
+        }
+        groups.push(cluster.group("app", self.applications, MemberConfig::Application(shared)));
+        groups
+    }
+
+    fn replicas(nodes: &[(Peer, &Member)], _: Time) -> Option<Replicas> {
+        // With a projection, clients write objects while brokers store partitions, so comparing replicas would be
+        // meaningless.
+        let has_projection = nodes.iter().any(|(_, node)| matches!(node, Member::View(_)));
+        (!has_projection).then(|| view::compare(nodes))
+    }
+
+    fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Vec<(Peer, i64)>> {
+        groups::backlog::unprocessed(&nodes.collect::<Vec<_>>())
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("leader", RoleClass::Leader)
+            .role("follower", RoleClass::Follower)
+            .role("controller", RoleClass::Other)
+            .role("consumer", RoleClass::Other)
+            .role("rebalancing", RoleClass::Other)
+            .role("replaying", RoleClass::Other)
+            .role("view", RoleClass::Other)
+            .epoch(EpochName::Epoch)
+            .election_marks(&["leader elected", "unclean election"])
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+}

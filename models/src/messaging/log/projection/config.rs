@@ -1,0 +1,80 @@
+//! Settings of a projection, with their defaults and validation.
+
+use serde::{Deserialize, Serialize};
+use sim_core::{Describe, Distribution, SimDuration};
+
+/// A read model (CQRS). Clients write events to topic 0, and the projection's nodes apply them in order. The latest
+/// event of a key is its state. Each read goes to one of these nodes, which are named `view0`, `view1` and so on.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields, default)]
+pub struct Projection {
+    /// Number of nodes, each with the whole read model. A client uses the same node as long as it responds. Default: 1.
+    #[describe(size)]
+    pub replicas: u32,
+    /// Time that a node needs to apply an event. Default: 1 ms.
+    pub apply: Distribution,
+    /// Consistency of reads. Default: `Present`.
+    pub reads: Reads,
+    /// Interval between snapshots. A restarted node resumes from its latest snapshot, or replays all events if there is
+    /// none. Default: none.
+    pub snapshots: Option<SimDuration>,
+    /// A scheduled rebuild of the read model, for which nodes replay all events. Default: none.
+    pub rebuild: Option<Rebuild>,
+    /// Whether a node serves reads while it replays events after a restart or during a rebuild. Default: false.
+    #[serde(alias = "serve_while_rebuilding")]
+    #[describe(prefer_alias)]
+    pub answers_early: bool,
+}
+
+/// Consistency of reads from a projection.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Reads {
+    /// The node's current state, which may lack the client's own writes.
+    #[default]
+    Present,
+    /// Session consistency: a read reflects the session's earlier writes and reads of the key. The client sends an
+    /// offset, and the node waits until it has applied that event.
+    Session,
+}
+
+/// A scheduled rebuild of the read model from the start of the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Rebuild {
+    /// Time at which the first node starts to rebuild.
+    pub at: SimDuration,
+    /// Delay between the rebuilds of consecutive nodes. Default: 0, all at once.
+    #[serde(default, alias = "stagger")]
+    #[describe(prefer_alias)]
+    pub apart: SimDuration,
+}
+
+impl Default for Projection {
+    fn default() -> Projection {
+        Projection {
+            replicas: 1,
+            apply: Distribution::Fixed(SimDuration::ms(1)),
+            reads: Reads::Present,
+            snapshots: None,
+            rebuild: None,
+            answers_early: false,
+        }
+    }
+}
+
+impl Projection {
+    /// Validates the settings.
+    ///
+    /// # Errors
+    /// Returns the name of the invalid field and the reason.
+    pub(in crate::messaging::log) fn check(&self) -> Result<(), (&'static str, String)> {
+        if !(1..=1_000).contains(&self.replicas) {
+            return Err(("replicas", format!("1 to 1000, found {}", self.replicas)));
+        }
+        if let Some(interval) = self.snapshots.filter(|interval| *interval < SimDuration::ms(10)) {
+            return Err(("snapshots", format!("10ms at least, found {interval}")));
+        }
+        self.apply.validate().map_err(|reason| ("apply", reason))
+    }
+}

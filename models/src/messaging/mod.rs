@@ -1,0 +1,4 @@
+//! Message brokers: a partitioned log like Kafka's, and a task queue like RabbitMQ's or SQS's.
+
+pub mod log;
+pub mod queue;

@@ -1,0 +1,157 @@
+//! A task queue with the semantics of RabbitMQ and Amazon SQS: acknowledgements, prefetch, visibility timeouts,
+//! redelivery, dead letters and replication.
+//!
+//! | file | content |
+//! |---|---|
+//! | `config` | the settings |
+//! | `task` | tasks, and the changes that all replicas apply |
+//! | `broker` | the broker node, which serves publishers and workers |
+//! | `dispatch` | the leader's state of ready, hidden and in-flight tasks |
+//! | `mirror` | classic mirrored queues; quorum queues embed a [`crate::consensus::raft`] server |
+//! | `worker`, `store` | the nodes that run tasks and store the results |
+//! | `backlog` | tasks still unfinished at the end of a run |
+//! | `view` | node state as text and JSON |
+//!
+//! Sources: RabbitMQ's guides on acknowledgements and confirms, quorum queues (4.3), priorities, heartbeats and classic
+//! queue mirroring (3.13); the developer guide of Amazon SQS on visibility timeouts, dead-letter queues and delay
+//! queues.
+//!
+//! The model has one queue. Exchanges, task expiry, streams and SQS FIFO queues are not modelled. Lost messages are
+//! retransmitted, as with TCP.
+
+mod backlog;
+mod broker;
+mod config;
+pub(crate) mod dispatch;
+pub(crate) mod message;
+pub(crate) mod mirror;
+mod store;
+pub(crate) mod task;
+mod view;
+mod worker;
+
+use std::sync::Arc;
+
+use sim_core::nodes::node_enum;
+use sim_core::{Call, EpochName, NodeGroup, Peer, Terminology};
+
+use crate::consensus::raft::{self, RaftConfig};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+pub use broker::Broker;
+pub use config::{Acknowledge, Promote, Queue, TaskQueue};
+pub use message::{Message, Timer};
+pub use store::Store;
+pub use worker::Worker;
+
+/// Configuration shared by all nodes of the cluster.
+#[derive(Debug)]
+pub struct NodeConfig {
+    /// Task queue settings from the scenario.
+    pub settings: TaskQueue,
+    /// Number of brokers, which are the first nodes of the cluster. The workers follow them, and then the store.
+    pub brokers: u32,
+    /// Settings of the Raft servers embedded in a quorum queue's brokers.
+    raft: Arc<RaftConfig>,
+}
+
+impl NodeConfig {
+    fn workers(&self) -> impl Iterator<Item = Peer> + use<> {
+        (self.brokers..self.brokers + self.settings.workers).map(Peer::node)
+    }
+
+    fn store(&self) -> Peer {
+        Peer::node(self.brokers + self.settings.workers)
+    }
+}
+
+sim_core::node_kinds! {
+    /// A node of the cluster.
+    pub enum Member {
+        /// Stores and delivers tasks.
+        Broker(Broker),
+        /// Runs tasks.
+        Worker(Worker),
+        /// Stores the results of tasks.
+        Store(Store),
+    }
+    /// Boot configuration for each kind of `Member`.
+    pub enum MemberConfig;
+    messages Message, timers Timer;
+}
+
+/// Role, mark and message names of the queue and of its embedded Raft servers.
+const VOCABULARIES: &[Option<Vocabulary>] = &[
+    Some(Vocabulary {
+        roles: &[],
+        marks: &[
+            "dead letter",
+            "leader deposed",
+            "mirror promoted",
+            "repeated result ignored",
+            "result rejected",
+            "result repeated",
+            "returned",
+            "store silent",
+            "task failed",
+            "tasks discarded",
+            "unsynchronised mirror promoted",
+            "visibility timeout",
+            "worker gone",
+        ],
+        messages: Message::KINDS,
+    }),
+    Some(raft::WORDS),
+];
+const ROLES: [&str; node_enum::count(VOCABULARIES, 0)] = node_enum::join(VOCABULARIES, 0);
+const MARKS: [&str; node_enum::count(VOCABULARIES, 1)] = node_enum::join(VOCABULARIES, 1);
+const MESSAGES: [&str; node_enum::count(VOCABULARIES, 2)] = node_enum::join(VOCABULARIES, 2);
+
+impl Model for TaskQueue {
+    type Node = Member;
+    type Invariants = ();
+
+    const NAME: &'static str = "TaskQueue";
+    const SUMMARY: &'static str = "a queue of tasks with workers: acknowledgements, prefetch, visibility timeouts, mirrors or a quorum (RabbitMQ, SQS)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        matches!(call, Call::Enqueue(_) | Call::Read)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
+        let brokers = self.brokers(cluster.nodes);
+        let raft = raft::embedded::config((0..brokers).map(Peer::node).collect::<Vec<_>>());
+        let shared = Arc::new(NodeConfig { settings: self.clone(), brokers, raft });
+        vec![
+            cluster.group("n", brokers, MemberConfig::Broker(shared.clone())),
+            cluster.group("worker", self.workers, MemberConfig::Worker(shared.clone())),
+            cluster.group("store", 1, MemberConfig::Store(shared)),
+        ]
+    }
+
+    fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Vec<(Peer, i64)>> {
+        backlog::unfinished_tasks(nodes)
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new().embedding(&raft::Raft::terminology()).epoch(EpochName::Term)
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+}

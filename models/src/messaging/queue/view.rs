@@ -1,0 +1,77 @@
+//! Text and JSON descriptions of the state of brokers, workers and the store.
+
+use serde_json::{Value as Json, json};
+use sim_core::records::recording::StateSnapshot;
+use sim_core::{Disk, Peer};
+
+use super::Member;
+use crate::interface::DiskView;
+use crate::kit::wal::peek;
+
+fn name(peer: Option<Peer>) -> String {
+    peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
+}
+
+/// Summarises a node's state as text.
+pub(super) fn text(node: &Member) -> String {
+    match node {
+        Member::Broker(broker) => {
+            let tasks = broker.tasks.all.len();
+            match &broker.dispatch {
+                Some(dispatch) => {
+                    let (ready, out) = (dispatch.ready(), dispatch.unacknowledged());
+                    format!("  leads a queue of {tasks} tasks: {ready} ready, {out} at workers")
+                }
+                None => format!("  copy of {tasks} tasks, led by {}", name(broker.leader())),
+            }
+        }
+        Member::Worker(worker) => {
+            format!("  works on {} tasks, {} in its buffer", worker.jobs.len(), worker.buffer.len())
+        }
+        Member::Store(store) => format!("  {} results", store.results.len()),
+    }
+}
+
+/// Summarises a node's state as JSON.
+pub(super) fn object(node: &Member) -> Json {
+    match node {
+        Member::Broker(broker) => json!({
+            "leader": broker.leader().map(|leader| leader.to_string()),
+            "tasks": broker.tasks.all.len(),
+            "ready": broker.dispatch.as_ref().map(|dispatch| dispatch.ready()),
+            "unacknowledged": broker.dispatch.as_ref().map(|dispatch| dispatch.unacknowledged()),
+        }),
+        Member::Worker(worker) => json!({ "jobs": worker.jobs.len(), "buffer": worker.buffer.len() }),
+        Member::Store(store) => json!({ "results": store.results.len() }),
+    }
+}
+
+/// Fills in the state snapshot that is recorded after each of the node's steps.
+pub(super) fn glance(node: &Member, glance: &mut StateSnapshot) {
+    match node {
+        Member::Broker(broker) => {
+            glance.headline("leader", name(broker.leader()));
+            glance.put("tasks", broker.tasks.all.len());
+            if let Some(dispatch) = &broker.dispatch {
+                glance.put("ready", dispatch.ready());
+                glance.put("at workers", dispatch.unacknowledged());
+            }
+        }
+        Member::Worker(worker) => {
+            glance.put("in work", worker.jobs.len());
+            glance.put("buffer", worker.buffer.len());
+        }
+        Member::Store(store) => glance.put("results", store.results.len()),
+    }
+}
+
+/// Describes the disk contents of a node that is down.
+pub(super) fn on_disk(disk: &Disk) -> DiskView {
+    let mut records = 0_u64;
+    let is_sound = peek(disk, |_| records += 1);
+    if !is_sound {
+        let text = "  on its disk: refused, something that was durable is damaged".to_string();
+        return DiskView { text, json: json!({ "state": "refused" }) };
+    }
+    DiskView { text: format!("  on its disk: {records} records"), json: json!({ "records": records }) }
+}

@@ -1,0 +1,540 @@
+//! The client side of a service node: outgoing edges with their policies and balancers, connections, health checks and
+//! discovery.
+//!
+//! Policies queue actions that the node processes one at a time, so nothing here calls back into the node.
+
+pub mod balancer;
+mod connections;
+mod discovery;
+pub(crate) mod hash_ring;
+mod outlier_ejection;
+
+use std::collections::BTreeMap;
+
+use sim_core::records::recording::StateSnapshot;
+use sim_core::{Context, Peer, SimDuration, Time, TraceSpan};
+
+use super::database::embedded::DbTimer;
+use super::graph::compile::{Part, Plan};
+use super::message::{Baggage, Message, Tie};
+use super::metrics::EdgeCounters;
+use super::timers::{Timers, Wake};
+use crate::services::policy::{
+    BreakerState, Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
+};
+use balancer::Balancer;
+use connections::Connection;
+use discovery::Discovery;
+
+pub(super) type Ctx<'a> = Context<'a, Message, DbTimer>;
+
+/// A node's client-side state for all of its outgoing edges.
+pub(super) struct Caller {
+    edges: Vec<EdgeState>,
+    acts: PolicyActions,
+    spans: u64,
+}
+
+/// Runtime state of one outgoing edge.
+struct EdgeState {
+    stack: Stack,
+    chance: f64,
+    balancer: Balancer,
+    flights: Vec<Option<InFlightAttempt>>,
+    connections: Vec<Connection>,
+    /// Instance of each call's last attempt, recorded if retries must go to a different instance.
+    last_instance: BTreeMap<u64, u32>,
+    retry_elsewhere: bool,
+    counters: EdgeCounters,
+    /// Whether this edge can return degraded responses, and so reports a metric for them.
+    may_degrade: bool,
+    probes: u32,
+    unanswered: Vec<bool>,
+    discovery: Discovery,
+}
+
+struct InFlightAttempt {
+    attempt: Token,
+    instance: u32,
+    began: Time,
+    deadline: Time,
+    baggage: Baggage,
+    /// ID of the parent trace span.
+    parent: u64,
+    twin: TiedRequest,
+}
+
+/// An attempt that is ready to be sent.
+#[derive(Clone, Copy)]
+pub(super) struct OutgoingAttempt {
+    pub(super) edge: u16,
+    pub(super) attempt: Token,
+    pub(super) tag: u64,
+    pub(super) deadline: Time,
+    pub(super) twin: TiedRequest,
+}
+
+impl Caller {
+    pub(super) fn new(plan: &Plan, part: &Part, me: Peer) -> Caller {
+        let own = me.index() - part.first as usize;
+        discovery::forget(part.edges.iter().map(|edge| &plan.parts[usize::from(edge.to)]), me);
+        let edges = part.edges.iter().map(|edge| {
+            let to = &plan.parts[usize::from(edge.to)];
+            let zone = part.zones.get(own).copied().unwrap_or(0);
+            let repeats = |layer: &Layer| matches!(layer, Layer::Retry(_) | Layer::Hedge(_));
+            EdgeState {
+                stack: Stack::new(&edge.spec.policies),
+                chance: edge.spec.chance.get(),
+                balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, own as u64),
+                flights: Vec::new(),
+                connections: vec![Connection::default(); to.count as usize],
+                last_instance: BTreeMap::new(),
+                retry_elsewhere: to.count > 1
+                    && edge.spec.balancer.retries_elsewhere()
+                    && edge.spec.policies.iter().any(repeats),
+                counters: EdgeCounters::default(),
+                may_degrade: edge.lesser,
+                probes: 0,
+                unanswered: vec![false; to.count as usize],
+                discovery: Discovery::default(),
+            }
+        });
+        Caller { edges: edges.collect(), acts: PolicyActions::default(), spans: 0 }
+    }
+
+    /// Schedules the first health checks and discovery lookups.
+    pub(super) fn start(&mut self, part: &Part, timers: &mut Timers, ctx: &mut Ctx<'_>) {
+        for (index, edge) in part.edges.iter().enumerate() {
+            let number = index as u16;
+            // A random phase staggers the edges' timers.
+            let phase = ctx.rng().unit();
+            if let Some(check) = edge.spec.balancer.health {
+                timers.at(ctx.now() + check.every.times(phase), Wake::Probe { edge: number });
+            }
+            if let Some(ttl) = edge.spec.ttl {
+                timers.at(ctx.now() + ttl.times(phase), Wake::Lookup { edge: number });
+            }
+        }
+    }
+
+    /// Pops the next action queued by a policy, with its edge.
+    pub(super) fn next_act(&mut self) -> Option<(u16, PolicyAction)> {
+        self.acts.take()
+    }
+
+    /// Starts a call on an edge. Its completion is reported as [`PolicyAction::Done`].
+    pub(super) fn begin(
+        &mut self,
+        edge: u16,
+        tag: u64,
+        key: u64,
+        deadline: Time,
+        ctx: &mut Ctx<'_>,
+    ) -> Token {
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.calls += 1;
+        let now = ctx.now();
+        self.acts.stack = edge;
+        out.stack.begin(Call { tag, key, deadline }, now, ctx.rng(), &mut self.acts)
+    }
+
+    /// Returns the probability that a request makes a call on this edge.
+    pub(super) fn chance(&self, edge: u16) -> f64 {
+        self.edges[usize::from(edge)].chance
+    }
+
+    /// Abandons a call whose result is no longer needed.
+    pub(super) fn abandon(&mut self, edge: u16, call: Token, ctx: &mut Ctx<'_>) {
+        let now = ctx.now();
+        self.acts.stack = edge;
+        self.edges[usize::from(edge)].stack.abandon(call, now, ctx.rng(), &mut self.acts);
+    }
+
+    /// Delivers a timer to an edge's policies.
+    pub(super) fn wake(&mut self, edge: u16, token: Token, ctx: &mut Ctx<'_>) {
+        let now = ctx.now();
+        self.acts.stack = edge;
+        self.edges[usize::from(edge)].stack.wake(token, now, ctx.rng(), &mut self.acts);
+    }
+
+    /// Notifies the policies that a tied request started executing before its second copy was sent.
+    pub(super) fn on_tied_started(&mut self, edge: u16, attempt: Token) {
+        if let Some(out) = self.edges.get_mut(usize::from(edge)) {
+            out.stack.begun(attempt);
+        }
+    }
+
+    pub(super) fn is_dead(&self, edge: u16, token: Token) -> bool {
+        !self.edges[usize::from(edge)].stack.is_live(token)
+    }
+
+    /// Counts a finished call's outcome and drops its state.
+    pub(super) fn finish_call(&mut self, edge: u16, tag: u64, outcome: Outcome) {
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.failures += u64::from(!outcome.is_ok());
+        out.counters.degraded += u64::from(outcome == Outcome::Degraded);
+        if out.retry_elsewhere {
+            out.last_instance.remove(&tag);
+        }
+    }
+
+    /// Picks an instance for an attempt and sends the attempt, connecting first if necessary.
+    pub(super) fn send(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        sent: OutgoingAttempt,
+        mut baggage: Baggage,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let OutgoingAttempt { edge, attempt, tag, deadline, twin } = sent;
+        let (now, plan_edge) = (ctx.now(), &part.edges[usize::from(edge)]);
+        let to = &plan.parts[usize::from(plan_edge.to)];
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.attempts += 1;
+        let picked = if let Some(fleet) = discovery::on_demand_fleet(to) {
+            discovery::assigned(fleet, (ctx.me(), edge, attempt.raw()), &mut out.balancer, ctx.rng())
+        } else {
+            if plan_edge.spec.ttl.is_none() {
+                out.discovery.refresh(to, &mut out.balancer, now);
+            }
+            let avoid = if out.retry_elsewhere { out.last_instance.get(&tag).copied() } else { None };
+            out.balancer.pick(baggage.key, avoid, now, ctx.rng())
+        };
+        let Some(instance) = picked else {
+            self.acts.stack = edge;
+            out.stack.ended(attempt, Outcome::NoInstance, now, ctx.rng(), &mut self.acts);
+            return;
+        };
+        if out.retry_elsewhere {
+            out.last_instance.insert(tag, instance);
+        }
+        if let Some(priority) = plan_edge.spec.priority {
+            baggage.priority = priority;
+        }
+        let parent = baggage.span;
+        if baggage.traced {
+            self.spans += 1;
+            baggage.span = ((ctx.me().index() as u64 + 1) << 32) | (self.spans << 2);
+        }
+        let flight = InFlightAttempt { attempt, instance, began: now, deadline, baggage, parent, twin };
+        let slot = attempt.index() as usize;
+        if out.flights.len() <= slot {
+            out.flights.resize_with(slot + 1, || None);
+        }
+        out.flights[slot] = Some(flight);
+        let Some(connect_timeout) = plan_edge.spec.connect else {
+            return self.dispatch(to, plan_edge, edge, attempt, ctx);
+        };
+        let connection = &mut out.connections[instance as usize];
+        if connection.is_open(now, plan_edge.spec.idle) {
+            return self.dispatch(to, plan_edge, edge, attempt, ctx);
+        }
+        if let Some(round) = connection.wait(attempt) {
+            timers.at(now + connect_timeout, Wake::ConnectLate { edge, instance, round });
+            ctx.send(Peer::node(to.first + instance), Message::Connect { edge });
+        }
+    }
+
+    /// Sends the call message of an attempt whose instance is already chosen.
+    fn dispatch(
+        &mut self,
+        to: &Part,
+        plan_edge: &super::graph::compile::PlanEdge,
+        edge: u16,
+        attempt: Token,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let out = &mut self.edges[usize::from(edge)];
+        let Some(Some(flight)) = out.flights.get(attempt.index() as usize) else { return };
+        if flight.attempt != attempt {
+            return;
+        }
+        out.connections[flight.instance as usize].call_started();
+        let tie = match flight.twin {
+            TiedRequest::None => Tie::No,
+            TiedRequest::Awaited => Tie::Open,
+            TiedRequest::Of(other) => match out.flights.get(other.index() as usize) {
+                Some(Some(there)) if there.attempt == other => {
+                    let (node, other) = (Peer::node(to.first + there.instance), other.raw());
+                    let own = Peer::node(to.first + flight.instance);
+                    let twin = Message::Twin { edge, attempt: other, node: own, other: attempt.raw() };
+                    ctx.send(node, twin);
+                    Tie::To(node, other)
+                }
+                _ => Tie::Open,
+            },
+        };
+        let message = Message::Call {
+            tie,
+            attempt: attempt.raw(),
+            edge,
+            baggage: flight.baggage,
+            left: (flight.deadline < Time::NEVER).then(|| flight.deadline.since(ctx.now())),
+            bytes: plan_edge.spec.bytes,
+            reply_bytes: plan_edge.spec.reply_bytes,
+            route: plan_edge.route,
+        };
+        ctx.send(Peer::node(to.first + flight.instance), message);
+    }
+
+    /// Handles the result or timeout of a connection attempt by sending or failing the attempts that waited for it.
+    pub(super) fn connected(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        instance: u32,
+        outcome: Outcome,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let connection = &mut self.edges[usize::from(edge)].connections[instance as usize];
+        let waiting = connection.connected(outcome.is_ok(), ctx.now());
+        let plan_edge = &part.edges[usize::from(edge)];
+        for attempt in waiting {
+            if outcome.is_ok() {
+                self.dispatch(&plan.parts[usize::from(plan_edge.to)], plan_edge, edge, attempt, ctx);
+            } else {
+                self.on_reply(plan, part, edge, attempt, outcome, ctx);
+            }
+        }
+    }
+
+    /// Returns whether connection attempt number `round` is still pending.
+    pub(super) fn still_connecting(&self, edge: u16, instance: u32, round: u32) -> bool {
+        self.edges[usize::from(edge)].connections[instance as usize].is_connecting(round)
+    }
+
+    /// Handles an instance closing its connection.
+    pub(super) fn closed(&mut self, edge: u16, instance: u32) {
+        self.edges[usize::from(edge)].connections[instance as usize].close();
+    }
+
+    /// Passes an attempt's reply to the edge's policies, unless the attempt has already ended.
+    pub(super) fn on_reply(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        outcome: Outcome,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if !self.end_attempt(plan, part, edge, attempt, Some(outcome), ctx) {
+            ctx.mark("late answer");
+            return;
+        }
+        let now = ctx.now();
+        self.acts.stack = edge;
+        self.edges[usize::from(edge)].stack.ended(attempt, outcome, now, ctx.rng(), &mut self.acts);
+    }
+
+    /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns its tag.
+    pub(super) fn on_reply_fast(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        outcome: Outcome,
+        ctx: &mut Ctx<'_>,
+    ) -> Option<u64> {
+        // A Byzantine node can cause a reply on an edge that this node does not have.
+        if !self.edges.get(usize::from(edge))?.stack.is_plain() {
+            self.on_reply(plan, part, edge, attempt, outcome, ctx);
+            return None;
+        }
+        if !self.end_attempt(plan, part, edge, attempt, Some(outcome), ctx) {
+            ctx.mark("late answer");
+            return None;
+        }
+        self.edges[usize::from(edge)].stack.close(attempt)
+    }
+
+    /// Handles a cancelled attempt. Sends `Cancel` to the callee for a tied request or if the edge propagates
+    /// cancellation.
+    pub(super) fn cancelled(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        reason: CancelReason,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let plan_edge = &part.edges[usize::from(edge)];
+        let flight = self.edges[usize::from(edge)].flights.get(attempt.index() as usize);
+        let Some(instance) = flight.and_then(|flight| flight.as_ref()).map(|flight| flight.instance) else {
+            return;
+        };
+        // A timeout counts as a failure of the instance; other cancellations do not.
+        let outcome = (reason == CancelReason::Late).then_some(Outcome::Timeout);
+        if self.end_attempt(plan, part, edge, attempt, outcome, ctx)
+            && (reason == CancelReason::Tied || plan_edge.spec.cancels)
+        {
+            let to = plan.parts[usize::from(plan_edge.to)].first + instance;
+            ctx.send(Peer::node(to), Message::Cancel { attempt: attempt.raw(), edge });
+        }
+    }
+
+    /// Emits a `Cancel` for each in-flight attempt when this process is killed, on edges that propagate cancellation.
+    pub(super) fn resets(&self, plan: &Plan, part: &Part, send: &mut dyn FnMut(Peer, Message)) {
+        for (edge, (out, plan_edge)) in self.edges.iter().zip(&part.edges).enumerate() {
+            let first = plan.parts[usize::from(plan_edge.to)].first;
+            for flight in out.flights.iter().flatten().filter(|_| plan_edge.spec.cancels) {
+                let cancel = Message::Cancel { attempt: flight.attempt.raw(), edge: edge as u16 };
+                send(Peer::node(first + flight.instance), cancel);
+            }
+        }
+    }
+
+    /// Removes an in-flight attempt and updates the balancer, connection and trace. Returns false if the attempt was
+    /// not in flight.
+    fn end_attempt(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        outcome: Option<Outcome>,
+        ctx: &mut Ctx<'_>,
+    ) -> bool {
+        let out = &mut self.edges[usize::from(edge)];
+        let Some(slot) = out.flights.get_mut(attempt.index() as usize) else { return false };
+        if slot.as_ref().is_none_or(|flight| flight.attempt != attempt) {
+            return false;
+        }
+        let Some(flight) = slot.take() else { return false };
+        let now = ctx.now();
+        out.balancer.ended(flight.instance, outcome, now.since(flight.began), now);
+        if let Some(fleet) =
+            discovery::on_demand_fleet(&plan.parts[usize::from(part.edges[usize::from(edge)].to)])
+        {
+            let is_failure = matches!(outcome, Some(Outcome::Timeout | Outcome::Refused));
+            fleet.done(flight.instance, (ctx.me(), edge, attempt.raw()), is_failure);
+        }
+        let connection = &mut out.connections[flight.instance as usize];
+        connection.call_ended(now);
+        if matches!(outcome, Some(Outcome::Timeout | Outcome::Refused)) {
+            connection.close();
+        }
+        if flight.baggage.traced {
+            ctx.span(TraceSpan {
+                trace: flight.baggage.request,
+                span: flight.baggage.span,
+                parent: flight.parent,
+                node: ctx.me(),
+                name: part.edges[usize::from(edge)].names.plain.to_string(),
+                begin: flight.began,
+                end: now,
+                ok: outcome.is_some_and(Outcome::is_ok),
+            });
+        }
+        true
+    }
+
+    /// Sends a health check to every instance of an edge.
+    pub(super) fn probe(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let out = &mut self.edges[usize::from(edge)];
+        let Some(check) = out.balancer.health() else { return };
+        out.probes += 1;
+        let round = out.probes;
+        let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
+        for instance in 0..to.count {
+            // Instances that an autoscaler has not started have no address.
+            let there = to.fleet.is_none() || out.balancer.is_registered(instance);
+            out.unanswered[instance as usize] = there;
+            if there {
+                ctx.send(Peer::node(to.first + instance), Message::Probe { edge, round });
+            }
+        }
+        timers
+            .at(ctx.now() + SimDuration(check.timeout.0.min(check.every.0)), Wake::ProbeLate { edge, round });
+        timers.at(ctx.now() + check.every, Wake::Probe { edge });
+    }
+
+    /// Records the result of a health check.
+    pub(super) fn probed(&mut self, edge: u16, instance: u32, round: u32, ok: bool, ctx: &mut Ctx<'_>) {
+        let out = &mut self.edges[usize::from(edge)];
+        let waits = out.unanswered.get_mut(instance as usize).is_some_and(std::mem::take);
+        if out.probes == round && waits && out.balancer.probed(instance, ok, ctx.now()) {
+            ctx.mark(if ok { "instance back" } else { "instance left out" });
+        }
+    }
+
+    /// Fails the health checks of `round` that are still unanswered.
+    pub(super) fn on_probe_timeout(&mut self, edge: u16, round: u32, ctx: &mut Ctx<'_>) {
+        if self.edges[usize::from(edge)].probes == round {
+            for instance in 0..self.edges[usize::from(edge)].unanswered.len() as u32 {
+                self.probed(edge, instance, round, false, ctx);
+            }
+        }
+    }
+
+    /// Refreshes an edge's instances from service discovery and schedules the next lookup.
+    pub(super) fn lookup(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let plan_edge = &part.edges[usize::from(edge)];
+        let out = &mut self.edges[usize::from(edge)];
+        out.discovery.refresh(&plan.parts[usize::from(plan_edge.to)], &mut out.balancer, ctx.now());
+        if let Some(ttl) = plan_edge.spec.ttl {
+            timers.at(ctx.now() + ttl, Wake::Lookup { edge });
+        }
+    }
+
+    /// Adds each edge's circuit breaker and retry budget state to a state snapshot.
+    pub(super) fn glance(&self, part: &Part, glance: &mut StateSnapshot) {
+        for (out, edge) in self.edges.iter().zip(&part.edges) {
+            if let Some(state) = out.stack.breaker(glance.now()) {
+                let word = match state {
+                    BreakerState::Closed => "closed",
+                    BreakerState::HalfOpen { .. } => "half-open",
+                    BreakerState::Open { .. } => "open",
+                };
+                glance.item("breakers", edge.spec.to.as_str(), word);
+            }
+            if let Some(may_retry) = out.stack.may_retry(glance.now()) {
+                let word = if may_retry { "allowed" } else { "budget empty" };
+                glance.item("retries", edge.spec.to.as_str(), word);
+            }
+        }
+    }
+
+    /// Emits each edge's metrics for the current window and resets its counters.
+    pub(super) fn emit_metrics(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
+        for (out, edge) in self.edges.iter_mut().zip(&part.edges) {
+            let carried = std::mem::take(&mut out.counters);
+            ctx.measure(edge.names.calls, carried.calls as i64);
+            ctx.measure(edge.names.attempts, carried.attempts as i64);
+            ctx.measure(edge.names.failures, carried.failures as i64);
+            if out.may_degrade {
+                ctx.measure(edge.names.lesser, carried.degraded as i64);
+            }
+            if let Some(open) = out.balancer.open(ctx.now()) {
+                ctx.measure(edge.names.hosts_open, open as i64);
+            }
+            if let Some(state) = out.stack.breaker(ctx.now()) {
+                let number = match state {
+                    BreakerState::Closed => 0,
+                    BreakerState::HalfOpen { .. } => 1,
+                    BreakerState::Open { .. } => 2,
+                };
+                ctx.measure(edge.names.breaker, number);
+            }
+        }
+    }
+}

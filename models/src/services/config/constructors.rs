@@ -1,0 +1,107 @@
+//! Constructors for the settings in [`super`]. They take the required fields and use defaults for the rest.
+
+use indexmap::IndexMap;
+use sim_core::Ratio;
+
+use super::{Edge, OnCancel, Probe, Service, ServiceSpec, Step, Subscription, Threads, TopicSpec, Users};
+use crate::services::policy::queue::Discipline;
+
+impl Service {
+    /// Creates a graph of `services` with one user node that makes `calls`.
+    #[must_use]
+    pub fn new(calls: Vec<Edge>, services: IndexMap<String, ServiceSpec>) -> Service {
+        Service {
+            users: Users::new(calls),
+            services,
+            topics: IndexMap::new(),
+            window: None,
+            trace_every: None,
+            stores: IndexMap::new(),
+            prices: IndexMap::new(),
+        }
+    }
+}
+
+impl Users {
+    /// Creates one user node that makes `calls`.
+    #[must_use]
+    pub fn new(calls: Vec<Edge>) -> Users {
+        Users { nodes: 1, places: Vec::new(), calls }
+    }
+}
+
+impl ServiceSpec {
+    /// Creates a single-instance service with `workers` workers that runs `steps` for each call.
+    #[must_use]
+    pub fn new(workers: u32, steps: Vec<Step>) -> ServiceSpec {
+        ServiceSpec {
+            instances: 1,
+            workers,
+            cores: None,
+            queue: Discipline::default(),
+            room: None,
+            shed: Vec::new(),
+            threads: Threads::default(),
+            abandoned: OnCancel::default(),
+            keep_alive: None,
+            steps,
+            routes: IndexMap::new(),
+            dedup: None,
+            poison: None,
+            strain: None,
+            scaling: None,
+            pauses: None,
+            probe: Probe::default(),
+            liveness: None,
+            readiness: None,
+            startup: None,
+            lifecycle: None,
+            deploy: None,
+            rollout: None,
+            drains: Vec::new(),
+            disruption_budget: None,
+            autoscale: None,
+            registered: Vec::new(),
+            places: Vec::new(),
+        }
+    }
+}
+
+impl Edge {
+    /// Creates a call to the service or topic `to`, without policies.
+    #[must_use]
+    pub fn new(to: impl Into<String>) -> Edge {
+        Edge {
+            to: to.into(),
+            route: None,
+            policies: Vec::new(),
+            balancer: Default::default(),
+            chance: Ratio::ONE,
+            optional: false,
+            cancels: false,
+            connect: None,
+            idle: None,
+            ttl: None,
+            priority: None,
+            bytes: super::steps::small(),
+            reply_bytes: super::steps::small(),
+        }
+    }
+}
+
+impl TopicSpec {
+    /// Creates a topic with unbounded queues.
+    #[must_use]
+    pub fn new(subscriptions: Vec<Subscription>) -> TopicSpec {
+        TopicSpec { subscriptions, places: Vec::new(), room: None }
+    }
+}
+
+impl Subscription {
+    /// Creates a subscription that delivers up to `at_once` messages in parallel through `deliver`, with unlimited
+    /// retries.
+    #[must_use]
+    pub fn new(deliver: Edge, at_once: u32) -> Subscription {
+        Subscription { deliver, at_once, attempts: None, hours: None, again_after: Default::default() }
+    }
+}

@@ -1,0 +1,382 @@
+//! Settings of a graph of services in scenario files.
+//!
+//! Users call from outside. Services do work and call each other in any pattern, including cycles. Topics deliver
+//! messages later. [`super::graph::compile`] prepares the graph for a run, and `validate` checks it.
+
+pub(crate) mod balancer;
+mod constructors;
+pub(crate) mod steps;
+mod validate;
+pub(crate) mod validate_clients;
+mod zero_time_check;
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+use sim_core::{Describe, Distribution, Ratio, SimDuration};
+
+use super::cost::Price;
+use super::database::embedded::Store;
+use super::platform::autoscaling::config::Autoscale;
+use super::platform::pod::config::{ContainerProbe, Lifecycle};
+use super::platform::rollout::config::{DisruptionBudget, Rollout};
+use crate::services::policy::dedup::DedupConfig;
+use crate::services::policy::queue::Discipline;
+use crate::services::policy::shed::ShedConfig;
+use steps::Routes;
+pub use steps::{Edge, Step};
+
+/// A graph of services under load: users, services and topics.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Service {
+    /// Users that send requests into the graph. Their nodes come first in the cluster.
+    pub users: Users,
+    /// Services by name. Their nodes follow the users' nodes, in this order. Control nodes come last: `api-autoscaler0`
+    /// for the `autoscale` of `api`, and `api-controller0` for its `rollout` and `drains`.
+    pub services: IndexMap<String, ServiceSpec>,
+    /// Topics by name, one node each. Their nodes follow the services' nodes. Default: none.
+    #[serde(default)]
+    pub topics: IndexMap<String, TopicSpec>,
+    /// Databases by name, each with several nodes. Their nodes follow the topics' nodes. Default: none.
+    #[serde(default)]
+    pub stores: IndexMap<String, StoreSpec>,
+    /// Prices by the name of a service, topic or database, for the metric `cost`. Default: none.
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    pub prices: IndexMap<String, Price>,
+    /// Interval at which every node reports its metrics, at least 1 ms. Default: never.
+    #[serde(default)]
+    pub window: Option<SimDuration>,
+    /// Trace sampling: every n-th request is traced. Default: none.
+    #[serde(default)]
+    pub trace_every: Option<u64>,
+}
+
+/// Users that send requests into the graph. Each client operation becomes one call.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Users {
+    /// Number of user nodes, each with its own policies and balancer. The client routing `Node(i)` uses node i; `Own`
+    /// gives each client its own node. Default: 1.
+    #[serde(default = "one")]
+    #[describe(size)]
+    pub nodes: u32,
+    /// Zones of the nodes, assigned round-robin. A zone fault also affects the users in that zone. Default: the
+    /// cluster's zones.
+    #[serde(default, rename = "zones", alias = "places")]
+    pub places: Vec<String>,
+    /// Calls that users can make. The operation `Invoke(i)` makes call i; any other operation makes the first call.
+    pub calls: Vec<Edge>,
+}
+
+/// A service.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct ServiceSpec {
+    /// Number of instances; with `autoscale`, the number at the start. Default: 1.
+    #[serde(default = "one")]
+    #[describe(size)]
+    pub instances: u32,
+    /// Number of workers per instance, which is the number of requests that it processes in parallel.
+    #[describe(size)]
+    pub workers: u32,
+    /// CPU cores shared by the workers of an instance. Default: one core per worker.
+    #[serde(default)]
+    pub cores: Option<Cores>,
+    /// Queue discipline for requests that wait for a worker. Default: `Fifo`.
+    #[serde(default)]
+    pub queue: Discipline,
+    /// Maximum queue length; the instance rejects further requests. Default: unlimited.
+    #[serde(default, rename = "queue_capacity", alias = "room")]
+    pub room: Option<u32>,
+    /// Load shedding: conditions under which an instance rejects requests on arrival. Default: none.
+    #[serde(default)]
+    pub shed: Vec<ShedConfig>,
+    /// Whether a request occupies its worker while waiting for a downstream reply. Default: `BufferedEvent`.
+    #[serde(default)]
+    pub threads: Threads,
+    /// Handling of requests whose caller has cancelled or timed out. Default: `Continue`.
+    #[serde(default, alias = "on_cancel")]
+    #[describe(prefer_alias)]
+    pub abandoned: OnCancel,
+    /// Time after which an instance closes an idle connection. A call already in transit is then refused. Callers must
+    /// set `connect_timeout`. Default: never.
+    #[serde(default)]
+    pub keep_alive: Option<SimDuration>,
+    /// Steps that an instance runs for each call.
+    pub steps: Vec<Step>,
+    /// Steps of additional methods, by name. Methods share the instances, workers and caches. Default: none.
+    #[serde(default)]
+    pub routes: IndexMap<String, Vec<Step>>,
+    /// Deduplication: stored replies by idempotency key. Default: none.
+    #[serde(default)]
+    pub dedup: Option<DedupConfig>,
+    /// Poison messages: every call whose key is divisible by this number fails on each attempt. Default: none.
+    #[serde(default)]
+    pub poison: Option<u64>,
+    /// Load-dependent slowdown: work takes longer as more requests are in the instance. Default: none.
+    #[serde(default, rename = "slowdown", alias = "strain")]
+    pub strain: Option<Slowdown>,
+    /// Scalability limit: work takes longer the more instances there are. Default: none.
+    #[serde(default)]
+    pub scaling: Option<Scaling>,
+    /// Random pauses of every instance, as from garbage collection. Default: none.
+    #[serde(default)]
+    pub pauses: Option<Pauses>,
+    /// Handling of the callers' health checks. Default: `Liveness`.
+    #[serde(default)]
+    pub probe: Probe,
+    /// Liveness probe: an instance that fails it is restarted. Default: none.
+    #[serde(default)]
+    pub liveness: Option<ContainerProbe>,
+    /// Readiness probe: service discovery lists only the instances that pass it. Default: none.
+    #[serde(default)]
+    pub readiness: Option<ContainerProbe>,
+    /// Startup probe: the other probes wait until it succeeds, and an instance that fails it is restarted. Default:
+    /// none.
+    #[serde(default)]
+    pub startup: Option<ContainerProbe>,
+    /// Startup and shutdown of an instance's process. Default: immediate startup, and 30 s to shut down.
+    #[serde(default)]
+    pub lifecycle: Option<Lifecycle>,
+    /// Rolling deployment at fixed times: instances are replaced one after another. Default: none.
+    #[serde(default)]
+    pub deploy: Option<Deploy>,
+    /// Rollouts of new versions, as in Kubernetes. Default: none.
+    #[serde(default)]
+    pub rollout: Option<Rollout>,
+    /// Machine drains, as (time, instances on the machine). These instances are evicted, and replacements start
+    /// elsewhere. Default: none.
+    #[serde(default)]
+    pub drains: Vec<(SimDuration, Vec<u32>)>,
+    /// Number of instances that must stay available during `drains`. Default: none, so all are evicted at once.
+    #[serde(default)]
+    pub disruption_budget: Option<DisruptionBudget>,
+    /// Autoscaling: the number of instances follows the load. Default: a fixed number.
+    #[serde(default)]
+    pub autoscale: Option<Autoscale>,
+    /// Service discovery schedule, as (time, instances registered from that time on). Default: all instances.
+    #[serde(default, alias = "discovery")]
+    #[describe(prefer_alias)]
+    pub registered: Vec<(SimDuration, Vec<u32>)>,
+    /// Zones of the instances, assigned round-robin. Default: the cluster's zones.
+    #[serde(default, rename = "zones", alias = "places")]
+    pub places: Vec<String>,
+}
+
+impl ServiceSpec {
+    /// Returns the number of nodes reserved for instances, including spares for autoscaling or rollouts.
+    #[must_use]
+    pub fn nodes(&self) -> u32 {
+        match &self.autoscale {
+            Some(autoscale) => autoscale.max,
+            None if self.has_controller() => self.instances.saturating_mul(2),
+            None => self.instances,
+        }
+    }
+
+    /// Returns whether the service has a controller node, which replaces instances for rollouts and drains.
+    #[must_use]
+    pub fn has_controller(&self) -> bool {
+        self.rollout.is_some() || !self.drains.is_empty()
+    }
+
+    /// Returns the steps and routes of the version that `rollout` deploys, if it defines a new version.
+    pub(super) fn rollout_version(&self) -> Option<(Vec<Step>, Routes)> {
+        let version = self.rollout.as_ref()?.version.as_ref()?;
+        let mut routes = self.routes.clone();
+        routes.extend(version.routes.clone());
+        Some((version.steps.clone().unwrap_or_else(|| self.steps.clone()), routes))
+    }
+
+    /// Returns whether the instances are managed by a simulated kubelet.
+    #[must_use]
+    pub fn has_kubelet(&self) -> bool {
+        let probes = [&self.liveness, &self.readiness, &self.startup];
+        self.has_controller() || self.lifecycle.is_some() || probes.into_iter().any(Option::is_some)
+    }
+
+    /// Returns whether the service has an autoscaler node.
+    #[must_use]
+    pub fn has_scaler(&self) -> bool {
+        self.autoscale.as_ref().is_some_and(|autoscale| !autoscale.is_on_demand())
+    }
+}
+
+/// Whether a request occupies its worker while waiting for a downstream reply.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Threads {
+    /// The worker blocks, as with one thread per request.
+    #[default]
+    Held,
+    /// The worker is free for other requests, as in an event loop.
+    Released,
+}
+
+/// Handling of a request whose caller has cancelled it, or whose deadline has passed. In all modes, a request makes no
+/// further calls after its deadline.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "Abandoned")]
+pub enum OnCancel {
+    /// The instance completes the request.
+    #[default]
+    #[serde(alias = "Continue")]
+    #[describe(prefer_alias)]
+    GoesOn,
+    /// The instance drops the request if it is still queued.
+    #[serde(alias = "DropQueued")]
+    #[describe(prefer_alias)]
+    DropsWaiting,
+    /// The instance cancels the request at any point, along with its downstream calls.
+    #[serde(alias = "Abort")]
+    #[describe(prefer_alias)]
+    Stops,
+}
+
+/// A publish-subscribe topic, which delivers each message asynchronously to all subscriptions. Messages are kept in
+/// memory, so a crash loses them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct TopicSpec {
+    /// Subscriptions that receive each message.
+    pub subscriptions: Vec<Subscription>,
+    /// Zone of the topic's node, as a one-element list. Default: the cluster's first zone.
+    #[serde(default, rename = "zones", alias = "places")]
+    pub places: Vec<String>,
+    /// Maximum number of messages in a subscription; beyond it, the topic rejects new ones. Default: unlimited.
+    #[serde(default, rename = "queue_capacity", alias = "room")]
+    pub room: Option<u32>,
+}
+
+/// A database that services call. A call writes the request's key, or reads it with `route: Some("read")`. A node that
+/// cannot serve a call forwards it to the responsible node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct StoreSpec {
+    /// Number of nodes.
+    #[describe(size)]
+    pub nodes: u32,
+    /// Model of the database, with its settings: `Raft()`, `Replication(commit: Synchronous())`.
+    pub model: Store,
+    /// Zones of the nodes, assigned round-robin. Default: the cluster's zones.
+    #[serde(default, rename = "zones", alias = "places")]
+    pub places: Vec<String>,
+}
+
+/// A subscription to a topic.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Subscription {
+    /// Call that delivers a message.
+    pub deliver: Edge,
+    /// Number of messages delivered in parallel. 1 preserves their order.
+    #[describe(size)]
+    #[serde(alias = "concurrency")]
+    #[describe(prefer_alias)]
+    pub at_once: u32,
+    /// Maximum number of deliveries before a message is dead-lettered. Default: unlimited.
+    #[serde(default)]
+    pub attempts: Option<u32>,
+    /// Daily delivery window, as (from, until); messages wait outside it. The first day starts with the run. Default:
+    /// always.
+    #[serde(default, alias = "delivery_window")]
+    #[describe(prefer_alias)]
+    pub hours: Option<(SimDuration, SimDuration)>,
+    /// Delay before a message is delivered again. At least 1 ms if `attempts` is unlimited. Default: 0.
+    #[serde(default, alias = "redelivery_delay")]
+    #[describe(prefer_alias)]
+    pub again_after: SimDuration,
+}
+
+/// CPU cores with processor sharing: when more workers are busy than there are cores, each gets an equal share.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Cores {
+    /// Number of cores, at least 1.
+    #[describe(size)]
+    pub count: u32,
+    /// Context switch cost: with n busy workers per core, work needs 1 + switching·(n−1) times as much CPU time.
+    /// Default: 0.
+    #[serde(default, alias = "context_switch_cost")]
+    #[describe(prefer_alias)]
+    pub switching: Ratio,
+    /// CPU quota in cores, such as 0.5, like `limits.cpu` in Kubernetes. An instance that uses up its quota for a 100
+    /// ms period is paused until the next period (the mark `throttled`). Default: none.
+    #[serde(default)]
+    #[describe(size)]
+    pub quota: Option<f64>,
+}
+
+/// Load-dependent slowdown, as when a heap fills up. With n requests in the instance, work takes 1 / (1 − n/full) times
+/// as long, up to 50 times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "Strain")]
+pub struct Slowdown {
+    /// Number of requests at which an instance is saturated, at least 1.
+    #[serde(alias = "saturation")]
+    #[describe(prefer_alias)]
+    pub full: u32,
+}
+
+/// Gunther's universal scalability law: n instances do n / (1 + contention·(n−1) + coherence·n·(n−1)) times the work of
+/// one.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Scaling {
+    /// Cost of waiting for shared resources.
+    pub contention: f64,
+    /// Cost of keeping the instances consistent.
+    pub coherence: f64,
+}
+
+/// Random pauses of an instance. While paused, it receives messages but does no work. It still accepts connections, so
+/// it passes liveness checks.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Pauses {
+    /// Time between pauses.
+    #[serde(alias = "interval")]
+    #[describe(prefer_alias)]
+    pub every: Distribution,
+    /// Length of a pause.
+    #[serde(alias = "duration")]
+    #[describe(prefer_alias)]
+    pub lasts: Distribution,
+}
+
+/// Handling of health checks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Probe {
+    /// Replies immediately, bypassing the workers. This shows that the process is alive, even if it is paused or
+    /// overloaded.
+    #[default]
+    Liveness,
+    /// Replies through the queue and a worker, like a call. This shows that the instance can serve requests.
+    Readiness,
+}
+
+/// Rolling deployment at fixed times: instances are replaced one after another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Deploy {
+    /// Time at which the first instance is replaced.
+    pub from: SimDuration,
+    /// Time between the replacements of two instances.
+    pub gap: SimDuration,
+    /// Time for which an instance still accepts requests after it starts to fail health checks. It then refuses new
+    /// requests.
+    pub linger: SimDuration,
+    /// Time after `linger` for the instance to finish its requests. With 0, it drops them immediately.
+    pub grace: SimDuration,
+    /// Time for which the instance is down.
+    #[serde(alias = "downtime")]
+    #[describe(prefer_alias)]
+    pub down: SimDuration,
+}
+
+fn one() -> u32 {
+    1
+}

@@ -1,0 +1,146 @@
+//! Scenario settings for the steps that a service executes and the calls that it makes.
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+use sim_core::{Describe, Distribution, Ratio, SimDuration};
+
+use crate::services::caller::balancer::BalancerConfig;
+use crate::services::policy::Layer;
+use crate::services::policy::cache::CacheConfig;
+
+/// The steps of each method of a service, by method name.
+pub(crate) type Routes = IndexMap<String, Vec<Step>>;
+
+/// A step of a service's work.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Step {
+    /// Work that occupies a worker for this long.
+    Work(Distribution),
+    /// A call; the step waits for the reply.
+    Call(Edge),
+    /// Several calls in parallel. The step continues when enough of them have succeeded.
+    All {
+        /// Calls to make.
+        calls: Vec<Edge>,
+        /// Number of calls that must succeed. Default: all.
+        #[serde(default, alias = "required")]
+        #[describe(prefer_alias)]
+        need: Option<u32>,
+    },
+    /// The same call several times in parallel, as a search queries its shards.
+    Spread {
+        /// Call to make.
+        call: Edge,
+        /// Number of copies, from 1 to 100,000.
+        #[describe(size)]
+        copies: u32,
+        /// Number of copies that must succeed. Default: all.
+        #[serde(default, alias = "required")]
+        #[describe(prefer_alias)]
+        need: Option<u32>,
+    },
+    /// A message to a topic. The step waits until the topic has accepted it.
+    Publish(Edge),
+    /// Steps that run with this probability.
+    Maybe(Ratio, Vec<Step>),
+    /// Lookup of the call's key in the instance's own cache, with steps to run on a miss.
+    Cached {
+        /// Cache settings.
+        cache: CacheConfig,
+        /// Whether concurrent misses of the same key wait for the first of them. Default: false.
+        #[serde(default)]
+        coalesce: bool,
+        /// Steps that compute the value on a miss.
+        #[serde(alias = "on_miss")]
+        #[describe(prefer_alias)]
+        miss: Vec<Step>,
+    },
+    /// Invalidation: the instance removes the key from its caches.
+    Invalidate,
+    /// Steps that compute the key's value again, before the instance stores it in all its caches. Meanwhile, lookups
+    /// return the old value.
+    Refresh(Vec<Step>),
+    /// Write-back: the step ends at once, and the instance runs the `write` steps later. Until then, the value is only
+    /// in memory. If the process ends abruptly, the write is lost (the mark `write lost`).
+    WriteBack {
+        /// Time from the first change of a key until its steps begin. Changes in this time are written together.
+        after: SimDuration,
+        /// Steps that write the value of a key. If they fail (the mark `write failed`), they are retried after the
+        /// delay `after`.
+        write: Vec<Step>,
+    },
+    /// Feature flag: steps for a share of the users that changes over time. The call's key selects the branch, so the
+    /// choice is sticky per user.
+    Flag {
+        /// Rollout schedule, as pairs of (start time, share of users).
+        shares: Vec<(SimDuration, Ratio)>,
+        /// Steps with the feature.
+        on: Vec<Step>,
+        /// Steps without the feature. Default: none.
+        #[serde(default)]
+        off: Vec<Step>,
+    },
+    /// Failure with this probability.
+    Fail(Ratio),
+    /// A side effect that must happen once per idempotency key. A repetition records a mark.
+    Effect,
+}
+
+/// A call from a node to a service or a topic.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Edge {
+    /// Name of the service, database or topic.
+    pub to: String,
+    /// Method to call: a name from the service's `routes`, or `read` or `write` for a database. Default: the service's
+    /// `steps`, or `write`.
+    #[serde(default)]
+    pub route: Option<String>,
+    /// Resilience policies of the caller, outermost first; at most 30. Default: none.
+    #[serde(default)]
+    pub policies: Vec<Layer>,
+    /// Load balancer that chooses the instance.
+    #[serde(default)]
+    pub balancer: BalancerConfig,
+    /// Probability that the call is made. Default: 100%.
+    #[serde(default = "always", alias = "probability")]
+    #[describe(prefer_alias)]
+    pub chance: Ratio,
+    /// Whether the caller succeeds even if this call fails. Default: false.
+    #[serde(default)]
+    pub optional: bool,
+    /// Whether the caller cancels the call at the callee when it gives up. Default: false.
+    #[serde(default, alias = "propagate_cancel")]
+    #[describe(prefer_alias)]
+    pub cancels: bool,
+    /// Timeout for connecting, before the first call to an instance and after each loss of the connection. Default:
+    /// connections take no time.
+    #[serde(default, alias = "connect_timeout")]
+    #[describe(prefer_alias)]
+    pub connect: Option<SimDuration>,
+    /// Idle time after which the caller discards a connection and opens a new one. Requires `connect_timeout`. Default: never.
+    #[serde(default, alias = "idle_timeout")]
+    #[describe(prefer_alias)]
+    pub idle: Option<SimDuration>,
+    /// Time for which the caller caches the result of service discovery, at least 1 ms. Default: no caching.
+    #[serde(default)]
+    pub ttl: Option<SimDuration>,
+    /// Priority class of the call; 0 is the most important. Default: the class of the caller's own work.
+    #[serde(default)]
+    pub priority: Option<u8>,
+    /// Size of a request in bytes. Default: 200.
+    #[serde(default = "small")]
+    pub bytes: u32,
+    /// Size of a reply in bytes. Default: 200.
+    #[serde(default = "small")]
+    pub reply_bytes: u32,
+}
+
+fn always() -> Ratio {
+    Ratio::ONE
+}
+
+pub(crate) fn small() -> u32 {
+    200
+}

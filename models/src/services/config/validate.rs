@@ -1,0 +1,456 @@
+//! Validation of a service graph's settings before a run.
+
+use sim_core::SimDuration;
+
+use super::{Edge, Pauses, Service, ServiceSpec, Step, Subscription};
+use crate::interface::Cluster;
+use crate::services::cost::usage::DAY;
+use crate::services::graph::CallGraph;
+use crate::services::graph::compile::{READ, manager_name};
+use crate::services::platform::autoscaling::config::Autoscale;
+use crate::services::platform::pod::config::Check;
+use crate::services::policy::shed::ShedConfig;
+
+/// Minimum interval of any periodic activity.
+const MIN_INTERVAL: SimDuration = SimDuration::ms(1);
+/// Minimum for the mean pause duration plus the mean time between pauses.
+const MIN_PAUSE_CYCLE: SimDuration = SimDuration::us(10);
+/// Maximum number of parallel copies of one call.
+const COPIES_MAX: u32 = 100_000;
+
+pub(crate) type Refusal = (String, String);
+
+pub(crate) fn refuse<T>(path: impl Into<String>, reason: impl Into<String>) -> Result<T, Refusal> {
+    Err((path.into(), reason.into()))
+}
+
+impl Service {
+    /// Returns the number of nodes that the graph needs.
+    #[must_use]
+    pub fn nodes(&self) -> u32 {
+        // Saturating is safe: no cluster has `u32::MAX` nodes.
+        let services = self.services.values().map(ServiceSpec::nodes);
+        let managed = |spec: &&ServiceSpec| spec.has_scaler() || spec.has_controller();
+        let managers = self.services.values().filter(managed).count();
+        let stores = self.stores.values().map(|spec| spec.nodes);
+        services
+            .chain(stores)
+            .fold(self.users.nodes, u32::saturating_add)
+            .saturating_add((self.topics.len() + managers) as u32)
+    }
+
+    pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), Refusal> {
+        let mut placed = self.clone();
+        for spec in placed.services.values_mut().filter(|spec| spec.places.is_empty()) {
+            spec.places.clone_from(&cluster.places);
+        }
+        placed.check_placed(cluster)
+    }
+
+    /// Validates a graph whose services have already inherited the cluster's zones.
+    fn check_placed(&self, cluster: &Cluster) -> Result<(), Refusal> {
+        if self.users.nodes == 0 {
+            return refuse("users.nodes", "at least 1");
+        }
+        if self.users.calls.is_empty() {
+            return refuse("users.calls", "at least one call is required");
+        }
+        if self.window.is_some_and(|window| window < MIN_INTERVAL) {
+            return refuse("window", format!("at least {MIN_INTERVAL}"));
+        }
+        for (i, edge) in self.users.calls.iter().enumerate() {
+            self.check_edge(&format!("users.calls[{i}]"), edge, false)?;
+        }
+        for (name, spec) in &self.services {
+            let path = format!("services[\"{name}\"]");
+            if name == "users" || self.topics.contains_key(name) || self.stores.contains_key(name) {
+                return refuse(path, "this name is taken");
+            }
+            if let Some(manager) = manager_name(name, spec).filter(|manager| self.has_part(manager)) {
+                return refuse(
+                    path,
+                    format!("its autoscaler or controller would be named {manager}, and this name is taken"),
+                );
+            }
+            self.check_service(&path, spec)?;
+        }
+        for (name, topic) in &self.topics {
+            for (i, subscription) in topic.subscriptions.iter().enumerate() {
+                let path = format!("topics[\"{name}\"].subscriptions[{i}]");
+                self.check_edge(&format!("{path}.deliver"), &subscription.deliver, false)?;
+                check_subscription(&path, subscription)?;
+            }
+        }
+        for (name, spec) in &self.stores {
+            let path = format!("stores[\"{name}\"]");
+            if name == "users" || self.topics.contains_key(name) {
+                return refuse(path, "this name is taken");
+            }
+            if spec.nodes == 0 {
+                return refuse(format!("{path}.nodes"), "at least 1");
+            }
+            let of_model = |(field, reason)| refuse(format!("{path}.model"), format!("{field}: {reason}"));
+            spec.model.check(&spec.machines()).or_else(of_model)?;
+        }
+        self.check_prices()?;
+        let changed = self.after_rollouts();
+        let endless =
+            CallGraph::new(self).unbounded_cycle().or_else(|| CallGraph::new(&changed).unbounded_cycle());
+        if let Some(endless) = endless {
+            let reason = format!(
+                "{} call each other without end: each of these calls leads to {:.2} more on average (a cache lookup \
+                 counts as a miss); give a call a `probability`, or put it into a `Maybe`, so that it is below 1",
+                endless.path.join(" → "),
+                endless.growth
+            );
+            return refuse(format!("services[\"{}\"]", endless.path[0]), reason);
+        }
+        if cluster.nodes != self.nodes() {
+            return self.size_mismatch(cluster);
+        }
+        Ok(())
+    }
+
+    /// Returns the error for a cluster whose size differs from the graph's.
+    fn size_mismatch(&self, cluster: &Cluster) -> Result<(), Refusal> {
+        let reason = format!(
+            "this graph has {} nodes ({} of users, then the instances, the topics and the databases{}), the cluster has {}",
+            self.nodes(),
+            self.users.nodes,
+            if self.services.values().any(|spec| spec.has_scaler() || spec.has_controller()) {
+                ", and one for each service with `autoscale`, `rollout` or `drains`"
+            } else {
+                ""
+            },
+            cluster.nodes
+        );
+        refuse("services", reason)
+    }
+
+    /// Returns the graph as it is after all rollouts have completed.
+    fn after_rollouts(&self) -> Service {
+        let mut all = self.clone();
+        for spec in all.services.values_mut() {
+            if let Some((steps, routes)) = spec.rollout_version() {
+                (spec.steps, spec.routes) = (steps, routes);
+            }
+        }
+        all
+    }
+
+    fn check_prices(&self) -> Result<(), Refusal> {
+        for (name, price) in &self.prices {
+            let path = format!("prices[\"{name}\"]");
+            if !self.has_part(name) {
+                return refuse(path, format!("there is no service, topic or database \"{name}\""));
+            }
+            if price.core_hour > 0.0 && !self.services.contains_key(name) {
+                return refuse(format!("{path}.core_hour"), "only services have cores; use instance_hour");
+            }
+            price.validate().or_else(|(field, reason)| refuse(format!("{path}.{field}"), reason))?;
+        }
+        Ok(())
+    }
+
+    fn has_part(&self, name: &str) -> bool {
+        self.services.contains_key(name) || self.topics.contains_key(name) || self.stores.contains_key(name)
+    }
+
+    fn check_service(&self, path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+        if let Some(autoscale) = &spec.autoscale {
+            check_autoscale(path, spec, autoscale)?;
+        } else if spec.instances == 0 {
+            return refuse(format!("{path}.instances"), "at least 1");
+        }
+        if spec.workers == 0 {
+            return refuse(format!("{path}.workers"), "at least 1");
+        }
+        spec.queue.validate().or_else(|reason| refuse(format!("{path}.queue"), reason))?;
+        let is_limit = |shed: &&ShedConfig| {
+            matches!(shed, ShedConfig::Concurrency(_) | ShedConfig::ConcurrencyLimits(_))
+        };
+        if spec.shed.iter().filter(is_limit).count() > 1 {
+            let reason = "at most one Concurrency or ConcurrencyLimits: they would limit each other";
+            return refuse(format!("{path}.shed"), reason);
+        }
+        for (i, shed) in spec.shed.iter().enumerate() {
+            shed.validate().or_else(|reason| refuse(format!("{path}.shed[{i}]"), reason))?;
+        }
+        if spec.cores.is_some_and(|cores| cores.count == 0) {
+            return refuse(format!("{path}.cores"), "count: at least 1");
+        }
+        if let Some(quota) = spec.cores.and_then(|cores| cores.quota)
+            && !(quota.is_finite() && quota >= 0.001)
+        {
+            return refuse(format!("{path}.cores"), format!("quota: at least 0.001 cores, found {quota}"));
+        }
+        if spec.strain.is_some_and(|strain| strain.full == 0) {
+            return refuse(format!("{path}.slowdown"), "saturation: at least 1");
+        }
+        if let Some(scaling) = spec.scaling
+            && ![scaling.contention, scaling.coherence].iter().all(|x| x.is_finite() && *x >= 0.0)
+        {
+            return refuse(format!("{path}.scaling"), "finite numbers, 0 or more");
+        }
+        if let Some(pauses) = &spec.pauses {
+            check_pauses(&format!("{path}.pauses"), pauses)?;
+        }
+        if let Some(i) = (1..spec.registered.len()).find(|i| spec.registered[*i].0 < spec.registered[i - 1].0)
+        {
+            return refuse(format!("{path}.registered[{i}]"), "times must be in ascending order");
+        }
+        for (i, (_, instances)) in spec.registered.iter().enumerate() {
+            if let Some(missing) = instances.iter().find(|instance| **instance >= spec.instances) {
+                let reason = format!("there is no instance {missing}: they are 0 to {}", spec.instances - 1);
+                return refuse(format!("{path}.registered[{i}]"), reason);
+            }
+        }
+        check_kubelet(path, spec)?;
+        self.check_rollout(path, spec)?;
+        for (name, steps) in &spec.routes {
+            self.check_steps(&format!("{path}.routes[\"{name}\"]"), steps)?;
+        }
+        self.check_steps(&format!("{path}.steps"), &spec.steps)
+    }
+
+    fn check_rollout(&self, path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+        for (i, (_, instances)) in spec.drains.iter().enumerate() {
+            if let Some(missing) = instances.iter().find(|instance| **instance >= spec.nodes()) {
+                let reason = format!("there is no instance {missing}: they are 0 to {}", spec.nodes() - 1);
+                return refuse(format!("{path}.drains[{i}]"), reason);
+            }
+        }
+        let Some(rollout) = &spec.rollout else { return Ok(()) };
+        let of_field = |(field, reason)| refuse(format!("{path}.rollout.{field}"), reason);
+        rollout.validate().or_else(of_field)?;
+        let Some(version) = &rollout.version else { return Ok(()) };
+        self.check_steps(
+            &format!("{path}.rollout.version.steps"),
+            version.steps.as_deref().unwrap_or_default(),
+        )?;
+        for (name, steps) in &version.routes {
+            let path = format!("{path}.rollout.version.routes[\"{name}\"]");
+            if !spec.routes.contains_key(name) {
+                return refuse(path, "the old version has no route of this name");
+            }
+            self.check_steps(&path, steps)?;
+        }
+        Ok(())
+    }
+
+    fn check_steps(&self, path: &str, steps: &[Step]) -> Result<(), Refusal> {
+        for (i, step) in steps.iter().enumerate() {
+            let at = format!("{path}[{i}]");
+            match step {
+                Step::Work(time) => time.validate().or_else(|reason| refuse(&at, reason))?,
+                Step::Call(edge) => self.check_edge(&at, edge, false)?,
+                Step::Publish(edge) => self.check_edge(&at, edge, true)?,
+                Step::All { calls, .. } if calls.is_empty() => return refuse(at, "All: calls: at least one"),
+                Step::Spread { copies, .. } if !(1..=COPIES_MAX).contains(copies) => {
+                    return refuse(format!("{at}.copies"), format!("1 to {COPIES_MAX}, found {copies}"));
+                }
+                Step::All { calls, need } => {
+                    for (j, edge) in calls.iter().enumerate() {
+                        self.check_edge(&format!("{at}.calls[{j}]"), edge, false)?;
+                    }
+                    if need.is_some_and(|need| need as usize > calls.len()) {
+                        return refuse(format!("{at}.need"), format!("there are only {} calls", calls.len()));
+                    }
+                }
+                Step::Spread { call, copies, need } => {
+                    self.check_edge(&format!("{at}.call"), call, false)?;
+                    if need.is_some_and(|need| need > *copies) {
+                        return refuse(format!("{at}.need"), format!("there are only {copies} copies"));
+                    }
+                }
+                Step::Refresh(inner) => self.check_steps(&at, inner)?,
+                Step::WriteBack { after, write } => {
+                    if *after < MIN_INTERVAL {
+                        return refuse(format!("{at}.after"), format!("at least {MIN_INTERVAL}"));
+                    }
+                    self.check_steps(&format!("{at}.write"), write)?;
+                }
+                Step::Flag { shares, on, off } => {
+                    if shares.windows(2).any(|pair| pair[1].0 < pair[0].0) {
+                        return refuse(format!("{at}.shares"), "times must be in ascending order");
+                    }
+                    self.check_steps(&format!("{at}.on"), on)?;
+                    self.check_steps(&format!("{at}.off"), off)?;
+                }
+                Step::Maybe(_, inner) => self.check_steps(&format!("{at}[1]"), inner)?,
+                Step::Cached { cache, miss, .. } => {
+                    cache.validate().or_else(|reason| refuse(format!("{at}.cache"), reason))?;
+                    self.check_steps(&format!("{at}.miss"), miss)?;
+                }
+                Step::Invalidate | Step::Fail(_) | Step::Effect => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn check_edge(&self, path: &str, edge: &Edge, publishes: bool) -> Result<(), Refusal> {
+        let is_topic = self.topics.contains_key(&edge.to);
+        if let Some(store) = self.stores.get(&edge.to).filter(|_| !publishes) {
+            if edge.route.as_ref().is_some_and(|route| route != READ && route != "write") {
+                return refuse(
+                    format!("{path}.route"),
+                    format!("\"{}\" is a database; it has read and write", edge.to),
+                );
+            }
+            let balancer = |(field, reason)| refuse(format!("{path}.balancer.{field}"), reason);
+            edge.balancer.validate(store.nodes).or_else(balancer)?;
+            return self.check_policies(path, edge);
+        }
+        let Some(spec) = self.services.get(&edge.to) else {
+            if is_topic && publishes {
+                return self.check_policies(path, edge);
+            }
+            let (topics, services) = (self.topics.keys(), self.services.keys().chain(self.stores.keys()));
+            let known: Vec<&String> =
+                if publishes { topics.collect::<Vec<_>>() } else { services.collect::<Vec<_>>() };
+            let known: Vec<&str> = known.into_iter().map(String::as_str).collect();
+            let what = if publishes { "topic" } else { "service" };
+            let reason = format!("there is no {what} \"{}\"; there are {}", edge.to, known.join(", "));
+            return refuse(format!("{path}.to"), reason);
+        };
+        if publishes {
+            return refuse(
+                format!("{path}.to"),
+                format!("\"{}\" is a service; only topics are published to", edge.to),
+            );
+        }
+        if let Some(route) = &edge.route
+            && !spec.routes.contains_key(route)
+        {
+            let known: Vec<&str> = spec.routes.keys().map(String::as_str).collect();
+            let reason = if known.is_empty() {
+                format!("\"{}\" has no routes", edge.to)
+            } else {
+                format!("\"{}\" has no route \"{route}\"; it has {}", edge.to, known.join(", "))
+            };
+            return refuse(format!("{path}.route"), reason);
+        }
+        if edge.connect.is_none() {
+            let reason = "required, because closed connections must be reopened";
+            if edge.idle.is_some() {
+                return refuse(format!("{path}.connect"), format!("{reason}: see `idle_timeout`"));
+            }
+            if spec.keep_alive.is_some() {
+                return refuse(
+                    format!("{path}.connect"),
+                    format!("{reason}: \"{}\" has `keep_alive`", edge.to),
+                );
+            }
+        }
+        if edge.ttl.is_some_and(|ttl| ttl < MIN_INTERVAL) {
+            return refuse(
+                format!("{path}.ttl"),
+                format!("at least {MIN_INTERVAL}; omit it to disable caching"),
+            );
+        }
+        edge.balancer
+            .validate(spec.nodes())
+            .or_else(|(field, reason)| refuse(format!("{path}.balancer.{field}"), reason))?;
+        if edge.balancer.zone_aware && spec.places.is_empty() {
+            return refuse(
+                format!("{path}.balancer.zone_aware"),
+                format!("\"{}\" has no zones: add `zones: […]` to it, or to `cluster`", edge.to),
+            );
+        }
+        self.check_policies(path, edge)
+    }
+
+    fn check_policies(&self, path: &str, edge: &Edge) -> Result<(), Refusal> {
+        if edge.policies.len() > 30 {
+            return refuse(format!("{path}.policies"), "at most 30");
+        }
+        for (i, layer) in edge.policies.iter().enumerate() {
+            layer.validate().or_else(|reason| refuse(format!("{path}.policies[{i}]"), reason))?;
+        }
+        Ok(())
+    }
+}
+
+fn check_autoscale(path: &str, spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(), Refusal> {
+    let of_field = |(field, reason)| refuse(format!("{path}.autoscale.{field}"), reason);
+    autoscale.validate().or_else(of_field)?;
+    if spec.instances > autoscale.max {
+        let reason = format!("at most autoscale.max ({})", autoscale.max);
+        return refuse(format!("{path}.instances"), reason);
+    }
+    let other = [("deploy", spec.deploy.is_some()), ("registered", !spec.registered.is_empty())];
+    match other.into_iter().find(|(_, used)| *used) {
+        Some((field, _)) => {
+            let reason = "excludes `autoscale`, which starts and stops instances itself";
+            refuse(format!("{path}.{field}"), reason)
+        }
+        None => Ok(()),
+    }
+}
+
+/// Validates a service's kubelet settings: probes, lifecycle and conflicting fields.
+fn check_kubelet(path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+    for (name, probe, stops) in [
+        ("liveness", &spec.liveness, true),
+        ("readiness", &spec.readiness, false),
+        ("startup", &spec.startup, true),
+    ] {
+        let Some(probe) = probe else { continue };
+        let of_field = |(field, reason)| refuse(format!("{path}.{name}.{field}"), reason);
+        probe.validate(stops).or_else(of_field)?;
+        if let Check::Route(route) = &probe.check
+            && !spec.routes.contains_key(route)
+        {
+            return refuse(format!("{path}.{name}.check"), format!("the service has no route \"{route}\""));
+        }
+    }
+    if let Some(lifecycle) = &spec.lifecycle {
+        lifecycle.start.validate().or_else(|reason| refuse(format!("{path}.lifecycle.start"), reason))?;
+    }
+    let other = [
+        ("autoscale", spec.autoscale.is_some()),
+        ("deploy", spec.deploy.is_some()),
+        ("registered", !spec.registered.is_empty()),
+    ];
+    match other.into_iter().find(|(_, used)| *used && spec.has_kubelet()) {
+        Some((field, _)) => {
+            let reason = "excludes `liveness`, `readiness`, `startup`, `lifecycle`, `rollout` and `drains`, with which a kubelet starts \
+                       and stops instances itself";
+            refuse(format!("{path}.{field}"), reason)
+        }
+        None => Ok(()),
+    }
+}
+
+fn check_subscription(path: &str, subscription: &Subscription) -> Result<(), Refusal> {
+    if subscription.at_once == 0 {
+        return refuse(format!("{path}.at_once"), "at least 1");
+    }
+    if subscription.hours.is_some_and(|(from, until)| from == until || from.max(until) > DAY) {
+        return refuse(format!("{path}.hours"), "two different times within a day");
+    }
+    if subscription.attempts == Some(0) {
+        return refuse(format!("{path}.attempts"), "a message is delivered at least once");
+    }
+    if subscription.attempts.is_none() && subscription.again_after < MIN_INTERVAL {
+        let reason = format!(
+            "at least {MIN_INTERVAL}, as there is no limit of attempts: a message that fails each time would be delivered \
+             without time going on"
+        );
+        return refuse(format!("{path}.again_after"), reason);
+    }
+    Ok(())
+}
+
+fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), Refusal> {
+    pauses.every.validate().or_else(|reason| refuse(format!("{path}.every"), reason))?;
+    pauses.lasts.validate().or_else(|reason| refuse(format!("{path}.lasts"), reason))?;
+    let (Some(every), Some(lasts)) = (pauses.every.mean(), pauses.lasts.mean()) else { return Ok(()) };
+    if every.saturating_add(lasts) < MIN_PAUSE_CYCLE {
+        let reason = format!(
+            "interval and duration: {MIN_PAUSE_CYCLE} or more in total, on average, so that time remains for work"
+        );
+        return refuse(path, reason);
+    }
+    Ok(())
+}

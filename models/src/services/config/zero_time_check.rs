@@ -1,0 +1,32 @@
+//! Detects service graphs in which no work takes time. With zero-latency links, a closed-loop client would then run
+//! forever at one instant.
+//!
+//! Not detected: calls that end before their work because of a rejection, a cache hit or a fault. Such a run ends at
+//! the engine's limit on events per instant.
+
+use sim_core::{Distribution, SimDuration};
+
+use super::{Service, ServiceSpec, Step};
+
+impl Service {
+    /// Returns whether any service has a step that takes time.
+    #[must_use]
+    pub fn takes_time(&self) -> bool {
+        let steps = |spec: &ServiceSpec| {
+            steps_take_time(&spec.steps) || spec.routes.values().any(|steps| steps_take_time(steps))
+        };
+        self.services.values().any(steps)
+    }
+}
+
+fn steps_take_time(steps: &[Step]) -> bool {
+    let takes = |time: &Distribution| time.mean().is_none_or(|mean| mean > SimDuration::ZERO);
+    steps.iter().any(|step| match step {
+        Step::Work(time) => takes(time),
+        Step::Refresh(inner) | Step::Maybe(_, inner) | Step::Cached { miss: inner, .. } => {
+            steps_take_time(inner)
+        }
+        Step::Flag { on, off, .. } => steps_take_time(on) && steps_take_time(off),
+        _ => false,
+    })
+}

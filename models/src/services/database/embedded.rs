@@ -1,0 +1,288 @@
+//! Databases in a service graph: nodes of other models, each embedded in a node of the graph.
+//!
+//! An embedded node sees node ids relative to its database, starting at 0.
+
+use std::fmt;
+use std::ops::Range;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+use sim_core::nodes::Effect;
+use sim_core::records::recording::StateSnapshot;
+use sim_core::{
+    ClockConfig, Context, Describe, DiskConfig, Node, PayloadItem, Peer, ProcessorConfig, Reply, Request,
+    RequestId, SyncId, SyncResult, Terminology, Time,
+};
+
+use crate::interface::surviving_writes::{Acknowledged, SurvivingWrites};
+use crate::interface::{Cluster, Contents, Model, NodeState, StateView, Vocabulary};
+use crate::services::caller::Ctx;
+use crate::services::config::StoreSpec;
+use crate::services::message::Message;
+
+/// Generates the enums and dispatch code for the models that can serve as databases.
+macro_rules! stores {
+    ($($(#[$doc:meta])* $name:ident($model:ty)),+ $(,)?) => {
+        /// A database that services can call, with its settings.
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+        #[serde(deny_unknown_fields)]
+        pub enum Store { $($(#[$doc])* $name($model)),+ }
+
+        /// The boot configuration of an embedded database node.
+        pub(crate) enum DbNodeConfig { $($name(<<$model as Model>::Node as Node>::Config)),+ }
+
+        /// An embedded database node.
+        pub(crate) enum DbNode { $($name(<$model as Model>::Node)),+ }
+
+        /// A message between the nodes of an embedded database.
+        #[derive(Clone, PartialEq, Hash)]
+        pub enum DbMessage { $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Message)),+ }
+
+        /// An engine timer of a graph node: the node's timer heap, or a timer of its embedded database.
+        #[derive(Clone, Copy, PartialEq, Eq, Hash)]
+        pub enum DbTimer {
+            /// The earliest timer in the heap of `super::timers`.
+            Own,
+            $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Timer)),+
+        }
+
+        /// The vocabularies of the service graph and of every database model.
+        pub(crate) const WORDS: &[Option<Vocabulary>] = &[Some(crate::services::vocabulary::GRAPH_VOCABULARY), $(<$model as Model>::WORDS),+];
+
+        /// The terminologies of all databases.
+        pub(crate) fn terminologies() -> Vec<Terminology> {
+            vec![$(<$model as Model>::terminology()),+]
+        }
+
+        impl Store {
+            /// Returns the database's node groups as (number of nodes, configuration).
+            fn groups(&self, cluster: &Cluster) -> Vec<(u32, DbNodeConfig)> {
+                match self {
+                    $(Store::$name(model) => {
+                        let groups = model.groups(cluster).into_iter();
+                        groups.map(|group| (group.count, DbNodeConfig::$name(group.config))).collect::<Vec<_>>()
+                    })+
+                }
+            }
+
+            pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+                match self { $(Store::$name(model) => model.validate(cluster)),+ }
+            }
+        }
+
+        impl DbNode {
+            pub(crate) fn boot(settings: &DbNodeConfig, host: &mut DbContext<'_, '_>) -> DbNode {
+                match settings {
+                    $(DbNodeConfig::$name(config) => DbNode::$name(
+                        host.with_context(DbMessage::$name, DbTimer::$name, |ctx| <$model as Model>::Node::boot(config, ctx))
+                    )),+
+                }
+            }
+
+            pub(crate) fn on_message(&mut self, from: Peer, mail: DbMessage, host: &mut DbContext<'_, '_>) {
+                match (self, mail) {
+                    $((DbNode::$name(node), DbMessage::$name(message)) => {
+                        host.with_context(DbMessage::$name, DbTimer::$name, |ctx| node.on_message(from, message, ctx));
+                    })+
+                    // Unreachable: all nodes of a database belong to the same model.
+                    _ => {}
+                }
+            }
+
+            pub(crate) fn on_timer(&mut self, reminder: DbTimer, host: &mut DbContext<'_, '_>) {
+                match (self, reminder) {
+                    $((DbNode::$name(node), DbTimer::$name(timer)) => {
+                        host.with_context(DbMessage::$name, DbTimer::$name, |ctx| node.on_timer(timer, ctx));
+                    })+
+                    _ => {}
+                }
+            }
+
+            pub(crate) fn on_request(&mut self, request: Request, host: &mut DbContext<'_, '_>) {
+                match self {
+                    $(DbNode::$name(node) => {
+                        host.with_context(DbMessage::$name, DbTimer::$name, |ctx| node.on_request(request, ctx));
+                    })+
+                }
+            }
+
+            pub(crate) fn on_synced(&mut self, sync: SyncId, result: SyncResult, host: &mut DbContext<'_, '_>) {
+                match self {
+                    $(DbNode::$name(node) => {
+                        host.with_context(DbMessage::$name, DbTimer::$name, |ctx| node.on_synced(sync, result, ctx));
+                    })+
+                }
+            }
+
+            pub(crate) fn progress(&self) -> u64 {
+                match self { $(DbNode::$name(node) => node.progress()),+ }
+            }
+
+            /// Returns the client writes that survive in the database's log.
+            pub(crate) fn survivors(all: &[(Peer, &DbNode)], at: Time) -> Option<SurvivingWrites> {
+                match all.first()?.1 {
+                    $(DbNode::$name(_) => <$model as Model>::survivors(all.iter().filter_map(|(peer, guest)| match guest {
+                            DbNode::$name(node) => Some((*peer, node)),
+                            _ => None,
+                        }), at)),+
+                }
+            }
+
+            /// Returns the objects that the database's nodes store.
+            pub(crate) fn held(all: &[(Peer, &DbNode)]) -> Option<Contents> {
+                match all.first()?.1 {
+                    $(DbNode::$name(_) => {
+                        let nodes = all.iter().filter_map(|(peer, guest)| match guest {
+                            DbNode::$name(node) => Some((*peer, node)),
+                            _ => None,
+                        });
+                        <$model as Model>::held(nodes)
+                    })+
+                }
+            }
+
+            pub(crate) fn glance(&self, glance: &mut StateSnapshot) {
+                match self { $(DbNode::$name(node) => <$model as Model>::inspect(NodeState::Up(node), &mut StateView::brief(glance))),+ }
+            }
+        }
+
+        impl DbMessage {
+            pub(crate) fn kind(&self) -> &'static str {
+                match self { $(DbMessage::$name(message) => <$model as Model>::Node::message_kind(message)),+ }
+            }
+
+            pub(crate) fn carries(&self, tell: &mut dyn FnMut(PayloadItem<'_>)) {
+                match self { $(DbMessage::$name(message) => <$model as Model>::Node::carries(message, tell)),+ }
+            }
+
+            pub(crate) fn bytes(&self) -> u32 {
+                match self { $(DbMessage::$name(message) => <$model as Model>::Node::message_bytes(message)),+ }
+            }
+        }
+
+        impl fmt::Debug for DbMessage {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self { $(DbMessage::$name(message) => message.fmt(f)),+ }
+            }
+        }
+
+        impl fmt::Debug for DbTimer {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    DbTimer::Own => ().fmt(f),
+                    $(DbTimer::$name(timer) => timer.fmt(f)),+
+                }
+            }
+        }
+    };
+}
+
+stores! {
+    /// A log replicated with Raft.
+    Raft(crate::consensus::raft::Raft),
+    /// Leaderless quorum replication.
+    Quorum(crate::stores::quorum::Quorum),
+    /// A primary and its replicas. The last node is the lock service, which services do not call.
+    Replication(crate::stores::primary_backup::Replication),
+    /// Multi-Paxos.
+    Paxos(crate::consensus::paxos::Paxos),
+    /// Zab.
+    Zab(crate::consensus::zab::Zab),
+    /// Chain replication. The last node is the master, which services do not call.
+    Chain(crate::stores::chain::Chain),
+    /// Byzantine agreement (PBFT). Services call the nodes listed after the replicas, which run the PBFT client.
+    Pbft(crate::consensus::pbft::Pbft),
+    /// A single server.
+    Solo(crate::stores::solo::Solo),
+}
+
+impl StoreSpec {
+    /// Returns the database's nodes as a separate cluster. CPU, disk and clock are placeholders, because the graph's
+    /// machines provide them.
+    pub(crate) fn machines(&self) -> Cluster {
+        Cluster {
+            nodes: self.nodes,
+            processor: ProcessorConfig::default(),
+            disk: DiskConfig::INSTANT,
+            clock: ClockConfig::default(),
+            places: self.places.clone(),
+        }
+    }
+}
+
+/// The runtime configuration and shared state of an embedded database.
+pub struct EmbeddedDb {
+    groups: Vec<(u32, DbNodeConfig)>,
+    /// The nodes that services call.
+    pub(crate) entry_nodes: Range<u32>,
+    /// The writes that the database has acknowledged to services.
+    acknowledged: Mutex<Vec<Acknowledged>>,
+}
+
+impl fmt::Debug for EmbeddedDb {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Lodgings of {:?}", self.entry_nodes)
+    }
+}
+
+impl EmbeddedDb {
+    pub(crate) fn new(store: &Store, cluster: &Cluster) -> EmbeddedDb {
+        let groups = store.groups(cluster);
+        let first = groups.first().map_or(0, |(count, _)| *count);
+        let doors = if matches!(store, Store::Pbft(_)) { first..cluster.nodes } else { 0..first };
+        EmbeddedDb { groups, entry_nodes: doors, acknowledged: Mutex::default() }
+    }
+
+    /// Returns the number of database nodes.
+    pub(crate) fn size(&self) -> usize {
+        self.groups.iter().map(|(count, _)| *count as usize).sum()
+    }
+
+    /// Locks and returns the writes that the database has acknowledged to services.
+    pub(crate) fn acknowledged(&self) -> MutexGuard<'_, Vec<Acknowledged>> {
+        self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the boot configuration of the database node with this index.
+    pub(crate) fn settings(&self, node: u32) -> Option<&DbNodeConfig> {
+        let mut end = 0;
+        let found = self.groups.iter().find(|(count, _)| {
+            end += count;
+            node < end
+        });
+        found.map(|(_, settings)| settings)
+    }
+}
+
+/// The context of an embedded database node. Translates between database node ids and graph node ids.
+pub(crate) struct DbContext<'c, 'w> {
+    pub(crate) ctx: &'c mut Ctx<'w>,
+    /// Graph index of the database's first node.
+    pub(crate) first: u32,
+    /// Client replies that the embedded node has produced.
+    pub(crate) replies: Vec<(RequestId, Reply)>,
+}
+
+impl DbContext<'_, '_> {
+    fn with_context<M, T, R>(
+        &mut self,
+        mail: fn(M) -> DbMessage,
+        reminder: fn(T) -> DbTimer,
+        act: impl FnOnce(&mut Context<'_, M, T>) -> R,
+    ) -> R {
+        let (first, mut effects) = (self.first, Vec::new());
+        let me = Peer::node(self.ctx.me().index() as u32 - first);
+        let result = self.ctx.host(me, &mut effects, act);
+        for effect in effects {
+            let sent = |message| Message::Mail(Box::new(mail(message)));
+            match effect {
+                Effect::Reply { id, reply } => self.replies.push((id, reply)),
+                Effect::Send { to, message } => {
+                    self.ctx.send(Peer::node(first + to.index() as u32), sent(message))
+                }
+                other => self.ctx.pass(other.map(sent, reminder)),
+            }
+        }
+        result
+    }
+}

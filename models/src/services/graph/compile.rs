@@ -1,0 +1,425 @@
+//! Compiles a service graph's settings for a run: numbers the nodes, indexes the edges, and turns steps into short
+//! programs with jumps.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use sim_core::{Distribution, Peer, SimDuration, Time};
+
+use crate::services::config::steps::Routes;
+use crate::services::config::{Edge, Service, ServiceSpec, Step, TopicSpec};
+use crate::services::cost::Bill;
+use crate::services::cost::usage::PriceSchedule;
+use crate::services::database::embedded::EmbeddedDb;
+use crate::services::message::Route;
+use crate::services::metrics::{EdgeNames, intern};
+use crate::services::platform::autoscaling::fleet::Fleet;
+use crate::services::platform::pod::endpoints::Endpoints;
+use crate::services::policy::Layer;
+use crate::services::policy::cache::CacheConfig;
+
+/// Route name that makes a database call a read; any other route is a write.
+pub(crate) const READ: &str = "read";
+
+/// Returns the name of a service's autoscaler or controller node, if it has one.
+pub(crate) fn manager_name(service: &str, spec: &ServiceSpec) -> Option<String> {
+    let kind = if spec.has_scaler() {
+        "autoscaler"
+    } else if spec.has_controller() {
+        "controller"
+    } else {
+        return None;
+    };
+    Some(format!("{service}-{kind}"))
+}
+
+/// A compiled service graph.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// Node groups in node order: users, services, topics, databases, then autoscalers and controllers.
+    pub parts: Vec<Part>,
+    /// Interval at which nodes emit metrics.
+    pub window: Option<SimDuration>,
+    /// Every n-th request is traced.
+    pub trace_every: Option<u64>,
+}
+
+/// A group of nodes with one role: the users, a service, a topic, a database, an autoscaler or a controller.
+#[derive(Clone, Debug)]
+pub struct Part {
+    /// Name used for the group's nodes and metrics.
+    pub name: &'static str,
+    /// Index of the group's first node in the cluster.
+    pub first: u32,
+    /// Number of nodes in the group.
+    pub count: u32,
+    /// Zone index of each node.
+    pub zones: Vec<u16>,
+    /// Service discovery schedule, as (time, registered instances). Empty means that all are always registered.
+    pub registered: Vec<(SimDuration, Vec<u32>)>,
+    /// Platform state of the instances, for an autoscaled service.
+    pub fleet: Option<Fleet>,
+    /// Platform state of the instances, for a service managed by a kubelet.
+    pub endpoints: Option<Endpoints>,
+    /// Cost accounting, if the group has a price.
+    pub bill: Option<Bill>,
+    /// Outgoing edges.
+    pub edges: Vec<PlanEdge>,
+    /// The group's role and its settings.
+    pub kind: PartKind,
+}
+
+/// Role of a group of nodes.
+#[derive(Clone, Debug)]
+pub enum PartKind {
+    /// The users, which send requests into the graph.
+    Users,
+    /// A service and its compiled steps.
+    Service(Box<ServiceSpec>, Program),
+    /// A publish-subscribe topic.
+    Topic(TopicSpec),
+    /// An embedded database.
+    Store(Arc<EmbeddedDb>),
+    /// The autoscaler of the service with this part index.
+    Scaler(u16),
+    /// The rollout controller of the service with this part index.
+    Controller(u16),
+}
+
+/// A compiled edge: a call from one part of the graph to another.
+#[derive(Clone, Debug)]
+pub struct PlanEdge {
+    /// Edge settings from the scenario.
+    pub spec: Edge,
+    /// Index of the target part.
+    pub to: u16,
+    /// Method to call on the target.
+    pub route: Route,
+    /// Names of the edge's metrics.
+    pub names: EdgeNames,
+    /// Whether calls can get degraded responses, because of a fallback on this edge or downstream.
+    pub lesser: bool,
+}
+
+/// A service's steps, compiled to instructions.
+#[derive(Clone, Debug, Default)]
+pub struct Program {
+    /// Instructions. A job finishes at `Op::End` or after the last instruction.
+    pub ops: Vec<Op>,
+    /// Settings of each cache, and whether it coalesces concurrent misses.
+    pub caches: Vec<(CacheConfig, bool)>,
+    /// Name and first instruction of each route.
+    pub routes: Vec<(String, u16)>,
+    /// For each write-back step, its delay and the first instruction of its flush.
+    pub write_backs: Vec<(SimDuration, u16)>,
+    /// Side effects recorded by all instances.
+    pub ledger: Ledger,
+    /// Program of the version that rollouts deploy, if it differs.
+    pub changed: Option<Box<Program>>,
+}
+
+/// A service's external side effects, by idempotency key. The ledger is shared by all instances and survives restarts.
+#[derive(Debug, Default)]
+pub struct Ledger {
+    effects: Mutex<BTreeSet<u64>>,
+    /// Number of unflushed write-back keys per node.
+    unwritten: Mutex<BTreeMap<usize, u32>>,
+}
+
+impl Clone for Ledger {
+    /// Returns an empty ledger, because a clone is used for a new run.
+    fn clone(&self) -> Ledger {
+        Ledger::default()
+    }
+}
+
+impl Ledger {
+    /// Records a side effect. Returns whether it is the first for this request.
+    pub fn record_effect(&self, request: u64) -> bool {
+        self.effects.lock().unwrap_or_else(PoisonError::into_inner).insert(request)
+    }
+
+    /// Sets a node's number of unflushed writes and returns the previous number.
+    pub fn set_unflushed(&self, node: Peer, writes: u32) -> u32 {
+        let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
+        unwritten.insert(node.index(), writes).unwrap_or(0)
+    }
+}
+
+/// An instruction of a service's program.
+#[derive(Clone, Debug)]
+pub enum Op {
+    /// Occupies a worker for a sampled duration.
+    Work(Distribution),
+    /// Makes calls in parallel on consecutive edges, and continues once `need` of them have succeeded.
+    Calls {
+        /// Index of the first edge.
+        first: u16,
+        /// Number of consecutive edges.
+        edges: u16,
+        /// Number of calls per edge.
+        copies: u32,
+        /// Number of calls that must succeed; `None` means all calls made.
+        need: Option<u32>,
+    },
+    /// Continues with the given probability, and otherwise jumps to the given instruction.
+    Chance(f64, u16),
+    /// Looks the key up in the given cache, and jumps to the given instruction on a hit.
+    Lookup(u16, u16),
+    /// Stores the key in the given cache.
+    Fill(u16),
+    /// Drops the key from all caches.
+    Invalidate,
+    /// Schedules the given write-back for the key, and jumps to the given instruction.
+    WriteBack(u16, u16),
+    /// Continues if the feature flag is on for the key, and otherwise jumps to the given instruction. The list gives
+    /// the enabled share of keys over time.
+    Flag(Vec<(Time, f64)>, u16),
+    /// Jumps to the given instruction.
+    Jump(u16),
+    /// Fails with this probability.
+    Fail(f64),
+    /// Performs a side effect that must happen only once per request.
+    Effect,
+    /// Stores the key in all caches.
+    FillAll,
+    /// Finishes the job. The following instructions belong to another entry point.
+    End,
+}
+
+/// Boot configuration of a service node: the compiled graph and the node's part in it.
+#[derive(Clone, Debug)]
+pub struct NodePlan {
+    /// Compiled graph, shared by all nodes.
+    pub plan: Arc<Plan>,
+    /// Index of this node's part.
+    pub part: u16,
+}
+
+impl Plan {
+    /// Compiles a validated graph. `places` are the default zones, assigned round-robin.
+    #[must_use]
+    pub fn new(service: &Service, places: &[String]) -> Plan {
+        let mut zones: Vec<String> = Vec::new();
+        let mut zone_of = |place: &String| {
+            let found = zones.iter().position(|zone| zone == place);
+            found.unwrap_or_else(|| {
+                zones.push(place.clone());
+                zones.len() - 1
+            }) as u16
+        };
+        let mut parts: Vec<Part> = Vec::new();
+        let mut add = |parts: &mut Vec<Part>, label: &str, count: u32, own: &[String], kind: PartKind| {
+            let places = if own.is_empty() { places } else { own };
+            let zones: Vec<_> = (0..count as usize)
+                .map(|i| if places.is_empty() { 0 } else { zone_of(&places[i % places.len()]) })
+                .collect();
+            let first = parts.last().map_or(0, |part: &Part| part.first + part.count);
+            let registered = match &kind {
+                PartKind::Service(spec, _) => spec.registered.clone(),
+                PartKind::Store(db) => vec![(SimDuration::ZERO, db.entry_nodes.clone().collect::<Vec<_>>())],
+                _ => Vec::new(),
+            };
+            let tariff = PriceSchedule::new(service.prices.get(label).map_or(&[], |price| &price.by_day));
+            let (fleet, endpoints) = (fleet(&kind, &tariff), endpoints(&kind, count, tariff));
+            let (bill, edges) = (service.prices.get(label).cloned().map(Bill::new), Vec::new());
+            let name = intern(label);
+            parts.push(Part { name, first, count, zones, registered, fleet, endpoints, bill, edges, kind });
+        };
+        add(&mut parts, "users", service.users.nodes, &service.users.places, PartKind::Users);
+        for (label, spec) in &service.services {
+            let kind = PartKind::Service(Box::new(spec.clone()), Program::default());
+            add(&mut parts, label, spec.nodes(), &spec.places, kind);
+        }
+        for (label, spec) in &service.topics {
+            add(&mut parts, label, 1, &spec.places, PartKind::Topic(spec.clone()));
+        }
+        for (label, spec) in &service.stores {
+            let db = EmbeddedDb::new(&spec.model, &spec.machines());
+            add(&mut parts, label, spec.nodes, &spec.places, PartKind::Store(Arc::new(db)));
+        }
+        // Part 0 is the users, so services start at index 1.
+        for (of, (label, spec)) in (1..).zip(&service.services) {
+            let kind = if spec.has_scaler() { PartKind::Scaler(of) } else { PartKind::Controller(of) };
+            if let Some(name) = manager_name(label, spec) {
+                add(&mut parts, &name, 1, &[], kind);
+            }
+        }
+        link_managers(&mut parts);
+        let names: Vec<&'static str> = parts.iter().map(|part| part.name).collect();
+        for part in &mut parts {
+            let mut edges = Edges { from: part.name, names: &names, list: Vec::new() };
+            match &mut part.kind {
+                PartKind::Store(_) | PartKind::Scaler(_) | PartKind::Controller(_) => {}
+                PartKind::Users => service.users.calls.iter().for_each(|edge| edges.add(edge)),
+                PartKind::Topic(spec) => {
+                    spec.subscriptions.iter().for_each(|subscription| edges.add(&subscription.deliver));
+                }
+                PartKind::Service(spec, program) => {
+                    compile_service(&spec.steps, &spec.routes, program, &mut edges);
+                    if let Some((steps, routes)) = spec.rollout_version() {
+                        let mut changed = Program::default();
+                        compile_service(&steps, &routes, &mut changed, &mut edges);
+                        program.changed = Some(Box::new(changed));
+                    }
+                }
+            }
+            part.edges = edges.list;
+        }
+        mark_degradable(&mut parts);
+        Plan { parts, window: service.window, trace_every: service.trace_every }
+    }
+}
+
+impl Program {
+    /// Returns the rolled-out version's program if `is_changed` and there is one, otherwise this program.
+    #[must_use]
+    pub fn for_version(&self, is_changed: bool) -> &Program {
+        self.changed.as_deref().filter(|_| is_changed).unwrap_or(self)
+    }
+
+    /// Returns the first instruction of a route, or `None` if this version of the service lacks the route.
+    #[must_use]
+    pub fn entry(&self, route: Route) -> Option<u16> {
+        let Some(name) = route.0 else { return Some(0) };
+        self.routes.iter().find(|(own, _)| own == name).map(|(_, at)| *at)
+    }
+}
+
+/// Creates the fleet of an autoscaled service.
+fn fleet(kind: &PartKind, tariff: &PriceSchedule) -> Option<Fleet> {
+    let PartKind::Service(spec, _) = kind else { return None };
+    spec.autoscale.as_ref().map(|config| Fleet::new(config, spec.workers, spec.instances, tariff.clone()))
+}
+
+/// Creates the endpoints of a service that is managed by a kubelet.
+fn endpoints(kind: &PartKind, machines: u32, tariff: PriceSchedule) -> Option<Endpoints> {
+    let PartKind::Service(spec, _) = kind else { return None };
+    spec.has_kubelet().then(|| Endpoints::new(spec.instances, machines, tariff))
+}
+
+/// Links each service to its autoscaler or controller node.
+fn link_managers(parts: &mut [Part]) {
+    let manages = |part: &Part| match part.kind {
+        PartKind::Scaler(of) | PartKind::Controller(of) => Some((usize::from(of), Peer::node(part.first))),
+        _ => None,
+    };
+    let managers: Vec<(usize, Peer)> = parts.iter().filter_map(manages).collect();
+    for (of, node) in managers {
+        parts[of].fleet.iter_mut().for_each(|fleet| fleet.scaler = Some(node));
+        parts[of].endpoints.iter_mut().for_each(|endpoints| endpoints.controller = Some(node));
+    }
+}
+
+/// Marks the edges whose calls can get degraded responses, propagating upstream to a fixed point.
+fn mark_degradable(parts: &mut [Part]) {
+    let has_fallback = |edge: &PlanEdge| edge.spec.policies.contains(&Layer::Fallback);
+    loop {
+        let degrades: Vec<bool> = parts
+            .iter()
+            .map(|part| {
+                matches!(part.kind, PartKind::Service(..))
+                    && part.edges.iter().any(|edge| edge.lesser || edge.spec.optional)
+            })
+            .collect();
+        let mut changed = false;
+        for edge in parts.iter_mut().flat_map(|part| &mut part.edges) {
+            if !edge.lesser && (has_fallback(edge) || degrades[usize::from(edge.to)]) {
+                (edge.lesser, changed) = (true, true);
+            }
+        }
+        if !changed {
+            return;
+        }
+    }
+}
+
+struct Edges<'a> {
+    from: &'static str,
+    names: &'a [&'static str],
+    list: Vec<PlanEdge>,
+}
+
+impl Edges<'_> {
+    fn add(&mut self, edge: &Edge) {
+        let to = self.names.iter().position(|name| *name == edge.to).unwrap_or(0) as u16;
+        self.list.push(PlanEdge {
+            spec: edge.clone(),
+            to,
+            names: EdgeNames::new(self.from, &edge.to),
+            lesser: false,
+            route: Route(edge.route.as_deref().map(intern)),
+        });
+    }
+}
+
+fn compile_service(steps: &[Step], routes: &Routes, program: &mut Program, edges: &mut Edges<'_>) {
+    compile(steps, program, edges);
+    for (route, steps) in routes {
+        program.ops.push(Op::End);
+        program.routes.push((route.clone(), program.ops.len() as u16));
+        compile(steps, program, edges);
+    }
+}
+
+fn compile(steps: &[Step], program: &mut Program, edges: &mut Edges<'_>) {
+    for step in steps {
+        let first = edges.list.len() as u16;
+        let calls = |edges: u16, copies: u32, need: Option<u32>| Op::Calls { first, edges, copies, need };
+        match step {
+            Step::Work(time) => program.ops.push(Op::Work(time.clone())),
+            Step::Call(edge) | Step::Publish(edge) => {
+                edges.add(edge);
+                program.ops.push(calls(1, 1, None));
+            }
+            Step::All { calls: list, need } => {
+                list.iter().for_each(|edge| edges.add(edge));
+                program.ops.push(calls(list.len() as u16, 1, *need));
+            }
+            Step::Spread { call, copies, need } => {
+                edges.add(call);
+                program.ops.push(calls(1, *copies, *need));
+            }
+            Step::Maybe(chance, inner) => {
+                let at = program.ops.len();
+                program.ops.push(Op::Chance(chance.get(), 0));
+                compile(inner, program, edges);
+                program.ops[at] = Op::Chance(chance.get(), program.ops.len() as u16);
+            }
+            Step::Cached { cache, coalesce, miss } => {
+                let (at, number) = (program.ops.len(), program.caches.len() as u16);
+                program.caches.push((*cache, *coalesce));
+                program.ops.push(Op::Lookup(number, 0));
+                compile(miss, program, edges);
+                program.ops.push(Op::Fill(number));
+                program.ops[at] = Op::Lookup(number, program.ops.len() as u16);
+            }
+            Step::Invalidate => program.ops.push(Op::Invalidate),
+            Step::Refresh(inner) => {
+                compile(inner, program, edges);
+                program.ops.push(Op::FillAll);
+            }
+            Step::WriteBack { after, write } => {
+                let (at, number) = (program.ops.len(), program.write_backs.len() as u16);
+                program.write_backs.push((*after, at as u16 + 1));
+                program.ops.push(Op::WriteBack(number, 0));
+                compile(write, program, edges);
+                program.ops.push(Op::End);
+                program.ops[at] = Op::WriteBack(number, program.ops.len() as u16);
+            }
+            Step::Flag { shares, on, off } => {
+                let shares: Vec<_> = shares.iter().map(|own| (Time::ZERO + own.0, own.1.get())).collect();
+                let at = program.ops.len();
+                program.ops.push(Op::Jump(0));
+                compile(on, program, edges);
+                let end = program.ops.len();
+                program.ops.push(Op::Jump(0));
+                program.ops[at] = Op::Flag(shares, end as u16 + 1);
+                compile(off, program, edges);
+                program.ops[end] = Op::Jump(program.ops.len() as u16);
+            }
+            Step::Fail(chance) => program.ops.push(Op::Fail(chance.get())),
+            Step::Effect => program.ops.push(Op::Effect),
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Per-window metrics of a service node: RED (rate, errors, duration) for its requests, USE (utilisation, saturation)
+//! for its workers, and traffic on its edges.
+//!
+//! Readers of the run's record rely on these names: `requests`, `errors`, `latency p50 us`, `latency p99 us`,
+//! `utilisation %`, `queue`, `turned away`, `taken back`. For an edge, the name is `calls`, `attempts`, `failures`,
+//! `degraded`, `breaker` or `hosts open`, followed by `a→b`.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use sim_core::{SimDuration, Time};
+
+/// Process-wide string interner. Metric names must be `&'static str`, but service names come from scenario files.
+static NAMES: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
+
+/// Interns a name. Each distinct name is leaked once.
+#[must_use]
+pub fn intern(text: &str) -> &'static str {
+    let mut names = NAMES.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    if let Some(known) = names.get(text) {
+        return known;
+    }
+    let leaked: &'static str = Box::leak(text.to_owned().into_boxed_str());
+    names.insert(text.to_owned(), leaked);
+    leaked
+}
+
+/// Request metrics (rate, errors, duration) of an instance in the current window.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RequestMetrics {
+    pub(super) requests: u64,
+    pub(super) errors: u64,
+    pub(super) rejected: u64,
+    /// Requests cancelled by their caller or by a tied copy that started first. They count as neither successes nor
+    /// failures.
+    pub(super) cancelled: u64,
+    /// Whether metrics are disabled, so that latencies need not be stored.
+    pub(super) silent: bool,
+    latencies_us: Vec<u64>,
+}
+
+impl RequestMetrics {
+    pub(super) fn ended(&mut self, ok: bool, took: SimDuration) {
+        self.requests += 1;
+        self.errors += u64::from(!ok);
+        if self.silent {
+            return;
+        }
+        self.latencies_us.push(took.0 / 1_000);
+    }
+
+    /// Emits the window's metrics and resets the counters.
+    pub(super) fn emit(&mut self, mut measure: impl FnMut(&'static str, i64)) {
+        measure("requests", self.requests as i64);
+        measure("errors", self.errors as i64);
+        if self.rejected > 0 {
+            measure("turned away", self.rejected as i64);
+        }
+        if self.cancelled > 0 {
+            measure("taken back", self.cancelled as i64);
+        }
+        if !self.latencies_us.is_empty() {
+            self.latencies_us.sort_unstable();
+            // Nearest-rank percentile: p99 of 100 samples is the 99th, not the last.
+            let at = |percent: usize| {
+                let rank = (self.latencies_us.len() * percent).div_ceil(100).max(1);
+                i64::try_from(self.latencies_us[rank - 1]).unwrap_or(i64::MAX)
+            };
+            measure("latency p50 us", at(50));
+            measure("latency p99 us", at(99));
+        }
+        (self.requests, self.errors) = (0, 0);
+        (self.rejected, self.cancelled) = (0, 0);
+        self.latencies_us.clear();
+    }
+}
+
+/// Worker metrics (utilisation, saturation) of an instance in the current window.
+#[derive(Clone, Debug, Default)]
+pub(super) struct WorkerMetrics {
+    busy: u32,
+    since: Time,
+    last_report: Time,
+    /// Busy worker-nanoseconds; `u128` fits a million workers over years.
+    busy_ns: u128,
+    queue_max: u32,
+}
+
+impl WorkerMetrics {
+    /// Creates the metrics of an instance that starts at `now`.
+    pub(super) fn new(now: Time) -> WorkerMetrics {
+        WorkerMetrics { since: now, last_report: now, ..WorkerMetrics::default() }
+    }
+    /// Records that `workers` workers are busy from `now` on.
+    pub(super) fn busy(&mut self, workers: u32, now: Time) {
+        self.busy_ns += u128::from(self.busy) * u128::from(now.since(self.since).0);
+        (self.busy, self.since) = (workers, now);
+    }
+    /// Records the current queue length.
+    pub(super) fn record_queue(&mut self, waiting: u32) {
+        self.queue_max = self.queue_max.max(waiting);
+    }
+    /// Emits the metrics since the previous report and resets them. The period exceeds one window if the process was
+    /// paused.
+    pub(super) fn emit(
+        &mut self,
+        workers: u32,
+        waiting: u32,
+        now: Time,
+        mut measure: impl FnMut(&'static str, i64),
+    ) {
+        self.busy(self.busy, now);
+        let whole = (f64::from(workers) * now.since(self.last_report).0 as f64).max(1.0);
+        measure("utilisation %", (self.busy_ns as f64 * 100.0 / whole + 0.5) as i64);
+        measure("queue", i64::from(self.queue_max));
+        (self.busy_ns, self.queue_max, self.last_report) = (0, waiting, now);
+    }
+}
+
+/// Call counts of an edge in the current window.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct EdgeCounters {
+    pub(super) calls: u64,
+    pub(super) attempts: u64,
+    pub(super) failures: u64,
+    /// Calls that got a degraded response from a fallback, here or downstream.
+    pub(super) degraded: u64,
+}
+
+/// Interned names of an edge's metrics.
+#[derive(Clone, Copy, Debug)]
+pub struct EdgeNames {
+    /// `calls a→b`: calls started.
+    pub calls: &'static str,
+    /// `attempts a→b`: attempts, including retries and hedged requests.
+    pub attempts: &'static str,
+    /// `failures a→b`: calls that failed.
+    pub failures: &'static str,
+    /// `breaker a→b`: circuit breaker state; 0 closed, 1 half-open, 2 open.
+    pub breaker: &'static str,
+    /// `lesser a→b`: calls that got a degraded response from a fallback, here or downstream.
+    pub lesser: &'static str,
+    /// `hosts open a→b`: instances whose per-instance circuit breaker is open.
+    pub hosts_open: &'static str,
+    /// `a→b`: the edge's name without a prefix.
+    pub plain: &'static str,
+}
+
+impl EdgeNames {
+    /// Builds the metric names of the edge between two services.
+    #[must_use]
+    pub fn new(from: &str, to: &str) -> EdgeNames {
+        let of = |what: &str| intern(&format!("{what} {from}→{to}"));
+        EdgeNames {
+            calls: of("calls"),
+            attempts: of("attempts"),
+            failures: of("failures"),
+            breaker: of("breaker"),
+            lesser: of("lesser"),
+            hosts_open: of("hosts open"),
+            plain: intern(&format!("{from}→{to}")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use sim_core::{SimDuration, Time};
+
+    use super::{RequestMetrics, WorkerMetrics};
+
+    fn told(red: &mut RequestMetrics) -> BTreeMap<&'static str, i64> {
+        let mut told = BTreeMap::new();
+        red.emit(|name, value| {
+            told.insert(name, value);
+        });
+        told
+    }
+
+    #[test]
+    fn percentiles_are_nearest_ranks_of_whole_latencies() {
+        let mut red = RequestMetrics::default();
+        (1..=100).for_each(|ms| red.ended(true, SimDuration::ms(ms)));
+        let found = told(&mut red);
+        assert_eq!((found["latency p50 us"], found["latency p99 us"]), (50_000, 99_000));
+        // Two hours do not fit into 32 bits of microseconds.
+        red.ended(true, SimDuration::secs(7_200));
+        assert_eq!(told(&mut red)["latency p50 us"], 7_200_000_000);
+    }
+
+    #[test]
+    fn many_workers_over_years_have_a_utilisation() {
+        let mut usage = WorkerMetrics::new(Time::ZERO);
+        usage.busy(500_000, Time::ZERO);
+        let mut told = Vec::new();
+        let year = Time::ZERO + SimDuration::secs(365 * 86_400);
+        usage.emit(1_000_000, 0, year, |name, value| told.push((name, value)));
+        assert_eq!(told[0], ("utilisation %", 50));
+    }
+}

@@ -1,0 +1,165 @@
+//! A model of services under load: a graph of services with workers and queues, whose calls go through resilience
+//! policies and load balancers.
+//!
+//! Every instance is an engine node, so the engine provides links, partitions, crashes, pauses, slow nodes and clocks.
+//! Nodes are ordered as users, then each service's instances, then topics. [`config`] defines the settings, [`graph::compile`]
+//! compiles them for a run, and [`node`] executes them.
+
+pub mod caller;
+pub mod config;
+pub(crate) mod cost;
+pub(crate) mod database;
+pub(crate) mod graph;
+pub mod message;
+pub(crate) mod metrics;
+pub mod node;
+pub(crate) mod platform;
+pub mod policy;
+mod server;
+mod spans;
+mod stray_messages;
+mod timers;
+mod topic;
+mod users;
+mod vocabulary;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use sim_core::{ClientConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
+
+use crate::interface::spans::SpanKind;
+use crate::interface::surviving_writes::SurvivingWrites;
+use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
+pub use config::Service;
+use config::ServiceSpec;
+use database::Database;
+use graph::compile::{NodePlan, Plan};
+use node::ServiceNode;
+
+impl Model for Service {
+    type Node = ServiceNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "Service";
+    const VALUES: bool = false;
+    const SUMMARY: &'static str =
+        "a graph of services with queues, policies and balancers; RED, USE and traces are measured";
+    const WORDS: Option<Vocabulary> = Some(vocabulary::WORDS);
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
+        let plan = Arc::new(Plan::new(self, &cluster.places));
+        let group = |(number, part): (usize, &graph::compile::Part)| {
+            let own = self.services.get(part.name).map(|spec| &spec.places);
+            let own = own.or(self.stores.get(part.name).map(|spec| &spec.places));
+            let own = own.or(self.topics.get(part.name).map(|spec| &spec.places));
+            let own = own.or((number == 0).then_some(&self.users.places));
+            let places = own.unwrap_or(&cluster.places);
+            NodeGroup {
+                name: part.name.to_string(),
+                count: part.count,
+                config: NodePlan { plan: Arc::clone(&plan), part: number as u16 },
+                processor: cluster.processor.clone(),
+                disk: cluster.disk.clone(),
+                clock: cluster.clock,
+                places: if places.is_empty() { cluster.places.clone() } else { places.clone() },
+            }
+        };
+        plan.parts.iter().enumerate().map(group).collect()
+    }
+
+    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        config::validate_clients::validate(self, cluster.nodes, clients)
+    }
+
+    fn validate_versions(&self) -> Result<(), (String, String)> {
+        match self.services.iter().find(|(_, spec)| spec.has_kubelet()) {
+            Some((name, _)) => {
+                let reason = "has a kubelet (`liveness`, `readiness`, `startup`, `lifecycle`, `rollout` or `drains`); only its `rollout` \
+                           can deploy another version";
+                Err((format!("services[\"{name}\"]"), reason.into()))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn size(&self) -> Option<u32> {
+        Some(self.nodes())
+    }
+
+    fn time_passes(&self, delays: &Delays) -> bool {
+        self.takes_time() || delays.waits
+    }
+
+    fn span_kinds(&self, cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
+        let plan = Plan::new(self, &cluster.places);
+        spans.iter().map(|span| spans::kind(&plan, span)).collect()
+    }
+
+    fn planned(&self) -> Vec<(String, SimDuration, SimDuration)> {
+        let replaced = |(name, spec): (&String, &ServiceSpec)| {
+            let (name, deploy) = (format!("deployment of {name}"), spec.deploy);
+            let instance = move |i: u32| {
+                let deploy = deploy?;
+                let from = deploy.from + deploy.gap.times(f64::from(i));
+                Some((name.clone(), from, from + deploy.linger + deploy.grace + deploy.down))
+            };
+            (0..spec.instances).filter_map(instance).collect::<Vec<_>>()
+        };
+        self.services.iter().flat_map(replaced).collect()
+    }
+
+    fn cost<'n>(mut nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Option<f64> {
+        // Usage is shared by all nodes, so any node can report the total.
+        nodes.next().and_then(|(_, node)| node.cost(at))
+    }
+
+    fn survivors<'n>(
+        nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>,
+        at: Time,
+    ) -> Option<SurvivingWrites> {
+        let mut databases: BTreeMap<u16, Vec<(Peer, &Database)>> = BTreeMap::new();
+        for (part, own, database) in nodes.filter_map(|(peer, node)| node.database(peer)) {
+            databases.entry(part).or_default().push((own, database));
+        }
+        let all = databases.values().filter_map(|nodes| database::lost_writes::survivors(nodes, at));
+        all.reduce(|mut all, mut next| {
+            all.writes.extend(next.writes);
+            all.acknowledged
+                .iter_mut()
+                .for_each(|own| own.extend(next.acknowledged.take().unwrap_or_default()));
+            all
+        })
+    }
+
+    fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Option<Vec<(Peer, i64)>> {
+        let held: Vec<(Peer, u64)> = nodes.filter_map(|(peer, node)| Some((peer, node.backlog()?))).collect();
+        // Queued messages and deferred writes have no client value, so report 0 for each.
+        let jobs = held.iter().flat_map(|(peer, count)| (0..*count).map(|_| (*peer, 0)));
+        (!held.is_empty()).then(|| jobs.collect())
+    }
+
+    fn terminology() -> Terminology {
+        let own = Terminology::new()
+            .role("empty", RoleClass::Idle)
+            .role("idle", RoleClass::Idle)
+            .role("starting", RoleClass::Starting)
+            .role("serving", RoleClass::Follower)
+            .role("leaving", RoleClass::Leaving)
+            .role("rollout", RoleClass::Deploying)
+            .role("rollback", RoleClass::Deploying)
+            .role("unready", RoleClass::Other);
+        database::embedded::terminologies().iter().fold(own, Terminology::embedding)
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+    }
+
+    crate::compat::views::deprecated_views!();
+}

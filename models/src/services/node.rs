@@ -1,0 +1,609 @@
+//! The node type of a service graph. It dispatches events to its role (users, instance, topic, database, autoscaler or
+//! controller) and to its outgoing calls.
+
+use std::sync::Arc;
+
+use sim_core::records::recording::StateSnapshot;
+use sim_core::types::peer::with_group_name;
+use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
+
+use super::caller::{Caller, Ctx, OutgoingAttempt};
+use super::database::Database;
+use super::database::embedded::{DbContext, DbTimer};
+use super::graph::compile::{NodePlan, Part, PartKind, Plan, Program, READ};
+use super::message::{Baggage, DbCall, HEADER_BYTES, Message, Route, Tie};
+use super::platform::autoscaling::desired_replicas::Load;
+use super::platform::autoscaling::scaler::{ScaleTarget, Scaler};
+use super::platform::rollout::controller::{Controller, ManagedService};
+use super::server::job::NewJob;
+use super::server::pause_buffer::{BufferedEvent, buffers_message, buffers_timer};
+use super::server::{Env, Server};
+use super::timers::{Timers, Wake};
+use super::topic::Topic;
+use super::users::Users;
+use super::vocabulary::WORDS;
+use crate::services::policy::{Outcome, PolicyAction, Token};
+
+/// A node of a service graph, in any role.
+pub struct ServiceNode {
+    /// `None` while an event is being handled, so that the handler can borrow both the plan and the node.
+    plan: Option<Arc<Plan>>,
+    part: u16,
+    caller: Caller,
+    timers: Timers,
+    role: Role,
+    /// Messages and timers buffered while the process is paused.
+    pause_buffer: Vec<BufferedEvent>,
+}
+
+enum Role {
+    Users(Users),
+    Server(Box<Server>),
+    Topic(Topic),
+    Store(Box<Database>),
+    Scaler(Scaler),
+    Controller(Controller),
+}
+
+impl Node for ServiceNode {
+    type Config = NodePlan;
+    type Message = Message;
+    type Timer = DbTimer;
+    const MESSAGE_KINDS: &'static [&'static str] = WORDS.messages;
+
+    fn boot(config: &NodePlan, ctx: &mut Ctx<'_>) -> ServiceNode {
+        let plan = Arc::clone(&config.plan);
+        let part = &plan.parts[usize::from(config.part)];
+        let role = match &part.kind {
+            PartKind::Users => Role::Users(Users::default()),
+            PartKind::Service(spec, program) => Role::Server(Box::new(Server::new(spec, program))),
+            PartKind::Topic(spec) => Role::Topic(Topic::new(spec)),
+            PartKind::Store(db) => {
+                let mut host = DbContext { ctx, first: part.first, replies: Vec::new() };
+                let number = host.ctx.me().index() as u32 - part.first;
+                // The part has exactly as many nodes as the database, so the fallback is never used.
+                Database::boot(db, number, &mut host)
+                    .map_or(Role::Users(Users::default()), |database| Role::Store(Box::new(database)))
+            }
+            // Placeholder: the real role is set below, once the timers exist.
+            PartKind::Scaler(_) | PartKind::Controller(_) => Role::Users(Users::default()),
+        };
+        let (caller, timers) = (Caller::new(&plan, part, ctx.me()), Timers::default());
+        let (plan, part) = (Some(Arc::clone(&config.plan)), config.part);
+        let mut node = ServiceNode { plan, part, caller, timers, role, pause_buffer: Vec::new() };
+        node.handle_event(ctx, |node, plan, part, ctx| {
+            node.with_server(part, ctx, |server, _| server.red.silent = plan.window.is_none());
+            if let Role::Users(users) = &mut node.role {
+                users.red.silent = plan.window.is_none();
+            }
+            node.caller.start(part, &mut node.timers, ctx);
+            for edge in 0..part.edges.len() as u16 {
+                node.caller.lookup(plan, part, edge, &mut Timers::default(), ctx);
+            }
+            if let Some(window) = plan.window {
+                let next = (ctx.now().0 / window.0 + 1) * window.0;
+                node.timers.at(Time(next), Wake::Window);
+            }
+            node.with_server(part, ctx, Server::start);
+            if let (Role::Topic(topic), PartKind::Topic(spec)) = (&node.role, &part.kind) {
+                topic.start(spec, &mut node.timers, ctx.now());
+            }
+            if let Some(of) = scale_target(plan, part) {
+                node.role = Role::Scaler(Scaler::boot(of, &mut node.timers, ctx));
+            }
+            if let Some(of) = managed_service(plan, part) {
+                node.role = Role::Controller(Controller::boot(of, &mut node.timers, ctx));
+            }
+        });
+        node
+    }
+
+    fn on_message(&mut self, from: Peer, message: Message, ctx: &mut Ctx<'_>) {
+        self.handle_event(ctx, |node, plan, part, ctx| {
+            if !super::stray_messages::is_plausible(plan, part, from, &message) {
+                return;
+            }
+            let now = ctx.now();
+            match &part.kind {
+                PartKind::Service(spec, _) if node.is_paused() && buffers_message(&message, spec.probe) => {
+                    node.pause_buffer.push(BufferedEvent::Message(now, from, message));
+                }
+                _ => node.receive(now, from, message, plan, part, ctx),
+            }
+        });
+    }
+
+    fn on_timer(&mut self, reminder: DbTimer, ctx: &mut Ctx<'_>) {
+        if reminder != DbTimer::Own {
+            return self.handle_event(ctx, |node, _, part, ctx| {
+                node.with_database(part, ctx, |database, host| database.node.on_timer(reminder, host));
+            });
+        }
+        self.timers.fired();
+        self.handle_event(ctx, |node, plan, part, ctx| {
+            while let Some(wake) = node.timers.pop_expired(ctx.now()) {
+                if node.is_paused() && buffers_timer(&wake) {
+                    node.pause_buffer.push(BufferedEvent::Wake(wake));
+                    continue;
+                }
+                node.wake(wake, plan, part, ctx);
+                node.run_actions(plan, part, ctx);
+            }
+        });
+    }
+
+    fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
+        self.handle_event(ctx, |node, plan, part, ctx| match &mut node.role {
+            Role::Users(users) => users.on_request(plan, part, request, &mut node.caller, ctx),
+            _ => ctx.reply(request.id, Reply::Rejected),
+        });
+    }
+
+    fn on_synced(&mut self, sync: SyncId, result: SyncResult, ctx: &mut Ctx<'_>) {
+        self.handle_event(ctx, |node, _, part, ctx| {
+            node.with_database(part, ctx, |database, host| database.node.on_synced(sync, result, host));
+        });
+    }
+
+    const OWN_WORK: bool = true;
+    const CONNECTED: bool = true;
+
+    fn on_faster(&mut self, ctx: &mut Ctx<'_>) {
+        self.handle_event(ctx, |node, _, part, ctx| node.with_server(part, ctx, Server::faster));
+    }
+
+    fn on_slower(&mut self, stood: SimDuration, ctx: &mut Ctx<'_>) {
+        self.handle_event(ctx, |node, _, part, ctx| {
+            node.with_server(part, ctx, |server, env| server.slower(stood, env));
+        });
+    }
+
+    fn progress(&self) -> u64 {
+        if let Role::Store(database) = &self.role { database.node.progress() } else { 0 }
+    }
+
+    fn message_bytes(message: &Message) -> u32 {
+        message.bytes()
+    }
+
+    fn message_kind(message: &Message) -> &'static str {
+        message.kind()
+    }
+
+    fn carries(message: &Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
+        message.carries(emit);
+    }
+
+    fn refusal(message: &Message) -> Option<Message> {
+        message.refused()
+    }
+
+    fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
+        let Some(plan) = &self.plan else { return };
+        if let Role::Server(server) = &self.role {
+            server.send_resets(send);
+            server.on_killed(plan.parts[usize::from(self.part)].endpoints.as_ref());
+        }
+        for held in &self.pause_buffer {
+            if let BufferedEvent::Message(_, from, message) = held
+                && let Some(refusal) = message.refused()
+            {
+                send(*from, refusal);
+            }
+        }
+        self.caller.resets(plan, &plan.parts[usize::from(self.part)], send);
+    }
+}
+
+impl ServiceNode {
+    /// Returns the whole graph's cost up to `at`, if it has prices.
+    pub(super) fn cost(&self, at: Time) -> Option<f64> {
+        self.plan.as_ref()?.cost(at)
+    }
+
+    /// For a database node, returns its part index, its ID within the database, and the node.
+    pub(super) fn database(&self, me: Peer) -> Option<(u16, Peer, &Database)> {
+        let Role::Store(database) = &self.role else { return None };
+        let first = self.plan.as_ref()?.parts[usize::from(self.part)].first;
+        Some((self.part, Peer::node(me.index() as u32 - first), database))
+    }
+
+    /// Returns the number of acknowledged messages or writes not yet delivered, or `None` if this node never defers
+    /// any.
+    pub(super) fn backlog(&self) -> Option<u64> {
+        match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
+            (Role::Topic(topic), _) => Some(topic.lag()),
+            (Role::Server(server), PartKind::Service(_, program)) if !program.write_backs.is_empty() => {
+                Some(server.dirty_key_count())
+            }
+            _ => None,
+        }
+    }
+
+    /// Adds the node's role-specific state and its circuit breakers to a state snapshot.
+    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
+        let Some(plan) = &self.plan else { return };
+        let part = &plan.parts[usize::from(self.part)];
+        glance.put("service", part.name);
+        match &self.role {
+            Role::Users(_) => {}
+            Role::Server(server) => server.glance(glance),
+            Role::Topic(topic) => glance.put("not delivered", topic.lag()),
+            Role::Store(database) => with_group_name(part.name, || database.node.glance(glance)),
+            Role::Scaler(_) => {
+                scale_target(plan, part).iter().for_each(|of| Scaler::glance(of.fleet, glance))
+            }
+            Role::Controller(_) => {
+                managed_service(plan, part).iter().for_each(|of| Controller::glance(*of, glance))
+            }
+        }
+        self.caller.glance(part, glance);
+    }
+
+    /// Runs an event handler, processes the resulting policy actions, and re-arms the node's timer.
+    fn handle_event(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        handler: impl FnOnce(&mut ServiceNode, &Plan, &Part, &mut Ctx<'_>),
+    ) {
+        let Some(shared) = self.plan.take() else { return };
+        let (plan, part) = (&*shared, &shared.parts[usize::from(self.part)]);
+        handler(self, plan, part, ctx);
+        self.run_actions(plan, part, ctx);
+        let caller = &self.caller;
+        let dead =
+            |wake: &Wake| matches!(wake, Wake::Policy { edge, token } if caller.is_dead(*edge, *token));
+        if let Some(at) = self.timers.rearm_time(dead) {
+            ctx.arm(DbTimer::Own, at.since(ctx.now()));
+        }
+        self.plan = Some(shared);
+    }
+
+    /// Runs `handler` on the server if this node is a service instance.
+    fn with_server(
+        &mut self,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+        handler: impl FnOnce(&mut Server, &mut Env<'_, '_>),
+    ) {
+        if let (Role::Server(server), PartKind::Service(spec, program)) = (&mut self.role, &part.kind) {
+            let (caller, timers) = (&mut self.caller, &mut self.timers);
+            let (instance, name) = (ctx.me().index() as u32 - part.first, part.name);
+            let (fleet, endpoints) = (part.fleet.as_ref(), part.endpoints.as_ref());
+            let (ledger, program) = (&program.ledger, program.for_version(server.runs_new_version));
+            let mut env =
+                Env { spec, program, ledger, name, instance, fleet, endpoints, caller, timers, ctx };
+            handler(server, &mut env);
+        }
+    }
+
+    /// Returns the program that this node runs, if it is a service instance.
+    fn program<'a>(&self, part: &'a Part) -> Option<&'a Program> {
+        match (&self.role, &part.kind) {
+            (Role::Server(server), PartKind::Service(_, program)) => {
+                Some(program.for_version(server.runs_new_version))
+            }
+            _ => None,
+        }
+    }
+
+    /// Runs `handler` on the controller if this node is a controller.
+    fn with_controller(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+        handler: impl FnOnce(&mut Controller, ManagedService<'_>, &mut Timers, &mut Ctx<'_>),
+    ) {
+        if let (Role::Controller(controller), Some(of)) = (&mut self.role, managed_service(plan, part)) {
+            handler(controller, of, &mut self.timers, ctx);
+        }
+    }
+
+    /// Runs `handler` on the database if this node is a database node, then routes its replies.
+    fn with_database(
+        &mut self,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+        handler: impl FnOnce(&mut Database, &mut DbContext<'_, '_>),
+    ) {
+        if let Role::Store(database) = &mut self.role {
+            let mut host = DbContext { ctx, first: part.first, replies: Vec::new() };
+            handler(database, &mut host);
+            database.route_replies(&mut host);
+        }
+    }
+
+    fn is_paused(&self) -> bool {
+        matches!(&self.role, Role::Server(server) if server.paused)
+    }
+
+    /// Processes the messages and timers buffered during a pause, in arrival order.
+    fn drain_pause_buffer(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        for held in std::mem::take(&mut self.pause_buffer) {
+            match held {
+                BufferedEvent::Message(at, from, message) => self.receive(at, from, message, plan, part, ctx),
+                BufferedEvent::Wake(wake) => self.wake(wake, plan, part, ctx),
+            }
+            self.run_actions(plan, part, ctx);
+        }
+    }
+
+    /// Dispatches a message that arrived at time `arrived`.
+    fn receive(
+        &mut self,
+        came: Time,
+        from: Peer,
+        message: Message,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let instance = |edge: u16| {
+            let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
+            from.index() as u32 - to.first
+        };
+        match message {
+            Message::Call { .. } => self.on_call(came, from, &message, part, ctx),
+            Message::Return { attempt, edge, outcome, .. } => {
+                let attempt = Token::from_raw(attempt);
+                if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, outcome, ctx) {
+                    self.caller.finish_call(edge, tag, outcome);
+                    self.on_call_done(edge, tag, outcome, part, ctx);
+                }
+            }
+            Message::Cancel { attempt, edge } => {
+                self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
+            }
+            Message::Connect { edge } => {
+                if matches!(self.role, Role::Server(_)) {
+                    self.with_server(part, ctx, |server, env| server.connect(from, edge, env));
+                } else {
+                    ctx.send(from, Message::Connected { edge, ok: true });
+                }
+            }
+            Message::Connected { edge, ok } => {
+                let outcome = if ok { Outcome::Ok } else { Outcome::Refused };
+                self.caller.connected(plan, part, edge, instance(edge), outcome, ctx);
+            }
+            Message::Closed { edge } => self.caller.closed(edge, instance(edge)),
+            Message::Probe { edge, round } => {
+                if matches!(self.role, Role::Server(_)) {
+                    self.with_server(part, ctx, |server, env| {
+                        server.on_health_check(came, from, edge, round, env)
+                    });
+                } else {
+                    ctx.send(from, Message::Health { edge, round, ok: true });
+                }
+            }
+            Message::Health { edge, round, ok } => self.caller.probed(edge, instance(edge), round, ok, ctx),
+            Message::Twin { edge, attempt, node, other } => {
+                self.with_server(part, ctx, |server, env| {
+                    server.on_tied((from, edge, attempt), Tie::To(node, other), env);
+                });
+            }
+            Message::Begun { caller, edge, attempt } if caller == ctx.me() => {
+                self.caller.on_tied_started(edge, Token::from_raw(attempt));
+            }
+            Message::Begun { caller, edge, attempt } => {
+                self.with_server(part, ctx, |server, env| {
+                    server.on_tied_copy_started((caller, edge, attempt), env)
+                });
+            }
+            Message::Ask(asked) => {
+                self.with_database(part, ctx, |database, host| database.on_call(asked, host))
+            }
+            Message::Told { process, serial, outcome } => {
+                self.with_database(part, ctx, |database, host| {
+                    database.complete(process, serial, outcome, host)
+                });
+            }
+            Message::Mail(mail) => {
+                let from = Peer::node((from.index() as u32).saturating_sub(part.first));
+                self.with_database(part, ctx, |database, host| database.node.on_message(from, *mail, host));
+            }
+            Message::Report { life, load } => self.on_load_report(from, life, load, plan, part, ctx),
+            Message::Scale { .. } => self.with_server(part, ctx, Server::reconcile),
+            Message::Status => self.with_controller(plan, part, ctx, Controller::reconcile),
+        }
+    }
+
+    /// Passes an instance's load report to the autoscaler.
+    fn on_load_report(
+        &mut self,
+        from: Peer,
+        life: u32,
+        load: Load,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if let (Role::Scaler(scaler), Some(of)) = (&mut self.role, scale_target(plan, part)) {
+            scaler.on_report(of, from, life, load, ctx.now());
+        }
+    }
+
+    /// Handles a call to an instance, a topic or a database.
+    fn on_call(&mut self, came: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
+        let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
+            return;
+        };
+        part.bill.iter().for_each(|bill| bill.request(ctx.now()));
+        let deadline = left.map_or(Time::NEVER, |left| came + left);
+        if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
+            let taken = topic.publish(spec, baggage, &mut self.caller, ctx);
+            let outcome = if taken { Outcome::Ok } else { Outcome::Rejected };
+            return ctx.send(from, Message::Return { attempt, edge, outcome, bytes: HEADER_BYTES });
+        }
+        if let PartKind::Store(_) = part.kind {
+            let Baggage { key, request, .. } = baggage;
+            let writes = route != Route(Some(READ));
+            let asked = DbCall { caller: from, attempt, edge, reply_bytes, key, request, writes, hops: 0 };
+            return self.with_database(part, ctx, |database, host| database.on_call(asked, host));
+        }
+        let Some(program) = self.program(part) else { return };
+        let Some(entry) = program.entry(route) else {
+            // This instance runs a version that lacks the method.
+            return ctx
+                .send(from, Message::Return { attempt, edge, outcome: Outcome::Fatal, bytes: HEADER_BYTES });
+        };
+        let origin = NewJob {
+            from,
+            arrived: came,
+            attempt,
+            edge,
+            reply_bytes,
+            baggage,
+            deadline,
+            probe: None,
+            tie,
+            entry,
+        };
+        self.with_server(part, ctx, |server, env| server.on_call(&origin, env));
+    }
+
+    fn wake(&mut self, wake: Wake, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        match wake {
+            Wake::Policy { edge, token } => self.caller.wake(edge, token, ctx),
+            Wake::Work { job, epoch } => {
+                self.with_server(part, ctx, |server, env| server.on_step_done(job, epoch, env));
+            }
+            Wake::Cores { round } => {
+                self.with_server(part, ctx, |server, env| server.on_cores_timer(round, env))
+            }
+            Wake::Overdue { job } => self.with_server(part, ctx, |server, env| server.on_deadline(job, env)),
+            Wake::Window => self.emit_metrics(plan, part, ctx),
+            Wake::Probe { edge } => self.caller.probe(plan, part, edge, &mut self.timers, ctx),
+            Wake::ProbeLate { edge, round } => self.caller.on_probe_timeout(edge, round, ctx),
+            Wake::Lookup { edge } => self.caller.lookup(plan, part, edge, &mut self.timers, ctx),
+            Wake::ConnectLate { edge, instance, round } => {
+                if self.caller.still_connecting(edge, instance, round) {
+                    ctx.mark("connect timeout");
+                    self.caller.connected(plan, part, edge, instance, Outcome::Timeout, ctx);
+                }
+            }
+            Wake::Idle { caller, edge } => {
+                self.with_server(part, ctx, |server, env| server.close_if_idle((caller, edge), env));
+            }
+            Wake::Deploy { stage } => self.with_server(part, ctx, |server, env| server.deploy(stage, env)),
+            Wake::Stage { round } => {
+                self.with_server(part, ctx, |server, env| server.on_stage_timer(round, env))
+            }
+            Wake::Unused => self.with_server(part, ctx, Server::stop_if_idle),
+            Wake::Report { life } => self.with_server(part, ctx, |server, env| server.report(life, env)),
+            Wake::Decide => {
+                if let (Role::Scaler(scaler), Some(of)) = (&mut self.role, scale_target(plan, part)) {
+                    scaler.decide(of, &mut self.timers, ctx);
+                }
+            }
+            Wake::Open { subscription } => {
+                if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
+                    topic.open(spec, subscription, &mut self.caller, &mut self.timers, ctx);
+                }
+            }
+            Wake::WriteBack { number, key } => {
+                self.with_server(part, ctx, |server, env| server.flush_key(number, key, env));
+            }
+            Wake::Look { at } => self.with_controller(plan, part, ctx, |controller, of, timers, ctx| {
+                controller.on_reconcile_timer(at, of, timers, ctx);
+            }),
+            Wake::Drain => self.with_controller(plan, part, ctx, Controller::drain),
+            Wake::Pause => {
+                self.with_server(part, ctx, |server, env| server.toggle_pause(env));
+                if !self.is_paused() {
+                    self.drain_pause_buffer(plan, part, ctx);
+                }
+            }
+            Wake::Kubelet { life, duty } => {
+                let stood = self.is_paused();
+                self.with_server(part, ctx, |server, env| server.on_kubelet_timer(life, duty, env));
+                if stood && !self.is_paused() {
+                    self.drain_pause_buffer(plan, part, ctx);
+                }
+            }
+            Wake::Redeliver { subscription, message } => {
+                if let Role::Topic(topic) = &mut self.role {
+                    topic.redeliver(subscription, message, &mut self.caller, ctx);
+                }
+            }
+        }
+    }
+
+    /// Executes the actions queued by policies until none are left.
+    fn run_actions(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        while let Some((edge, act)) = self.caller.next_act() {
+            match act {
+                PolicyAction::Send { attempt, tag, deadline, twin, .. } => {
+                    let baggage = match &self.role {
+                        Role::Users(users) => users.baggage(tag),
+                        Role::Server(server) => Some(server.jobs.get(tag as u32).baggage),
+                        Role::Topic(topic) => topic.baggage(edge, tag),
+                        // These roles make no calls.
+                        Role::Store(_) | Role::Scaler(_) | Role::Controller(_) => None,
+                    };
+                    let (baggage, timers) = (baggage.unwrap_or_default(), &mut self.timers);
+                    let sent = OutgoingAttempt { edge, attempt, tag, deadline, twin };
+                    self.caller.send(plan, part, sent, baggage, timers, ctx);
+                }
+                PolicyAction::Cancel { attempt, why } => {
+                    self.caller.cancelled(plan, part, edge, attempt, why, ctx)
+                }
+                PolicyAction::Wake { at, token } => self.timers.at(at, Wake::Policy { edge, token }),
+                PolicyAction::Done { tag, outcome } => {
+                    self.caller.finish_call(edge, tag, outcome);
+                    self.on_call_done(edge, tag, outcome, part, ctx);
+                }
+                PolicyAction::Mark(mark) => ctx.mark(mark),
+            }
+        }
+    }
+
+    fn on_call_done(&mut self, edge: u16, tag: u64, outcome: Outcome, part: &Part, ctx: &mut Ctx<'_>) {
+        match (&mut self.role, &part.kind) {
+            (Role::Users(users), _) => users.on_call_result(part, tag, outcome, ctx),
+            (Role::Topic(topic), PartKind::Topic(spec)) => {
+                topic.on_delivery_result(spec, edge, tag, outcome, &mut self.caller, &mut self.timers, ctx);
+            }
+            _ => {
+                let optional = part.edges[usize::from(edge)].spec.optional;
+                self.with_server(part, ctx, |server, env| server.on_call_result(tag, outcome, optional, env));
+            }
+        }
+    }
+
+    /// Emits the metrics of the current window and schedules the next window.
+    fn emit_metrics(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        let Some(window) = plan.window else { return };
+        let now = ctx.now();
+        match (&mut self.role, &part.kind) {
+            (Role::Users(users), _) => users.red.emit(|name, value| ctx.measure(name, value)),
+            // An instance that the autoscaler has not started emits no metrics.
+            (Role::Server(server), _) if server.is_off() => {}
+            (Role::Server(server), PartKind::Service(spec, _)) => {
+                server.red.emit(|name, value| ctx.measure(name, value));
+                let waiting = server.queue.len();
+                server.usage.emit(spec.workers, waiting, now, |name, value| ctx.measure(name, value));
+            }
+            (Role::Topic(topic), _) => ctx.measure("lag", topic.lag() as i64),
+            _ => {}
+        }
+        self.caller.emit_metrics(part, ctx);
+        self.timers.at(now + window, Wake::Window);
+    }
+}
+
+/// Returns the service that `part` scales, if `part` is an autoscaler.
+fn scale_target<'a>(plan: &'a Plan, part: &Part) -> Option<ScaleTarget<'a>> {
+    let PartKind::Scaler(of) = part.kind else { return None };
+    let of = &plan.parts[usize::from(of)];
+    let PartKind::Service(spec, _) = &of.kind else { return None };
+    Some(ScaleTarget { config: spec.autoscale.as_ref()?, fleet: of.fleet.as_ref()?, first: of.first })
+}
+
+/// Returns the service that `part` manages, if `part` is a controller.
+fn managed_service<'a>(plan: &'a Plan, part: &Part) -> Option<ManagedService<'a>> {
+    let PartKind::Controller(of) = part.kind else { return None };
+    let of = &plan.parts[usize::from(of)];
+    let PartKind::Service(spec, _) = &of.kind else { return None };
+    Some(ManagedService { spec, endpoints: of.endpoints.as_ref()?, first: of.first })
+}

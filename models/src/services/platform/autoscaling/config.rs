@@ -1,0 +1,257 @@
+//! Autoscaling settings in scenario files. The `scaler` module applies them.
+
+use serde::{Deserialize, Serialize};
+use sim_core::{Describe, Distribution, Rate, Ratio, SimDuration};
+
+/// Autoscaling: the number of a service's instances follows its load. The cluster has nodes for all `max` instances.
+/// Stopped instances accept no calls, and service discovery lists only ready instances.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct Autoscale {
+    /// Minimum number of instances. 0 requires the rule `OnDemand`. Default: 1.
+    #[serde(default = "one")]
+    #[describe(size)]
+    pub min: u32,
+    /// Maximum number of instances.
+    #[describe(size)]
+    pub max: u32,
+    /// Time from the start of an instance until it is ready.
+    pub start: Distribution,
+    /// Rule that determines the number of instances.
+    pub rule: ScaleRule,
+    /// Interval between decisions. Default: 15 s, as in Kubernetes.
+    #[serde(default = "fifteen_seconds", alias = "interval")]
+    #[describe(prefer_alias)]
+    pub every: SimDuration,
+    /// Interval at which instances report their load, as a mean since the last report. Default: 15 s, as in Kubernetes.
+    #[serde(default = "fifteen_seconds", alias = "report_interval")]
+    #[describe(prefer_alias)]
+    pub reports: SimDuration,
+    /// Delay of metrics: time until a report is available for decisions. Default: 0.
+    #[serde(default)]
+    pub delay: SimDuration,
+    /// Stabilisation and rate limits for scaling up.
+    #[serde(default)]
+    pub up: ScalingBehavior,
+    /// Stabilisation and rate limits for scaling down.
+    #[serde(default)]
+    pub down: ScalingBehavior,
+    /// Time for which a removed instance still accepts calls, since some may be in transit. Default: 5 s.
+    #[serde(default = "five_seconds")]
+    pub linger: SimDuration,
+    /// Time after `linger` for a removed instance to finish its requests. It stops as soon as it is idle. Default: 30
+    /// s.
+    #[serde(default = "thirty_seconds")]
+    pub grace: SimDuration,
+}
+
+/// Rule that determines the number of instances.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum ScaleRule {
+    /// Target tracking, as in Kubernetes' HorizontalPodAutoscaler: the desired count is ready instances × mean load /
+    /// target, rounded up. With several targets, the highest count wins.
+    Target(Vec<Level>),
+    /// Step scaling, with steps as (load level, number of instances). While the mean load is beyond a level, each
+    /// decision adds or removes that many instances. If several steps apply, the largest wins.
+    Steps {
+        /// Steps that add instances when the load is above their level.
+        up: Vec<(Level, u32)>,
+        /// Steps that remove instances when the load is below their level. They apply only if no step up does. Default:
+        /// none.
+        #[serde(default)]
+        down: Vec<(Level, u32)>,
+    },
+    /// Functions as a service: a call that finds no free worker starts an instance and waits for it. Calls go to
+    /// instances with free workers. A call fails if all `max` instances are busy.
+    OnDemand {
+        /// Idle time after which an instance stops, as long as `min` instances remain.
+        idle: SimDuration,
+    },
+}
+
+/// A load level for one instance. Decisions compare it with the mean over all instances.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Level {
+    /// CPU utilisation. A request that waits for a downstream reply uses no CPU.
+    Cpu(Ratio),
+    /// Share of busy workers. A request that waits for a downstream reply keeps its worker busy, unless `threads` is
+    /// `Released`.
+    Workers(Ratio),
+    /// Rate of completed requests.
+    Requests(Rate),
+    /// Number of requests that wait for a worker.
+    Queue(u32),
+}
+
+/// Scaling behaviour in one direction: stabilisation, cooldown, tolerance and rate limits.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields, default)]
+#[serde(rename = "Pace")]
+pub struct ScalingBehavior {
+    /// Stabilisation window: scaling up uses the lowest recommendation in this window, and scaling down the highest.
+    /// Default: 0 for `up` and 300 s for `down`, as in Kubernetes.
+    pub window: Option<SimDuration>,
+    /// Cooldown: time after any scaling during which the service does not scale in this direction. Default: 0.
+    pub cooldown: SimDuration,
+    /// Tolerance: share by which the load must differ from a target before the number changes. Default: 10%.
+    pub tolerance: Ratio,
+    /// Rate limits; the most permissive applies. Default: for `up`, 100% or 4 instances per 15 s, as in Kubernetes; for
+    /// `down`, none.
+    pub limits: Option<Vec<ScalingLimit>>,
+}
+
+/// Limit on how fast the number of instances changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "PaceLimit")]
+pub enum ScalingLimit {
+    /// At most this many instances per period.
+    Instances(u32, SimDuration),
+    /// At most this percentage of the instances per period, rounded up.
+    Percent(u32, SimDuration),
+}
+
+impl Default for ScalingBehavior {
+    fn default() -> ScalingBehavior {
+        ScalingBehavior {
+            window: None,
+            cooldown: SimDuration::ZERO,
+            tolerance: Ratio::new(0.1).unwrap_or(Ratio::ZERO),
+            limits: None,
+        }
+    }
+}
+
+fn one() -> u32 {
+    1
+}
+fn five_seconds() -> SimDuration {
+    SimDuration::secs(5)
+}
+fn fifteen_seconds() -> SimDuration {
+    SimDuration::secs(15)
+}
+fn thirty_seconds() -> SimDuration {
+    SimDuration::secs(30)
+}
+
+/// Lower bound on the decision interval, the report interval and the idle time.
+const MIN_INTERVAL: SimDuration = SimDuration::ms(1);
+
+impl Autoscale {
+    /// Creates settings with defaults for scaling by `rule` up to `max` instances, each with startup time `start`.
+    #[must_use]
+    pub fn new(max: u32, start: Distribution, rule: ScaleRule) -> Autoscale {
+        Autoscale {
+            min: one(),
+            max,
+            start,
+            rule,
+            every: fifteen_seconds(),
+            reports: fifteen_seconds(),
+            delay: SimDuration::ZERO,
+            up: ScalingBehavior::default(),
+            down: ScalingBehavior::default(),
+            linger: five_seconds(),
+            grace: thirty_seconds(),
+        }
+    }
+
+    /// Returns whether incoming calls start instances, so that no periodic autoscaler is needed.
+    #[must_use]
+    pub fn is_on_demand(&self) -> bool {
+        matches!(self.rule, ScaleRule::OnDemand { .. })
+    }
+
+    /// Checks every field.
+    ///
+    /// # Errors
+    /// The first invalid field, and why it is invalid.
+    pub fn validate(&self) -> Result<(), (&'static str, String)> {
+        if self.max == 0 || self.max < self.min {
+            return Err(("max", format!("at least 1, and at least min ({})", self.min)));
+        }
+        if self.min == 0 && !self.is_on_demand() {
+            let reason = "0 requires the rule OnDemand: other rules need a running instance to measure load";
+            return Err(("min", reason.into()));
+        }
+        self.start.validate().map_err(|reason| ("start", reason))?;
+        for (field, span) in [("every", self.every), ("reports", self.reports)] {
+            if span < MIN_INTERVAL {
+                return Err((field, format!("at least {MIN_INTERVAL}")));
+            }
+        }
+        for (field, behavior) in [("up", &self.up), ("down", &self.down)] {
+            if behavior.limits.as_ref().is_some_and(Vec::is_empty) {
+                return Err((field, "limits: at least one; leave it out for the default".into()));
+            }
+        }
+        self.rule.validate().map_err(|reason| ("rule", reason))
+    }
+}
+
+impl ScaleRule {
+    fn validate(&self) -> Result<(), String> {
+        let steps = match self {
+            ScaleRule::Target(levels) if levels.is_empty() => return Err("Target: at least one level".into()),
+            ScaleRule::Target(levels) => return levels.iter().try_for_each(Level::validate),
+            ScaleRule::OnDemand { idle } if *idle < MIN_INTERVAL => {
+                return Err(format!("OnDemand: idle: at least {MIN_INTERVAL}"));
+            }
+            ScaleRule::OnDemand { .. } => return Ok(()),
+            ScaleRule::Steps { up, .. } if up.is_empty() => return Err("Steps: up: at least one step".into()),
+            ScaleRule::Steps { up, down } => up.iter().chain(down),
+        };
+        for (level, instances) in steps {
+            level.validate()?;
+            if *instances == 0 {
+                return Err("Steps: each step must add or remove at least 1 instance".into());
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Level {
+    fn validate(&self) -> Result<(), String> {
+        if self.get() > 0.0 { Ok(()) } else { Err(format!("{self:?}: a level above 0")) }
+    }
+
+    /// Returns the level as a plain number.
+    #[must_use]
+    pub fn get(&self) -> f64 {
+        match self {
+            Level::Cpu(share) | Level::Workers(share) => share.get(),
+            Level::Requests(rate) => rate.get(),
+            Level::Queue(length) => f64::from(*length),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Autoscale;
+
+    #[test]
+    fn nonsense_is_refused_with_its_field() {
+        for (text, field) in [
+            ("min: 5, max: 4, rule: Target([Cpu(\"60%\")])", "max"),
+            ("min: 0, max: 4, rule: Target([Cpu(\"60%\")])", "min"),
+            ("max: 4, rule: Target([Cpu(\"60%\")]), every: \"0\"", "every"),
+            ("max: 4, rule: Target([])", "rule"),
+            ("max: 4, rule: Target([Cpu(\"0%\")])", "rule"),
+            ("max: 4, rule: Steps(up: [(Queue(10), 0)])", "rule"),
+            ("max: 4, rule: Steps(up: [])", "rule"),
+            ("max: 4, rule: OnDemand(idle: \"0\")", "rule"),
+            ("max: 4, rule: Target([Cpu(\"60%\")]), up: (limits: Some([]))", "up"),
+        ] {
+            let text = format!("({text}, start: Fixed(\"1s\"))");
+            let config: Autoscale = ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
+            assert_eq!(config.validate().map_err(|(field, _)| field), Err(field), "{text}");
+        }
+        let zero = "(min: 0, max: 1, start: Fixed(\"1s\"), rule: OnDemand(idle: \"5min\"))";
+        assert_eq!(ron::from_str::<Autoscale>(zero).expect("functions").validate(), Ok(()));
+    }
+}

@@ -1,0 +1,12 @@
+//! Autoscaling of services.
+//!
+//! `config` has the scenario settings. `formula` computes the desired number of instances, and `pace` limits how fast
+//! that number changes. `scaler` is the autoscaler node, and `fleet` is the instance state that all nodes share.
+//!
+//! The server module starts and stops the instances.
+
+pub(crate) mod config;
+pub(crate) mod desired_replicas;
+pub(crate) mod fleet;
+pub(crate) mod scaler;
+pub(crate) mod stabilization;

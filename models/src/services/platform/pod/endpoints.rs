@@ -1,0 +1,222 @@
+//! The platform's record of a service's instances: where each should run, its version, and whether it is ready.
+//!
+//! This state lives outside all nodes, like the Kubernetes API server, so no crash loses it. Service discovery reads
+//! it; the caller's `ttl` models discovery delay.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use sim_core::{Peer, SimDuration, Time};
+
+use crate::services::cost::usage::{InstanceHours, PriceSchedule};
+use crate::services::platform::rollout::progress::{Progress, Revision};
+
+/// Desired and observed state of a service's machines.
+#[derive(Debug)]
+pub struct Endpoints {
+    /// The service's controller node, if it has one.
+    pub controller: Option<Peer>,
+    instances: u32,
+    tariff: PriceSchedule,
+    state: Mutex<State>,
+}
+
+/// A machine, which runs at most one instance.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Machine {
+    /// Desired state: whether an instance should run here.
+    pub runs: bool,
+    /// Observed state: whether a process is running here or is about to restart.
+    pub is_taken: bool,
+    /// The instance's version.
+    pub revision: Revision,
+    /// Time at which the instance was scheduled here.
+    pub since: Time,
+    /// Time at which the instance became ready; `None` if it is not ready.
+    pub ready: Option<Time>,
+    /// Whether the machine has booted before, so that another boot means a crash.
+    booted: bool,
+    /// Logical time at which the machine last gained or lost an instance.
+    last_used: u64,
+}
+
+#[derive(Debug)]
+struct State {
+    machines: Vec<Machine>,
+    /// Incremented whenever the set of ready instances may have changed.
+    version: u64,
+    uses: u64,
+    progress: Progress,
+    paid: InstanceHours,
+}
+
+impl Clone for Endpoints {
+    /// Returns the initial state, because a clone is used for a new run.
+    fn clone(&self) -> Endpoints {
+        let (machines, tariff) = (self.state().machines.len() as u32, self.tariff.clone());
+        Endpoints { controller: self.controller, ..Endpoints::new(self.instances, machines, tariff) }
+    }
+}
+
+impl Endpoints {
+    /// Creates `machines` machines, of which the first `instances` run a ready instance.
+    #[must_use]
+    pub fn new(instances: u32, machines: u32, tariff: PriceSchedule) -> Endpoints {
+        let runs = Machine { runs: true, is_taken: true, ready: Some(Time::ZERO), ..Machine::default() };
+        let machine = |i: u32| if i < instances { runs } else { Machine::default() };
+        let paid = InstanceHours::new(tariff.clone(), instances);
+        let (machines, progress) = ((0..machines).map(machine).collect::<Vec<_>>(), Progress::default());
+        let state = Mutex::new(State { machines, version: 1, uses: 0, progress, paid });
+        Endpoints { controller: None, instances, tariff, state }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the desired number of instances.
+    #[must_use]
+    pub fn instances(&self) -> u32 {
+        self.instances
+    }
+
+    /// Records that a machine booted. Returns true on its first boot.
+    pub fn record_boot(&self, instance: u32) -> bool {
+        !std::mem::replace(&mut self.state().machines[instance as usize].booted, true)
+    }
+
+    /// Returns the state of one machine.
+    #[must_use]
+    pub fn machine(&self, instance: u32) -> Machine {
+        self.state().machines[instance as usize]
+    }
+
+    /// Returns the state of all machines.
+    #[must_use]
+    pub fn machines(&self) -> Vec<Machine> {
+        self.state().machines.clone()
+    }
+
+    /// Marks an instance as ready since the given time, or as not ready. An instance that is already ready retains its
+    /// earlier time.
+    pub fn set_ready(&self, instance: u32, ready: Option<Time>) {
+        let mut state = self.state();
+        let machine = &mut state.machines[instance as usize];
+        if machine.ready.is_some() != ready.is_some() {
+            machine.ready = ready;
+            state.version += 1;
+        }
+    }
+
+    /// Records whether a process occupies a machine, and updates billing.
+    pub fn set_taken(&self, instance: u32, is_taken: bool, now: Time) {
+        let mut state = self.state();
+        state.machines[instance as usize].is_taken = is_taken;
+        let count = state.machines.iter().filter(|machine| machine.is_taken).count() as u32;
+        state.paid.set_count(count, now);
+    }
+
+    /// Returns the total billed instance time up to `at`.
+    #[must_use]
+    pub fn paid(&self, at: Time) -> SimDuration {
+        self.state().paid.until(at)
+    }
+
+    /// Returns the ready instances if they may have changed since version `known`, and updates `known`.
+    pub fn discover(&self, known: &mut u64) -> Option<Vec<u32>> {
+        let state = self.state();
+        if std::mem::replace(known, state.version) == state.version {
+            return None;
+        }
+        let serves = |machine: &Machine| {
+            machine.runs && machine.ready.is_some() && state.progress.serves(machine.revision)
+        };
+        let ready = state.machines.iter().enumerate().filter(|(_, machine)| serves(machine));
+        Some(ready.map(|(index, _)| index as u32).collect::<Vec<_>>())
+    }
+}
+
+/// Operations for the controller.
+impl Endpoints {
+    /// Returns the rollout's progress.
+    #[must_use]
+    pub fn progress(&self) -> Progress {
+        self.state().progress.clone()
+    }
+
+    /// Stores the rollout's progress, which may change the result of service discovery.
+    pub fn set_progress(&self, progress: Progress) {
+        let mut state = self.state();
+        (state.progress, state.version) = (progress, state.version + 1);
+    }
+
+    /// Schedules up to `count` instances of `revision` on free machines, longest free first.
+    pub fn start(&self, count: u32, revision: Revision, now: Time) {
+        let mut state = self.state();
+        for _ in 0..count {
+            let free = state.machines.iter().enumerate().filter(|(_, own)| !own.runs && !own.is_taken);
+            let Some((index, _)) = free.min_by_key(|(index, own)| (own.last_used, *index)) else { return };
+            state.uses += 1;
+            let used = state.uses;
+            let machine = &mut state.machines[index];
+            (machine.runs, machine.since, machine.revision, machine.last_used) = (true, now, revision, used);
+        }
+    }
+
+    /// Schedules an instance to stop, and removes it from service discovery immediately.
+    pub fn stop(&self, instance: u32) {
+        let mut state = self.state();
+        (state.version, state.uses) = (state.version + 1, state.uses + 1);
+        let used = state.uses;
+        let machine = &mut state.machines[instance as usize];
+        (machine.runs, machine.last_used) = (false, used);
+    }
+
+    /// Counts a request's outcome towards the rollback analysis.
+    pub fn count(&self, instance: u32, is_good: bool) {
+        let mut state = self.state();
+        let revision = state.machines[instance as usize].revision;
+        state.progress.count(revision, is_good);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::{SimDuration, Time};
+
+    use super::Endpoints;
+    use crate::services::cost::usage::PriceSchedule;
+    use crate::services::platform::rollout::progress::Revision;
+
+    const SECOND: Time = Time(1_000_000_000);
+
+    #[test]
+    fn callers_learn_of_changes_only() {
+        let (endpoints, mut known) = (Endpoints::new(3, 3, PriceSchedule::default()), 0);
+        assert_eq!(endpoints.discover(&mut known), Some(vec![0, 1, 2]));
+        endpoints.set_ready(1, Some(SECOND));
+        assert_eq!(endpoints.discover(&mut known), None);
+        endpoints.set_ready(1, None);
+        assert_eq!(endpoints.discover(&mut known), Some(vec![0, 2]));
+        assert!(endpoints.record_boot(0) && !endpoints.record_boot(0));
+        assert!(endpoints.clone().record_boot(0), "another run");
+    }
+
+    #[test]
+    fn new_instances_take_the_machines_that_were_free_for_longest() {
+        let endpoints = Endpoints::new(2, 4, PriceSchedule::default());
+        let running =
+            || endpoints.machines().iter().map(|machine| u8::from(machine.runs)).collect::<Vec<u8>>();
+        let new = Revision { number: 1, is_changed: true };
+        endpoints.start(1, new, SECOND);
+        assert_eq!((running(), endpoints.machine(2).revision), (vec![1, 1, 1, 0], new));
+        endpoints.stop(0);
+        assert_eq!(running(), [0, 1, 1, 0]);
+        // The process on the first machine has not ended.
+        endpoints.start(2, new, SECOND);
+        assert_eq!(running(), [0, 1, 1, 1]);
+        endpoints.set_taken(0, false, SECOND);
+        endpoints.start(1, new, SECOND);
+        assert_eq!(running(), [1; 4]);
+        assert_eq!(endpoints.paid(Time(3 * SECOND.0)), SimDuration::secs(4), "two for 1 s, then one for 2 s");
+    }
+}

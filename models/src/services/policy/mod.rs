@@ -1,0 +1,22 @@
+//! Resilience policies, written as state machines that receive events and return actions.
+//!
+//! A caller's policies are layers, composed in the order written with the first outermost: see [`Stack`]. Both service
+//! calls and the clients of any model use them, so they live in the engine (`sim-core/src/client/policy/`) and this
+//! module re-exports them. The server-side policies are defined here: queue disciplines, load shedding, deduplication
+//! and caches.
+
+pub mod cache;
+pub(crate) mod dedup;
+pub(crate) mod eviction;
+pub(crate) mod queue;
+pub mod shed;
+
+pub use sim_core::clients::retry::{Backoff, Jitter};
+pub use sim_core::policy::breaker::{Breaker, BreakerConfig, State as BreakerState, TripCondition};
+pub use sim_core::policy::bucket::{LeakyBucket, LeakyBucketConfig, TokenBucket, TokenBucketConfig};
+pub use sim_core::policy::budget::{BudgetConfig, RetryBudget};
+pub use sim_core::policy::throttle::{Throttle, ThrottleConfig};
+pub use sim_core::policy::{
+    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token, bulkhead,
+    coalesce, concurrency, concurrency_limits, hedge, outcome, retry,
+};

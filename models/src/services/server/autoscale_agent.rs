@@ -1,0 +1,269 @@
+//! The lifecycle and load reporting of an instance that is started and stopped by an autoscaler or on demand.
+
+use sim_core::{SimDuration, Time};
+
+use super::lifecycle::Stage;
+use super::pod::report_role;
+use super::{Env, Server};
+use crate::services::message::Message;
+use crate::services::metrics::WorkerMetrics;
+use crate::services::platform::autoscaling::config::ScaleRule;
+use crate::services::platform::autoscaling::desired_replicas::Load;
+use crate::services::platform::autoscaling::fleet::{CallId, Condition};
+use crate::services::policy::cache::Cache;
+use crate::services::timers::Wake;
+
+/// The lifecycle state and load meter of an autoscaled instance.
+#[derive(Default)]
+pub(in crate::services) struct AutoscaleAgent {
+    /// Sequence number of the current stage. Timers set for an earlier stage are ignored.
+    round: u32,
+    incarnation: u32,
+    /// Time at which the instance last had work.
+    idle_since: Time,
+    has_idle_timer: bool,
+    meter: Meter,
+}
+
+/// Resource usage since the last load report.
+#[derive(Default)]
+struct Meter {
+    since: Time,
+    at: Time,
+    cores: u32,
+    computing: u32,
+    busy: u32,
+    /// Busy cores integrated over time, in core-nanoseconds. `workers_ns` is the same for workers.
+    cores_ns: f64,
+    workers_ns: f64,
+    requests: u64,
+}
+
+impl Meter {
+    fn advance(&mut self, now: Time) {
+        let passed = now.since(self.at).0 as f64;
+        self.cores_ns += passed * f64::from(self.computing.min(self.cores));
+        self.workers_ns += passed * f64::from(self.busy);
+        self.at = now;
+    }
+
+    /// Returns the load since the last report and resets the meter.
+    fn take(&mut self, workers: u32, queue: u32, now: Time) -> Load {
+        self.advance(now);
+        let passed = (now.since(self.since).0 as f64).max(1.0);
+        let ppm = |used: f64, all: u32| (used / passed / f64::from(all) * 1e6 + 0.5) as u32;
+        let load = Load {
+            cpu_ppm: ppm(self.cores_ns, self.cores),
+            workers_ppm: ppm(self.workers_ns, workers),
+            requests: (self.requests as f64 * 1e3 / (passed / 1e9) + 0.5) as u64,
+            queue,
+        };
+        (self.since, self.cores_ns, self.workers_ns, self.requests) = (now, 0.0, 0.0, 0);
+        load
+    }
+}
+
+impl AutoscaleAgent {
+    /// Counts a finished request.
+    pub(super) fn served(&mut self) {
+        self.meter.requests += 1;
+    }
+}
+
+impl Server {
+    /// Sets up an autoscaled instance at boot. It is ready at once, starts up, or stays off, depending on the fleet's
+    /// state.
+    pub(super) fn join_fleet(&mut self, env: &mut Env<'_, '_>) {
+        let Some(fleet) = env.fleet else { return };
+        let cores = env.spec.cores.map_or(env.spec.workers, |cores| cores.count);
+        self.scaled = Some(Box::new(AutoscaleAgent {
+            meter: Meter { cores, ..Meter::default() },
+            ..AutoscaleAgent::default()
+        }));
+        if fleet.record_boot(env.instance, env.ctx.now()) {
+            self.become_ready(env);
+        } else if fleet.runs(env.instance) {
+            self.launch("instance starts", env);
+        } else {
+            self.stage = Stage::Down;
+            report_role("empty", env);
+        }
+    }
+
+    /// Starts the process, with a start-up time drawn from the settings.
+    pub(super) fn launch(&mut self, mark: &'static str, env: &mut Env<'_, '_>) {
+        let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else { return };
+        self.stage = Stage::Starting;
+        fleet.set_condition(env.instance, Condition::Starting, env.ctx.now());
+        env.ctx.mark(mark);
+        report_role("starting", env);
+        let takes = config.start.sample(env.ctx.rng());
+        self.schedule_stage_end(takes, env);
+    }
+
+    /// Schedules the end of the current stage.
+    fn schedule_stage_end(&mut self, after: SimDuration, env: &mut Env<'_, '_>) {
+        if let Some(scaled) = &mut self.scaled {
+            scaled.round += 1;
+            env.timers.at(env.ctx.now() + after, Wake::Stage { round: scaled.round });
+        }
+    }
+
+    /// Advances to the next lifecycle stage, unless the timer is stale.
+    pub(in crate::services) fn on_stage_timer(&mut self, round: u32, env: &mut Env<'_, '_>) {
+        let Some(config) = &env.spec.autoscale else { return };
+        if self.scaled.as_ref().is_none_or(|scaled| scaled.round != round) {
+            return;
+        }
+        match self.stage {
+            Stage::Starting => {
+                env.ctx.mark("instance ready");
+                self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect();
+                self.become_ready(env);
+                self.serve(env);
+            }
+            Stage::Lingering if self.jobs.live_count() > 0 || self.has_dirty_keys() => {
+                self.begin_draining(env);
+                self.schedule_stage_end(config.grace, env);
+            }
+            Stage::Lingering | Stage::Draining => self.stop(env),
+            Stage::Up | Stage::Down => {}
+        }
+    }
+
+    /// Returns whether the instance is off because it is not needed.
+    pub(in crate::services) fn is_off(&self) -> bool {
+        self.stage == Stage::Down && (self.scaled.is_some() || self.has_no_pod())
+    }
+
+    fn become_ready(&mut self, env: &mut Env<'_, '_>) {
+        (self.stage, self.usage) = (Stage::Up, WorkerMetrics::new(env.ctx.now()));
+        let (Some(fleet), Some(scaled), Some(config)) = (env.fleet, &mut self.scaled, &env.spec.autoscale)
+        else {
+            return;
+        };
+        let now = env.ctx.now();
+        scaled.incarnation = fleet.set_condition(env.instance, Condition::Ready, env.ctx.now());
+        (scaled.meter.since, scaled.meter.at, scaled.idle_since) = (now, now, now);
+        if fleet.scaler.is_some() {
+            env.timers.at(now + config.reports, Wake::Report { life: scaled.incarnation });
+        }
+        report_role("serving", env);
+        self.arm_idle_timer(env);
+    }
+
+    /// Stops the process and its jobs. Starts it again if the fleet wants it running.
+    fn stop(&mut self, env: &mut Env<'_, '_>) {
+        let Some(fleet) = env.fleet else { return };
+        self.end_process(env);
+        fleet.set_condition(env.instance, Condition::Off, env.ctx.now());
+        env.ctx.mark("instance stops");
+        report_role("empty", env);
+        if fleet.runs(env.instance) {
+            self.launch("instance starts", env);
+        }
+    }
+
+    /// Starts or stops the instance to match the desired state stored on the platform.
+    pub(in crate::services) fn reconcile(&mut self, env: &mut Env<'_, '_>) {
+        let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else {
+            return self.reconcile_pod(env);
+        };
+        match (fleet.runs(env.instance), self.stage) {
+            (true, Stage::Down) => self.launch("instance starts", env),
+            (false, Stage::Starting) => self.stop(env),
+            (false, Stage::Up) => {
+                self.stage = Stage::Lingering;
+                fleet.set_condition(env.instance, Condition::Leaving, env.ctx.now());
+                env.ctx.mark("instance leaves");
+                report_role("leaving", env);
+                self.schedule_stage_end(config.linger, env);
+            }
+            _ => {}
+        }
+    }
+
+    /// Registers an incoming call under on-demand scaling, and cold-starts the instance if it is down.
+    pub(super) fn start_on_demand(&mut self, call: CallId, env: &mut Env<'_, '_>) {
+        let Some(fleet) = env.fleet.filter(|fleet| fleet.is_on_demand()) else { return };
+        if self.stage == Stage::Down {
+            self.launch("cold start", env);
+        }
+        let is_up = self.stage == Stage::Up;
+        fleet.on_call_arrived(env.instance, call, if is_up { Condition::Ready } else { Condition::Starting });
+    }
+
+    /// Reacts to a change in the number of jobs: stops a drained instance, or restarts the idle timeout.
+    pub(super) fn on_jobs_changed(&mut self, env: &mut Env<'_, '_>) {
+        let Some(fleet) = env.fleet else { return self.exit_if_drained(env) };
+        let inside = self.jobs.live_count();
+        if fleet.is_on_demand() {
+            fleet.set_active_calls(env.instance, inside, env.ctx.now());
+        }
+        if inside == 0 && self.stage == Stage::Draining {
+            return self.stop(env);
+        }
+        if let Some(scaled) = &mut self.scaled {
+            scaled.idle_since = env.ctx.now();
+        }
+        self.arm_idle_timer(env);
+    }
+
+    /// Sets the idle timer if the instance has no jobs and scales on demand.
+    fn arm_idle_timer(&mut self, env: &mut Env<'_, '_>) {
+        let rule = env.spec.autoscale.as_ref().map(|config| &config.rule);
+        let (Some(ScaleRule::OnDemand { idle }), Some(scaled)) = (rule, &mut self.scaled) else { return };
+        if self.jobs.live_count() == 0 && !std::mem::replace(&mut scaled.has_idle_timer, true) {
+            env.timers.at(scaled.idle_since + *idle, Wake::Unused);
+        }
+    }
+
+    /// Stops an on-demand instance if it has been idle for long enough.
+    pub(in crate::services) fn stop_if_idle(&mut self, env: &mut Env<'_, '_>) {
+        let rule = env.spec.autoscale.as_ref().map(|config| &config.rule);
+        let (Some(ScaleRule::OnDemand { idle }), Some(fleet)) = (rule, env.fleet) else { return };
+        let (Some(scaled), now) = (&mut self.scaled, env.ctx.now()) else { return };
+        scaled.has_idle_timer = false;
+        if self.stage != Stage::Up || self.jobs.live_count() > 0 {
+            return;
+        }
+        if now >= scaled.idle_since + *idle {
+            if fleet.may_stop(env.instance) {
+                return self.stop(env);
+            }
+            scaled.idle_since = now;
+        }
+        self.arm_idle_timer(env);
+    }
+
+    /// Reports the load to the autoscaler.
+    pub(in crate::services) fn report(&mut self, life: u32, env: &mut Env<'_, '_>) {
+        let (queue, now) = (self.queue.len(), env.ctx.now());
+        let (Some(scaled), Some(config)) = (&mut self.scaled, &env.spec.autoscale) else { return };
+        let scaler = env.fleet.and_then(|fleet| fleet.scaler);
+        if let Some(scaler) = scaler.filter(|_| life == scaled.incarnation && self.stage == Stage::Up) {
+            let load = scaled.meter.take(env.spec.workers, queue, now);
+            env.ctx.send(scaler, Message::Report { life, load });
+            env.timers.at(now + config.reports, Wake::Report { life });
+        }
+    }
+
+    /// Updates the CPU meter when a job starts or ends a step that uses the CPU.
+    pub(in crate::services) fn meter_cpu(&mut self, slot: u32, uses_cpu: bool, now: Time) {
+        let Some(scaled) = &mut self.scaled else { return };
+        let job = self.jobs.get_mut(slot);
+        if std::mem::replace(&mut job.on_cpu, uses_cpu) != uses_cpu {
+            scaled.meter.advance(now);
+            scaled.meter.computing =
+                scaled.meter.computing.saturating_add_signed(if uses_cpu { 1 } else { -1 });
+        }
+    }
+
+    /// Updates the meter with the current number of busy workers.
+    pub(super) fn meter_busy(&mut self, now: Time) {
+        if let Some(scaled) = &mut self.scaled {
+            scaled.meter.advance(now);
+            scaled.meter.busy = self.busy;
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! The lifecycle of an instance: start, pauses, and the stages of a deployment.
+
+use sim_core::{Peer, Time};
+
+use super::{Env, Server};
+use crate::services::message::{HEADER_BYTES, Message};
+use crate::services::metrics::WorkerMetrics;
+use crate::services::policy::Outcome;
+use crate::services::policy::cache::Cache;
+use crate::services::server::job::JobSource;
+use crate::services::timers::Wake;
+
+/// The lifecycle stage of an instance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// The process is starting. With on-demand scaling, calls queue until it is up.
+    Starting,
+    /// The instance accepts calls.
+    Up,
+    /// The instance accepts calls but fails health checks, because it is about to stop.
+    Lingering,
+    /// The instance refuses new calls and finishes those in progress.
+    Draining,
+    /// The process is not running.
+    Down,
+}
+
+impl Server {
+    /// Initializes the instance at boot: joins its autoscaler or kubelet, and schedules deployments and pauses.
+    pub(in crate::services) fn start(&mut self, env: &mut Env<'_, '_>) {
+        let now = env.ctx.now();
+        self.usage = WorkerMetrics::new(now);
+        self.mark_lost_writes(env);
+        self.join_fleet(env);
+        self.join_kubelet(env);
+        if let Some(deploy) = env.spec.deploy {
+            let at = Time::ZERO + deploy.from + deploy.gap.times(f64::from(env.instance));
+            if at >= now {
+                env.timers.at(at, Wake::Deploy { stage: 0 });
+            }
+        }
+        if let Some(pauses) = &env.spec.pauses {
+            let at = now + pauses.every.sample(env.ctx.rng());
+            env.timers.at(at, Wake::Pause);
+        }
+    }
+
+    /// Sends a refusal to every caller with a call or health check in progress. Used when the process is killed.
+    pub(in crate::services) fn send_resets(&self, send: &mut dyn FnMut(Peer, Message)) {
+        for job in self.jobs.live().into_iter().map(|slot| self.jobs.get(slot)).filter(|job| !job.abandoned) {
+            let (edge, attempt) = (job.edge, job.attempt);
+            let reset = match job.probe {
+                Some(JobSource::Caller(round)) => Message::Health { edge, round, ok: false },
+                Some(JobSource::Kubelet(..) | JobSource::Background(_)) => continue,
+                None => Message::Return { attempt, edge, outcome: Outcome::Refused, bytes: HEADER_BYTES },
+            };
+            send(job.from, reset);
+        }
+    }
+
+    /// Returns whether the instance accepts connections.
+    pub(super) fn accepts(&self) -> bool {
+        matches!(self.stage, Stage::Up | Stage::Lingering)
+    }
+
+    /// Starts or ends a process pause, and schedules the next transition.
+    pub(in crate::services) fn toggle_pause(&mut self, env: &mut Env<'_, '_>) {
+        let Some(pauses) = &env.spec.pauses else { return };
+        self.paused = !(self.paused || self.outlived_pause());
+        let next = if self.paused { &pauses.lasts } else { &pauses.every };
+        let at = env.ctx.now() + next.sample(env.ctx.rng());
+        env.timers.at(at, Wake::Pause);
+        if self.paused {
+            env.ctx.mark("pause");
+        }
+    }
+
+    /// Ends the process. Calls in progress are refused and dirty keys are lost.
+    pub(super) fn end_process(&mut self, env: &mut Env<'_, '_>) {
+        self.stage = Stage::Down;
+        self.disconnect();
+        for slot in self.jobs.live() {
+            // A job that was coalesced with an earlier job may have finished along with it.
+            if self.jobs.get(slot).live {
+                env.ctx.mark("cut off");
+                self.queue.remove(slot);
+                self.finish(slot, Outcome::Refused, env);
+            }
+        }
+        self.drop_dirty_keys(env);
+    }
+
+    /// Stops accepting calls and starts flushing dirty keys. Calls in progress continue.
+    pub(super) fn begin_draining(&mut self, env: &mut Env<'_, '_>) {
+        self.stage = Stage::Draining;
+        self.flush_all(env);
+    }
+
+    /// Enters the given stage of a deployment and schedules the next stage.
+    pub(in crate::services) fn deploy(&mut self, stage: u8, env: &mut Env<'_, '_>) {
+        let Some(deploy) = env.spec.deploy else { return };
+        let now = env.ctx.now();
+        let next = match stage {
+            0 => {
+                self.stage = Stage::Lingering;
+                Some(deploy.linger)
+            }
+            1 => {
+                self.begin_draining(env);
+                Some(deploy.grace)
+            }
+            2 => {
+                self.end_process(env);
+                Some(deploy.down)
+            }
+            _ => {
+                self.stage = Stage::Up;
+                let configs = env.program.caches.iter();
+                self.caches = configs.map(|(config, _)| Cache::new(*config)).collect();
+                None
+            }
+        };
+        env.ctx.mark(
+            ["deploy: lingers", "deploy: drains", "deploy: down", "deploy: up"][usize::from(stage.min(3))],
+        );
+        if let Some(after) = next {
+            env.timers.at(now + after, Wake::Deploy { stage: stage + 1 });
+        }
+    }
+}

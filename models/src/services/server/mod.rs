@@ -1,0 +1,357 @@
+//! The server side of a service instance: its queue, its workers, and the start and end of each job.
+//!
+//! Admission is in [`admission`], lifecycle stages are in [`lifecycle`], and [`interpreter`] executes the steps. An instance
+//! schedules its workers itself, so that any queue discipline is possible. The engine's slowdown and pause faults still
+//! apply.
+
+mod admission;
+mod autoscale_agent;
+mod background_work;
+mod cores;
+mod interpreter;
+pub(crate) mod job;
+mod keep_alive;
+mod lifecycle;
+pub(crate) mod pause_buffer;
+mod pod;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use sim_core::nodes::ScheduledWork;
+use sim_core::policy::coalesce::Coalesce;
+use sim_core::records::recording::StateSnapshot;
+use sim_core::{Peer, Time, TraceSpan};
+
+use super::caller::{Caller, Ctx};
+use super::config::{OnCancel, ServiceSpec};
+use super::graph::compile::{Ledger, Program};
+use super::message::{Message, Tie};
+use super::metrics::{RequestMetrics, WorkerMetrics};
+use super::platform::autoscaling::fleet::Fleet;
+use super::platform::pod::endpoints::Endpoints;
+use super::timers::{Timers, Wake};
+use crate::services::policy::Outcome;
+use crate::services::policy::cache::Cache;
+use crate::services::policy::dedup::Dedup;
+use crate::services::policy::queue::{Next, Queue};
+use crate::services::policy::shed::Shed;
+use autoscale_agent::AutoscaleAgent;
+use background_work::DirtyKeys;
+use cores::CpuShares;
+use interpreter::scalability_factor;
+use job::{JobSource, Jobs};
+use keep_alive::Connections;
+use lifecycle::Stage;
+use pod::Pod;
+
+/// The context that a server receives with each event.
+pub(super) struct Env<'a, 'b> {
+    pub(super) spec: &'a ServiceSpec,
+    pub(super) program: &'a Program,
+    /// Record of the side effects of all instances.
+    pub(super) ledger: &'a Ledger,
+    pub(super) name: &'static str,
+    /// Index of this instance within its service.
+    pub(super) instance: u32,
+    /// The service's instances, if it is autoscaled.
+    pub(super) fleet: Option<&'a Fleet>,
+    /// The service's ready instances, if a kubelet manages them.
+    pub(super) endpoints: Option<&'a Endpoints>,
+    pub(super) caller: &'a mut Caller,
+    pub(super) timers: &'a mut Timers,
+    pub(super) ctx: &'a mut Ctx<'b>,
+}
+
+/// Identifies a call across nodes: (caller, edge, attempt).
+type CallKey = (Peer, u16, u64);
+
+/// The server-side state of a service instance.
+pub(super) struct Server {
+    pub(super) jobs: Jobs,
+    pub(super) queue: Queue,
+    pub(super) busy: u32,
+    shed: Shed,
+    dedup: Option<Dedup>,
+    pub(super) caches: Vec<Cache>,
+    pub(super) flights: Vec<Coalesce>,
+    dirty_keys: DirtyKeys,
+    /// Slot of each job that can be cancelled.
+    index: BTreeMap<CallKey, u32>,
+    /// Tied requests that were cancelled before they arrived.
+    early_cancels: VecDeque<CallKey>,
+    pub(super) red: RequestMetrics,
+    pub(super) usage: WorkerMetrics,
+    /// Moving average of the time that a job occupies a worker, in nanoseconds.
+    service_time_ns: f64,
+    stage: Stage,
+    connections: Connections,
+    /// Whether the process is paused. Events that need the process are buffered until it resumes.
+    pub(super) paused: bool,
+    /// Factor by which work slows down because of the service's other instances.
+    pub(super) scale: f64,
+    /// Steps that started while a fault was slowing the CPU.
+    pub(super) slowed: Vec<(Wake, ScheduledWork)>,
+    /// Steps running on cores that the workers share.
+    pub(super) shares: CpuShares,
+    /// Autoscaling state, if the service is autoscaled.
+    scaled: Option<Box<AutoscaleAgent>>,
+    /// Kubelet state, if a kubelet manages the instance.
+    pod: Option<Box<Pod>>,
+    /// Whether the instance runs the new version of a rollout.
+    pub(super) runs_new_version: bool,
+}
+
+impl Server {
+    pub(super) fn new(spec: &ServiceSpec, program: &Program) -> Server {
+        Server {
+            jobs: Jobs::default(),
+            queue: Queue::new(spec.queue),
+            busy: 0,
+            shed: Shed::new(&spec.shed),
+            dedup: spec.dedup.map(Dedup::new),
+            caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect(),
+            flights: program.caches.iter().map(|_| Coalesce::default()).collect(),
+            dirty_keys: DirtyKeys::default(),
+            index: BTreeMap::new(),
+            early_cancels: VecDeque::new(),
+            red: RequestMetrics::default(),
+            usage: WorkerMetrics::default(),
+            service_time_ns: 0.0,
+            stage: Stage::Up,
+            connections: Connections::default(),
+            paused: false,
+            scale: scalability_factor(spec, spec.instances),
+            slowed: Vec::new(),
+            shares: CpuShares::default(),
+            scaled: None,
+            pod: None,
+            runs_new_version: false,
+        }
+    }
+
+    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
+        let stage = match self.stage {
+            _ if self.paused => "stands still",
+            Stage::Starting => "starting",
+            Stage::Up => "up",
+            Stage::Lingering => "leaving",
+            Stage::Draining => "draining",
+            Stage::Down => "down",
+        };
+        glance.put("stage", stage);
+        glance.put("busy workers", self.busy);
+        glance.put("queue", self.queue.len());
+        self.pod.iter().for_each(|pod| pod.glance(glance));
+    }
+
+    /// Returns whether workers may start jobs in the current lifecycle stage.
+    fn can_start_jobs(&self) -> bool {
+        !matches!(self.stage, Stage::Starting | Stage::Down)
+    }
+
+    /// Assigns queued jobs to free workers.
+    pub(super) fn serve(&mut self, env: &mut Env<'_, '_>) {
+        let now = env.ctx.now();
+        while self.busy < env.spec.workers && self.can_start_jobs() {
+            match self.queue.pop(now) {
+                Next::Empty => break,
+                Next::Drop(job) => {
+                    env.ctx.mark("dropped from queue");
+                    self.finish(job, Outcome::Rejected, env);
+                }
+                Next::Serve(slot) => self.start_job(slot, now, env),
+            }
+        }
+    }
+
+    /// Runs a job on a free worker, or drops the job if it was abandoned and the service drops such jobs.
+    fn start_job(&mut self, slot: u32, now: Time, env: &mut Env<'_, '_>) {
+        let job = self.jobs.get_mut(slot);
+        let useless = job.abandoned || now >= job.deadline;
+        if useless && env.spec.abandoned != OnCancel::GoesOn {
+            env.ctx.mark("dropped unserved");
+            let end = if job.abandoned { Outcome::TakenBack } else { Outcome::Timeout };
+            return self.finish(slot, end, env);
+        }
+        job.has_worker = true;
+        if !job.begun {
+            (job.begun, job.began) = (true, now);
+            let tie = job.tie;
+            if tie != Tie::No {
+                self.cancel_tied_copy(slot, tie, env);
+            }
+        }
+        self.occupy(1, now);
+        self.run(slot, env);
+    }
+
+    fn occupy(&mut self, change: i32, now: Time) {
+        self.busy = self.busy.saturating_add_signed(change);
+        self.usage.busy(self.busy, now);
+        self.meter_busy(now);
+    }
+
+    /// Frees the job's worker, for example while the job waits for replies.
+    pub(super) fn release(&mut self, slot: u32, now: Time) {
+        let job = self.jobs.get_mut(slot);
+        if std::mem::take(&mut job.has_worker) {
+            self.occupy(-1, now);
+        }
+    }
+
+    /// Finishes a job: frees its resources, updates metrics and traces, and replies to the caller.
+    pub(super) fn finish(&mut self, slot: u32, outcome: Outcome, env: &mut Env<'_, '_>) {
+        let now = env.ctx.now();
+        self.meter_cpu(slot, false, now);
+        self.release(slot, now);
+        self.abandon_open_calls(slot, env);
+        let job = self.jobs.get(slot);
+        let (waits, leads, key) = (job.waits, job.leads, job.baggage.key);
+        if let Some(cache) = job.computing.filter(|_| matches!(outcome, Outcome::Failed | Outcome::Fatal)) {
+            self.caches[usize::from(cache)].fail(key, now);
+        }
+        if job.probe.is_none() {
+            self.release_connection((job.from, job.edge), env);
+        }
+        if let Some(cache) = waits {
+            self.flights[usize::from(cache)].leave(key, slot);
+        }
+        let copy;
+        let job = if leads.is_some() {
+            // Copy the job, because its coalesced followers may reuse the slot.
+            copy = self.jobs.remove(slot).clone();
+            self.wake_coalesced(leads, key, outcome, env);
+            &copy
+        } else {
+            self.jobs.remove(slot)
+        };
+        if let Some(tester) = job.probe {
+            let caller = (job.from, job.edge);
+            return self.finish_internal_job(tester, caller, key, outcome, env);
+        }
+        if job.tie != Tie::No || env.spec.abandoned != OnCancel::GoesOn {
+            self.index.remove(&(job.from, job.edge, job.attempt));
+        }
+        let outcome = if job.degraded && outcome == Outcome::Ok { Outcome::Degraded } else { outcome };
+        let took = now.since(job.arrived);
+        if outcome == Outcome::TakenBack {
+            self.red.cancelled += 1;
+            self.shed.forget();
+        } else {
+            self.service_time_ns += (now.since(job.began).0 as f64 - self.service_time_ns) * 0.05;
+            self.red.ended(outcome.is_ok(), took);
+            if let Some(scaled) = &mut self.scaled {
+                scaled.served();
+            }
+            self.shed.on_complete(outcome.is_ok(), took);
+        }
+        if let Some(dedup) = &mut self.dedup {
+            dedup.end(job.baggage.request, outcome);
+        }
+        if job.baggage.traced {
+            let mut emit_span = |span: u64, parent: u64, name: &str, begin: Time, end: Time| {
+                let ok = outcome.is_ok();
+                let (trace, node, name) = (job.baggage.request, env.ctx.me(), name.to_string());
+                env.ctx.span(TraceSpan { trace, span, parent, node, name, begin, end, ok });
+            };
+            emit_span(job.baggage.span, job.parent, env.name, job.arrived, now);
+            if job.began > job.arrived {
+                emit_span(job.parent | 3, job.baggage.span, "queue", job.arrived, job.began);
+            }
+        }
+        // A caller that cancelled expects no reply. If a tied copy caused the cancellation, the caller still expects
+        // one.
+        if outcome != Outcome::TakenBack || !job.abandoned {
+            send_reply(job.from, job.attempt, job.edge, outcome, job.reply_bytes, env);
+        }
+        self.count_for_rollout(outcome, took, env);
+        self.leave_core(env);
+        self.on_jobs_changed(env);
+    }
+
+    /// Finishes a job that is not a call: a health check, a kubelet probe or a background job.
+    fn finish_internal_job(
+        &mut self,
+        tester: JobSource,
+        (from, edge): (Peer, u16),
+        key: u64,
+        outcome: Outcome,
+        env: &mut Env<'_, '_>,
+    ) {
+        let ok = outcome.is_ok() && self.stage == Stage::Up;
+        match tester {
+            JobSource::Caller(round) => env.ctx.send(from, Message::Health { edge, round, ok }),
+            JobSource::Kubelet(kind, round) => self.on_probe_result(kind, round, ok, env),
+            JobSource::Background(errand) => {
+                self.on_background_job_end(errand, key, outcome == Outcome::Ok, env)
+            }
+        }
+        self.on_jobs_changed(env);
+    }
+
+    /// Handles a caller's cancellation of a call.
+    pub(super) fn cancel(&mut self, from: Peer, edge: u16, attempt: u64, env: &mut Env<'_, '_>) {
+        let Some(&slot) = self.index.get(&(from, edge, attempt)) else { return };
+        let running = self.jobs.get(slot).begun;
+        self.jobs.get_mut(slot).abandoned = true;
+        if !running && self.queue.remove(slot) {
+            env.ctx.mark("taken back");
+            self.finish(slot, Outcome::TakenBack, env);
+        } else if env.spec.abandoned == OnCancel::Stops {
+            self.queue.remove(slot);
+            env.ctx.mark("stopped");
+            self.finish(slot, Outcome::TakenBack, env);
+        }
+        self.serve(env);
+    }
+
+    /// Times out the job if its deadline has passed. The timer may belong to an earlier job in the same slot.
+    pub(super) fn on_deadline(&mut self, slot: u32, env: &mut Env<'_, '_>) {
+        let job = self.jobs.get(slot);
+        if job.live && env.ctx.now() >= job.deadline {
+            env.ctx.mark(if job.begun { "stopped" } else { "dropped unserved" });
+            self.queue.remove(slot);
+            self.finish(slot, Outcome::Timeout, env);
+            self.serve(env);
+        }
+    }
+
+    /// Continues a job after a worker has finished one of its steps.
+    pub(super) fn on_step_done(&mut self, job: u32, epoch: u32, env: &mut Env<'_, '_>) {
+        if self.jobs.is_current(job, epoch) {
+            self.run(job, env);
+            self.serve(env);
+        }
+    }
+
+    /// Handles the outcome of a downstream call made by a job.
+    pub(super) fn on_call_result(
+        &mut self,
+        tag: u64,
+        outcome: Outcome,
+        optional: bool,
+        env: &mut Env<'_, '_>,
+    ) {
+        let (slot, epoch) = (tag as u32, (tag >> 32) as u32);
+        if !self.jobs.is_current(slot, epoch) {
+            return;
+        }
+        let job = self.jobs.get_mut(slot);
+        job.open -= 1;
+        job.succeeded += u32::from(outcome.is_ok() || optional);
+        job.degraded |= outcome == Outcome::Degraded || (optional && !outcome.is_ok());
+        if job.succeeded >= job.need {
+            self.run(slot, env);
+        } else if job.succeeded + job.open < job.need {
+            // Report every downstream error as `Failed`, except `Fatal`, which propagates unchanged.
+            let outcome = if outcome == Outcome::Fatal { outcome } else { Outcome::Failed };
+            self.finish(slot, outcome, env);
+        }
+        self.serve(env);
+    }
+}
+
+/// Sends the outcome of a call to its caller.
+fn send_reply(to: Peer, attempt: u64, edge: u16, outcome: Outcome, bytes: u32, env: &mut Env<'_, '_>) {
+    env.ctx.send(to, Message::Return { attempt, edge, outcome, bytes });
+}

@@ -1,0 +1,402 @@
+//! The kubelet of an instance: probes, restarts and termination, by the rules in [`crate::services::platform::pod`].
+//!
+//! The kubelet runs on the instance's machine, so its probes do not cross the network.
+
+use sim_core::SimDuration;
+use sim_core::policy::coalesce::Coalesce;
+use sim_core::records::recording::StateSnapshot;
+
+use super::lifecycle::Stage;
+use super::{Env, Server};
+use crate::services::config::ServiceSpec;
+use crate::services::message::{Baggage, Message, Route};
+use crate::services::metrics::intern;
+use crate::services::platform::pod::config::{Check, ContainerProbe};
+use crate::services::platform::pod::endpoints::Endpoints;
+use crate::services::platform::pod::kubelet::{BackOff, KubeletEvent, ProbeKind, Prober};
+use crate::services::policy::Outcome;
+use crate::services::policy::cache::Cache;
+use crate::services::policy::dedup::Dedup;
+use crate::services::policy::shed::Shed;
+use crate::services::server::job::{JobSource, NewJob};
+use crate::services::timers::Wake;
+
+/// Extra grace period that a kubelet grants when a `preStop` hook has not finished.
+const GRACE_EXTENSION: SimDuration = SimDuration::secs(2);
+/// A step index past the end of every program. A job that starts here finishes at once.
+const NO_OP_ENTRY: u16 = u16::MAX;
+
+/// The kubelet's state for one instance.
+#[derive(Default)]
+pub(super) struct Pod {
+    instance: u32,
+    /// Incarnation number of the process. Timers set for an earlier incarnation are ignored.
+    incarnation: u32,
+    restarts: u32,
+    back_off: BackOff,
+    /// State of the startup, liveness and readiness probes, in that order.
+    probers: [Prober; 3],
+    is_started: bool,
+    is_ready: bool,
+    /// Whether termination of the process has begun.
+    is_terminating: bool,
+    /// Whether the instance is being removed from this machine and will not restart.
+    is_leaving: bool,
+    /// Number of requests that the process has finished.
+    served: u32,
+    /// Whether the process was killed during a pause whose end timer is still pending.
+    outlived_pause: bool,
+}
+
+impl Pod {
+    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
+        glance.put("ready", if self.is_ready { "yes" } else { "no" });
+        glance.put("restarts", self.restarts);
+    }
+
+    fn prober(&mut self, kind: ProbeKind) -> &mut Prober {
+        &mut self.probers[kind as usize]
+    }
+}
+
+fn probe(spec: &ServiceSpec, kind: ProbeKind) -> Option<&ContainerProbe> {
+    match kind {
+        ProbeKind::Startup => spec.startup.as_ref(),
+        ProbeKind::Liveness => spec.liveness.as_ref(),
+        ProbeKind::Readiness => spec.readiness.as_ref(),
+    }
+}
+
+/// Process lifecycle.
+impl Server {
+    /// Sets up the pod at boot. Instances are ready at the start of the run; a later boot follows a crash and restarts
+    /// the process.
+    pub(super) fn join_kubelet(&mut self, env: &mut Env<'_, '_>) {
+        let Some(endpoints) = env.endpoints else { return };
+        let mut pod = Pod { instance: env.instance, ..Pod::default() };
+        let (is_first, runs) = (endpoints.record_boot(env.instance), endpoints.machine(env.instance).runs);
+        if !is_first || !runs {
+            self.pod = Some(Box::new(pod));
+            return if runs { self.start_process(env) } else { self.remove_pod(env) };
+        }
+        report_role("serving", env);
+        (pod.is_started, pod.is_ready) = (true, true);
+        self.pod = Some(Box::new(pod));
+        for kind in [ProbeKind::Liveness, ProbeKind::Readiness] {
+            // Give each probe a random phase.
+            let phase = env.ctx.rng().unit();
+            if let Some(config) = probe(env.spec, kind) {
+                self.schedule_task(config.period.times(phase), KubeletEvent::Probe(kind), env);
+            }
+        }
+    }
+
+    /// Schedules a kubelet task for the current incarnation of the process.
+    fn schedule_task(&self, after: SimDuration, duty: KubeletEvent, env: &mut Env<'_, '_>) {
+        if let Some(pod) = &self.pod {
+            env.timers.at(env.ctx.now() + after, Wake::Kubelet { life: pod.incarnation, duty });
+        }
+    }
+
+    /// Runs a scheduled kubelet task, unless it belongs to an earlier incarnation.
+    pub(in crate::services) fn on_kubelet_timer(
+        &mut self,
+        life: u32,
+        duty: KubeletEvent,
+        env: &mut Env<'_, '_>,
+    ) {
+        if self.pod.as_ref().is_none_or(|pod| pod.incarnation != life) {
+            return;
+        }
+        match duty {
+            KubeletEvent::Listen => self.listen(env),
+            KubeletEvent::Probe(kind) => self.on_probe_timer(kind, env),
+            KubeletEvent::Reach(kind, round) => self.on_probe_request(kind, round, env),
+            KubeletEvent::Late(kind, round) => self.on_probe_result(kind, round, false, env),
+            KubeletEvent::Term if self.stage == Stage::Up => {
+                self.begin_draining(env);
+                env.ctx.mark("instance leaves");
+                self.exit_if_drained(env);
+            }
+            // A process that is not listening yet has no calls to drain.
+            KubeletEvent::Term | KubeletEvent::Kill => self.kill_container(env),
+            KubeletEvent::Restart => self.start_process(env),
+        }
+    }
+
+    fn start_process(&mut self, env: &mut Env<'_, '_>) {
+        env.ctx.mark("instance starts");
+        self.stage = Stage::Starting;
+        self.publish_readiness(false, env);
+        report_role("starting", env);
+        if let Some(endpoints) = env.endpoints {
+            endpoints.set_taken(env.instance, true, env.ctx.now());
+            self.runs_new_version = endpoints.machine(env.instance).revision.is_changed;
+            self.pod.iter_mut().for_each(|pod| pod.served = 0);
+        }
+        let start = env.spec.lifecycle.as_ref().map(|lifecycle| lifecycle.start.sample(env.ctx.rng()));
+        match start.unwrap_or_default() {
+            // A rollout's new version has a different program, which is only loaded at the next event. So rollouts
+            // always use a timer.
+            SimDuration::ZERO if env.spec.rollout.is_none() => self.listen(env),
+            start => self.schedule_task(start, KubeletEvent::Listen, env),
+        }
+        match &env.spec.startup {
+            Some(config) => {
+                self.schedule_task(config.initial_delay, KubeletEvent::Probe(ProbeKind::Startup), env)
+            }
+            None => self.on_started(env),
+        }
+    }
+
+    /// Starts accepting connections, with empty caches and fresh deduplication and shedding state.
+    fn listen(&mut self, env: &mut Env<'_, '_>) {
+        self.stage = Stage::Up;
+        self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect();
+        self.flights = env.program.caches.iter().map(|_| Coalesce::default()).collect();
+        (self.dedup, self.shed) = (env.spec.dedup.map(Dedup::new), Shed::new(&env.spec.shed));
+    }
+
+    /// Schedules the liveness and readiness probes. Called when the startup probe succeeds, or at once if there is
+    /// none.
+    fn on_started(&mut self, env: &mut Env<'_, '_>) {
+        self.pod.iter_mut().for_each(|pod| pod.is_started = true);
+        for kind in [ProbeKind::Liveness, ProbeKind::Readiness] {
+            if let Some(config) = probe(env.spec, kind) {
+                self.schedule_task(config.initial_delay, KubeletEvent::Probe(kind), env);
+            }
+        }
+        if env.spec.readiness.is_none() {
+            self.publish_readiness(true, env);
+        }
+    }
+
+    /// Publishes the instance's readiness to service discovery.
+    fn publish_readiness(&mut self, ready: bool, env: &mut Env<'_, '_>) {
+        let (Some(pod), Some(endpoints)) = (&mut self.pod, env.endpoints) else { return };
+        // An instance that is being removed never becomes ready again, even if its probe succeeds.
+        let ready = ready && !pod.is_leaving;
+        endpoints.set_ready(env.instance, ready.then(|| env.ctx.now()));
+        if std::mem::replace(&mut pod.is_ready, ready) != ready {
+            env.ctx.mark(if ready { "instance ready" } else { "instance unready" });
+            report_role(if ready { "serving" } else { "unready" }, env);
+            notify_controller(env);
+        }
+    }
+
+    /// Begins graceful termination: schedules SIGTERM after the `preStop` hook and SIGKILL after the grace period.
+    fn terminate(&mut self, grace: Option<SimDuration>, env: &mut Env<'_, '_>) {
+        self.pod.iter_mut().for_each(|pod| pod.is_terminating = true);
+        let lifecycle = env.spec.lifecycle.clone().unwrap_or_default();
+        let grace = grace.unwrap_or(lifecycle.termination_grace_period);
+        if grace > SimDuration::ZERO {
+            self.schedule_task(lifecycle.pre_stop.min(grace), KubeletEvent::Term, env);
+        }
+        let extension = if grace > SimDuration::ZERO && lifecycle.pre_stop > grace {
+            GRACE_EXTENSION
+        } else {
+            SimDuration::ZERO
+        };
+        self.schedule_task(grace + extension, KubeletEvent::Kill, env);
+    }
+
+    /// Schedules the exit of a draining process if it has no jobs left.
+    pub(super) fn exit_if_drained(&mut self, env: &mut Env<'_, '_>) {
+        if self.pod.is_some() && self.stage == Stage::Draining && self.jobs.live_count() == 0 {
+            self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);
+        }
+    }
+
+    /// Kills the process and its jobs. Schedules a restart with backoff, unless the instance is being removed.
+    fn kill_container(&mut self, env: &mut Env<'_, '_>) {
+        let (Some(pod), now) = (&mut self.pod, env.ctx.now()) else { return };
+        let (mut back_off, paused) = (pod.back_off, self.paused);
+        let delay = back_off.delay(now);
+        **pod = Pod {
+            instance: pod.instance,
+            incarnation: pod.incarnation + 1,
+            restarts: pod.restarts + 1,
+            back_off,
+            outlived_pause: pod.outlived_pause || paused,
+            ..Pod::default()
+        };
+        self.paused = false;
+        env.endpoints.iter().for_each(|endpoints| endpoints.set_ready(env.instance, None));
+        self.end_process(env);
+        env.ctx.mark("instance stops");
+        if env.endpoints.is_some_and(|endpoints| !endpoints.machine(env.instance).runs) {
+            return self.remove_pod(env);
+        }
+        notify_controller(env);
+        if delay > SimDuration::ZERO {
+            env.ctx.mark("restart delayed");
+        }
+        self.schedule_task(delay, KubeletEvent::Restart, env);
+    }
+
+    /// Returns and clears the flag that says that the previous process was killed during a pause.
+    pub(super) fn outlived_pause(&mut self) -> bool {
+        self.pod.as_mut().is_some_and(|pod| std::mem::take(&mut pod.outlived_pause))
+    }
+
+    /// Removes the instance from service discovery when a fault kills the process. The kubelet notices without delay.
+    pub(in crate::services) fn on_killed(&self, endpoints: Option<&Endpoints>) {
+        if let (Some(pod), Some(endpoints)) = (&self.pod, endpoints) {
+            endpoints.set_ready(pod.instance, None);
+        }
+    }
+}
+
+/// Interaction with the rollout controller.
+impl Server {
+    /// Starts or stops the instance to match the desired state that the controller stored on the platform.
+    pub(super) fn reconcile_pod(&mut self, env: &mut Env<'_, '_>) {
+        let (Some(pod), Some(endpoints)) = (&mut self.pod, env.endpoints) else { return };
+        let machine = endpoints.machine(env.instance);
+        match (machine.runs, self.stage) {
+            (true, _) if !machine.is_taken => self.start_process(env),
+            // The process is waiting for a restart that is not wanted any more.
+            (false, Stage::Down) => self.remove_pod(env),
+            (false, _) if !std::mem::replace(&mut pod.is_leaving, true) => {
+                let is_ending = pod.is_terminating;
+                self.publish_readiness(false, env);
+                report_role("leaving", env);
+                if !is_ending {
+                    self.terminate(None, env);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Removes the instance from the machine and resets its pod state.
+    fn remove_pod(&mut self, env: &mut Env<'_, '_>) {
+        self.stage = Stage::Down;
+        report_role("empty", env);
+        let Some(pod) = &mut self.pod else { return };
+        **pod = Pod {
+            instance: pod.instance,
+            incarnation: pod.incarnation + 1,
+            outlived_pause: pod.outlived_pause,
+            ..Pod::default()
+        };
+        if let Some(endpoints) = env.endpoints.filter(|own| own.machine(env.instance).is_taken) {
+            endpoints.set_taken(env.instance, false, env.ctx.now());
+            notify_controller(env);
+        }
+    }
+
+    /// Returns whether this machine hosts no instance.
+    pub(super) fn has_no_pod(&self) -> bool {
+        self.stage == Stage::Down && self.pod.as_ref().is_some_and(|pod| pod.restarts == 0)
+    }
+
+    /// Counts a finished request for the rollout's rollback rule. Kills the process if a memory leak has reached its
+    /// limit.
+    pub(super) fn count_for_rollout(&mut self, outcome: Outcome, took: SimDuration, env: &mut Env<'_, '_>) {
+        let (Some(pod), Some(rollout)) = (&mut self.pod, &env.spec.rollout) else { return };
+        if let (Some(endpoints), Some(rollback)) = (env.endpoints, &rollout.rollback)
+            && outcome != Outcome::TakenBack
+        {
+            let is_in_time = rollback.within.is_none_or(|within| took <= within);
+            endpoints.count(env.instance, outcome.is_ok() && is_in_time);
+        }
+        pod.served += 1;
+        let leak =
+            rollout.version.as_ref().filter(|_| self.runs_new_version).and_then(|version| version.leak);
+        if leak == Some(pod.served) {
+            env.ctx.mark("out of memory");
+            self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);
+        }
+    }
+}
+
+/// Reports the node's role, if an autoscaler or a controller manages the instances.
+pub(super) fn report_role(role: &'static str, env: &mut Env<'_, '_>) {
+    if env.fleet.is_some() || env.endpoints.is_some_and(|endpoints| endpoints.controller.is_some()) {
+        env.ctx.status(role, 0);
+    }
+}
+
+fn notify_controller(env: &mut Env<'_, '_>) {
+    if let Some(controller) = env.endpoints.and_then(|endpoints| endpoints.controller) {
+        env.ctx.send(controller, Message::Status);
+    }
+}
+
+/// Probes.
+impl Server {
+    fn on_probe_timer(&mut self, kind: ProbeKind, env: &mut Env<'_, '_>) {
+        let (Some(pod), Some(config)) = (&mut self.pod, probe(env.spec, kind)) else { return };
+        // Skip the startup probe after a successful start. During termination, run only the readiness probe.
+        if (kind == ProbeKind::Startup && pod.is_started)
+            || (kind != ProbeKind::Readiness && pod.is_terminating)
+        {
+            return;
+        }
+        let round = pod.prober(kind).begin();
+        self.schedule_task(config.period, KubeletEvent::Probe(kind), env);
+        round.into_iter().for_each(|round| self.send_probe(kind, round, config, env));
+    }
+
+    fn send_probe(&mut self, kind: ProbeKind, round: u32, config: &ContainerProbe, env: &mut Env<'_, '_>) {
+        if config.check == Check::TcpSocket {
+            return self.on_probe_result(kind, round, self.accepts(), env);
+        }
+        self.schedule_task(config.timeout, KubeletEvent::Late(kind, round), env);
+        self.schedule_task(SimDuration::ZERO, KubeletEvent::Reach(kind, round), env);
+    }
+
+    /// Handles a probe request inside the process.
+    fn on_probe_request(&mut self, kind: ProbeKind, round: u32, env: &mut Env<'_, '_>) {
+        let Some(config) = probe(env.spec, kind) else { return };
+        let entry = match &config.check {
+            Check::TcpSocket | Check::OwnThread => {
+                return self.on_probe_result(kind, round, self.accepts(), env);
+            }
+            Check::Worker => Some(NO_OP_ENTRY),
+            Check::Route(route) => env.program.entry(Route(Some(intern(route)))),
+        };
+        let is_full = env.spec.room.is_some_and(|capacity| self.queue.len() >= capacity)
+            && self.busy >= env.spec.workers;
+        let Some(entry) = entry.filter(|_| self.accepts() && !is_full) else {
+            return self.on_probe_result(kind, round, false, env);
+        };
+        let (now, me) = (env.ctx.now(), env.ctx.me());
+        // Build a request id that cannot collide with that of a user request.
+        let request = (1 << 63) | ((me.index() as u64) << 34) | ((kind as u64) << 32) | u64::from(round);
+        let origin = NewJob {
+            baggage: Baggage { key: request, request, ..Baggage::default() },
+            deadline: now + config.timeout,
+            entry,
+            ..NewJob::internal(me, now, JobSource::Kubelet(kind, round))
+        };
+        let job = self.jobs.insert(&origin);
+        self.queue.push(job, 0, now);
+        self.serve(env);
+    }
+
+    /// Records a probe result and acts on it. Ignores a round that already has a result.
+    pub(super) fn on_probe_result(&mut self, kind: ProbeKind, round: u32, ok: bool, env: &mut Env<'_, '_>) {
+        let (Some(pod), Some(config)) = (&mut self.pod, probe(env.spec, kind)) else { return };
+        let prober = pod.prober(kind);
+        if !prober.awaits(round) {
+            return;
+        }
+        let counts = prober.ended(ok, config);
+        let next = if prober.take_deferred() { prober.begin() } else { None };
+        match (kind, counts) {
+            (_, None) | (ProbeKind::Liveness, Some(true)) => {}
+            (ProbeKind::Startup, Some(true)) => self.on_started(env),
+            (ProbeKind::Readiness, Some(ready)) => self.publish_readiness(ready, env),
+            (ProbeKind::Startup | ProbeKind::Liveness, Some(false)) if pod.is_terminating => {}
+            (ProbeKind::Startup | ProbeKind::Liveness, Some(false)) => {
+                env.ctx.mark(if kind == ProbeKind::Startup { "startup failed" } else { "liveness failed" });
+                self.terminate(config.termination_grace_period, env);
+            }
+        }
+        if let Some(round) = next {
+            self.send_probe(kind, round, config, env);
+        }
+    }
+}

@@ -1,0 +1,6 @@
+//! Key-value stores without a consensus log: Dynamo-style quorums, primary-backup, chain replication and a single server.
+
+pub mod chain;
+pub mod primary_backup;
+pub(crate) mod quorum;
+pub(crate) mod solo;

@@ -1,0 +1,145 @@
+//! Primary-replica replication with lease-based failover, modelled on PostgreSQL with Patroni. MySQL's semi-synchronous
+//! replication is an option.
+//!
+//! | file | content |
+//! |---|---|
+//! | `config` | the settings |
+//! | `log` | the log, its epochs, and the point where two logs diverge |
+//! | `database` | the state of a database; client requests |
+//! | `primary` | log streaming, confirmations, replies |
+//! | `replica` | copying, replay, rewinding |
+//! | `failover` | electing a new primary; the lock itself is in [`crate::kit::lease`] |
+//! | `sentinel` | failover by voting, as in Redis Sentinel |
+//! | `view` | node state as text and JSON |
+//!
+//! Sources: Patroni's documentation (dynamic configuration, replication modes, watchdog); PostgreSQL's on
+//! `synchronous_standby_names` and `synchronous_commit`; MySQL's on semi-synchronous replication and WL#6355.
+//!
+//! The log is never compacted, so a replica that lost its disk copies the whole log.
+
+pub(crate) mod config;
+mod database;
+mod failover;
+mod message;
+mod primary;
+mod replica;
+mod sentinel;
+mod view;
+
+use std::sync::Arc;
+
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time};
+
+use crate::interface::surviving_writes::SurvivingWrites;
+use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::kit::lease::{GrantConfig, Rule, Service};
+pub use config::{Commit, Confirm, Fencing, Reads, Replication, WaitPoint};
+pub use database::{Database, NodeConfig};
+pub use message::{Message, Timer};
+pub use sentinel::Sentinel;
+
+sim_core::node_kinds! {
+    /// A node of the cluster.
+    pub enum Member {
+        /// The primary or a replica.
+        Database(Database),
+        /// The lock service.
+        Locks(Service<Message, Timer>),
+        /// A sentinel, which monitors the databases and votes on failovers.
+        Sentinel(Sentinel),
+    }
+    /// Boot configuration for each kind of `Member`.
+    pub enum MemberConfig;
+    messages Message, timers Timer;
+}
+
+impl Model for Replication {
+    type Node = Member;
+    type Invariants = ();
+
+    const NAME: &'static str = "Replication";
+    const SUMMARY: &'static str =
+        "a primary database with replicas, and failover by a lease (PostgreSQL under Patroni, MySQL)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &["primary", "replica"],
+        marks: &[
+            "demoted",
+            "disk failed",
+            "failover voted",
+            "gave up waiting for replicas",
+            "handed over",
+            "lease expired",
+            "log refused",
+            "log rewound",
+            "promoted",
+            "stopped by watchdog",
+            "too few replicas",
+            "waits for replicas again",
+        ],
+        messages: <Member as Node>::MESSAGE_KINDS,
+    });
+
+    const REPLICATED: bool = true;
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        self.check(cluster.nodes)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        crate::kit::KvStore::offers(call)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
+        let databases = cluster.nodes.saturating_sub(self.sentinels.max(1));
+        let shared = Arc::new(NodeConfig { settings: self.clone(), databases });
+        if self.sentinels > 0 {
+            let sentinels = cluster.group("sentinel", self.sentinels, MemberConfig::Sentinel(shared.clone()));
+            return vec![cluster.group("n", databases, MemberConfig::Database(shared)), sentinels];
+        }
+        let mut locks = cluster.group(
+            "locks",
+            1,
+            MemberConfig::Locks(GrantConfig { ttl: self.ttl, rule: Rule::Compare }),
+        );
+        // Zones are assigned round-robin, and the lock service is the last node.
+        let turn = databases as usize % locks.places.len().max(1);
+        locks.places.rotate_left(turn);
+        vec![cluster.group("n", databases, MemberConfig::Database(shared)), locks]
+    }
+
+    fn replicas(nodes: &[(Peer, &Member)], _: Time) -> Option<Replicas> {
+        Some(view::compare(nodes))
+    }
+
+    fn survivors<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>, _: Time) -> Option<SurvivingWrites> {
+        let logs = nodes.filter_map(|(_, node)| match node {
+            Member::Database(database) => Some(&database.log),
+            Member::Locks(_) | Member::Sentinel(_) => None,
+        });
+        // The cluster continues from the most up-to-date log.
+        let latest = logs.max_by_key(|log| log.last())?;
+        Some(SurvivingWrites { writes: latest.writes().collect(), acknowledged: None })
+    }
+
+    fn terminology() -> Terminology {
+        Terminology::new()
+            .role("primary", RoleClass::Leader)
+            .role("replica", RoleClass::Follower)
+            .epoch(EpochName::View)
+            .election_marks(&["promoted"])
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        match state {
+            NodeState::Up(node) => {
+                view::glance(node, out);
+                out.text(|| view::text(node));
+                out.json(|| view::object(node));
+            }
+            NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
+        }
+    }
+
+    crate::compat::views::deprecated_views!();
+}

@@ -1,0 +1,162 @@
+//! Failover by voting, as in Redis Sentinel. Sentinels monitor the databases, and a majority that considers the primary
+//! down promotes the most up-to-date replica. The old primary finds out once it is reachable again.
+//!
+//! Source: Redis's documentation, "High availability with Redis Sentinel". Real sentinels persist their votes; here, a
+//! restarted sentinel abstains for one `ttl` instead.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, Time};
+
+use super::database::NodeConfig;
+use super::message::{Message, Timer};
+use crate::kit::lease::{self, Lock};
+use crate::kit::replicated_log::Position;
+
+/// A node that monitors the databases and votes on failovers.
+#[derive(Debug)]
+pub struct Sentinel {
+    shared: Arc<NodeConfig>,
+    /// The current primary; the lock's token is the epoch.
+    lock: Lock,
+    /// Time and log position of each database's last reply.
+    last_replies: BTreeMap<Peer, (Time, Position)>,
+    /// The latest epoch in which this sentinel has voted.
+    voted: u64,
+    /// Sentinels that voted for this sentinel in epoch `voted`.
+    votes: BTreeSet<Peer>,
+    /// Earliest time at which this sentinel may vote.
+    may_vote_at: Time,
+}
+
+type Ctx<'a> = Context<'a, Message, Timer>;
+
+impl Node for Sentinel {
+    type Config = Arc<NodeConfig>;
+    type Message = Message;
+    type Timer = Timer;
+    const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
+
+    fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Sentinel {
+        let from = if ctx.life() > 1 { ctx.now() + shared.settings.ttl } else { ctx.now() };
+        let sentinel = Sentinel {
+            shared: shared.clone(),
+            lock: Lock::default(),
+            last_replies: BTreeMap::new(),
+            voted: 0,
+            votes: BTreeSet::new(),
+            may_vote_at: from,
+        };
+        sentinel.poll_databases(ctx);
+        sentinel
+    }
+
+    fn on_message(&mut self, from: Peer, message: Message, ctx: &mut Ctx<'_>) {
+        match message {
+            Message::Polled { last, .. } => drop(self.last_replies.insert(from, (ctx.now(), last))),
+            Message::Lock(lease::Message::State(lock)) if lock.token > self.lock.token => {
+                self.appoint(lock, ctx.now());
+            }
+            Message::Lock(lease::Message::Watch) => ctx.send(from, lease::Message::State(self.lock).into()),
+            Message::Vote { epoch }
+                if epoch > self.voted && ctx.now() >= self.may_vote_at && self.is_primary_down(ctx.now()) =>
+            {
+                (self.voted, self.votes) = (epoch, BTreeSet::new());
+                ctx.send(from, Message::Voted { epoch });
+            }
+            Message::Voted { epoch } if epoch == self.voted => {
+                self.votes.insert(from);
+                self.elect(ctx);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_timer(&mut self, _: Timer, ctx: &mut Ctx<'_>) {
+        if ctx.now() >= self.may_vote_at && self.is_primary_down(ctx.now()) && ctx.rng().chance(0.3) {
+            self.voted = self.voted.max(self.lock.token) + 1;
+            self.votes = [ctx.me()].into();
+            let epoch = self.voted;
+            self.others(ctx.me()).for_each(|peer| ctx.send(peer, Message::Vote { epoch }));
+            self.elect(ctx);
+        }
+        self.poll_databases(ctx);
+    }
+
+    fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
+        ctx.reply(request.id, Reply::Redirect(self.lock.holder));
+    }
+
+    fn message_bytes(message: &Message) -> u32 {
+        message.bytes()
+    }
+
+    fn message_kind(message: &Message) -> &'static str {
+        message.kind()
+    }
+
+    fn carries(message: &Message, tell: &mut dyn FnMut(PayloadItem<'_>)) {
+        message.carries(tell);
+    }
+}
+
+impl Sentinel {
+    /// Returns the primary and epoch known to this sentinel.
+    #[must_use]
+    pub fn lock(&self) -> Lock {
+        self.lock
+    }
+
+    fn others(&self, me: Peer) -> impl Iterator<Item = Peer> + use<> {
+        let NodeConfig { settings, databases } = &*self.shared;
+        (*databases..*databases + settings.sentinels).map(Peer::node).filter(move |peer| *peer != me)
+    }
+
+    /// Polls every database for its log position and announces the current primary.
+    fn poll_databases(&self, ctx: &mut Ctx<'_>) {
+        let token = self.lock.token;
+        for database in (0..self.shared.databases).map(Peer::node) {
+            ctx.send(database, Message::Poll { token });
+            ctx.send(database, lease::Message::State(self.lock).into());
+        }
+        ctx.arm(Timer::Lock(lease::Timer::Tick), SimDuration(self.shared.settings.loop_wait.0 / 10));
+    }
+
+    /// Returns whether the primary has been silent for `ttl`, or the first primary is ready to be elected.
+    fn is_primary_down(&self, now: Time) -> bool {
+        let silent = |since: Time| now.since(since) >= self.shared.settings.ttl;
+        match self.lock.holder {
+            Some(primary) => self.last_replies.get(&primary).is_none_or(|(at, _)| silent(*at)),
+            None => self.last_replies.len() as u32 == self.shared.databases || silent(Time::ZERO),
+        }
+    }
+
+    /// Promotes the most up-to-date responsive database if this sentinel has a majority of votes.
+    fn elect(&mut self, ctx: &mut Ctx<'_>) {
+        if self.votes.len() as u32 <= self.shared.settings.sentinels / 2 || self.lock.token >= self.voted {
+            return;
+        }
+        let is_responsive =
+            |(_, (at, _)): &(&Peer, &(Time, Position))| ctx.now().since(*at) < self.shared.settings.loop_wait;
+        let furthest = self
+            .last_replies
+            .iter()
+            .filter(is_responsive)
+            .max_by_key(|(peer, (_, last))| (*last, std::cmp::Reverse(**peer)));
+        let Some((primary, _)) = furthest.map(|(peer, reply)| (*peer, *reply)) else { return };
+        ctx.mark("failover voted");
+        self.appoint(Lock { token: self.voted, holder: Some(primary), report: 0 }, ctx.now());
+        self.others(ctx.me()).for_each(|peer| ctx.send(peer, lease::Message::State(self.lock).into()));
+        self.poll_databases(ctx);
+    }
+
+    fn appoint(&mut self, lock: Lock, now: Time) {
+        assert!(lock.token > self.lock.token);
+        self.lock = lock;
+        self.voted = self.voted.max(lock.token);
+        if let Some(reply) = lock.holder.and_then(|primary| self.last_replies.get_mut(&primary)) {
+            reply.0 = now;
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! Quorum replication after Dynamo (DeCandia et al., SOSP'07). Each key has N replicas on a consistent-hash ring; a
+//! read needs R replies and a write W. Any node can coordinate a request.
+//!
+//! | file | content |
+//! |---|---|
+//! | `config` | the settings |
+//! | `versions` | conflict resolution: timestamps, version numbers, vectors, dots; siblings, tombstones |
+//! | `ring`, `membership` | replica placement before and after each change; quorum sizes |
+//! | `administration` | the membership-change protocol |
+//! | `attempts` | deduplication of retried writes |
+//! | `coordinator` | an operation's rounds, read repair, write-back (ABD), sloppy quorums |
+//! | `replica`, `storage` | a node's data, hints, tombstone purging, the disk |
+//! | `anti_entropy` | Merkle trees |
+//! | `liveness` | heartbeats and failure detection |
+//! | `probe` | probe reads that measure write visibility |
+//! | `replicas` | the convergence test used by a run's checks |
+//!
+//! Not modelled: compare-and-set and transactions, which this kind of quorum cannot provide; membership gossip.
+
+mod anti_entropy;
+mod config;
+mod convergence;
+mod coordinator;
+mod dedup;
+mod display;
+mod liveness;
+pub(crate) mod membership;
+pub(crate) mod message;
+mod node;
+mod pbs;
+mod reconfigure;
+mod replica;
+pub(crate) mod ring;
+mod storage;
+mod timestamps;
+pub(crate) mod versions;
+
+use std::sync::Arc;
+
+use sim_core::{Call, ConsistencyLevel, Key, Node, NodeGroup, Peer, SimDuration, Time};
+
+use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+
+pub use config::{
+    Action, Admin, AntiEntropy, Contact, Context, Liveness, Persistence, Probe, Quorum, Reads, Sloppy,
+};
+pub use dedup::Attempt;
+pub use membership::{PreferenceList, QuorumConfig};
+pub use message::{Cause, Epoch, Message, Timer};
+pub use node::QuorumNode;
+pub use replica::{Hint, StoredKey};
+
+/// Returns the region index of each of the cluster's zones, and the number of regions. Regions are numbered in order of
+/// first appearance.
+fn regions(cluster: &Cluster) -> (Vec<u16>, u32) {
+    let mut names: Vec<&str> = Vec::new();
+    let mut numbers = Vec::new();
+    for zone in &cluster.places {
+        let region = zone.split('/').next().unwrap_or(zone);
+        let number = names.iter().position(|name| *name == region).unwrap_or_else(|| {
+            names.push(region);
+            names.len() - 1
+        });
+        numbers.push(number as u16);
+    }
+    (numbers, (names.len() as u32).max(1))
+}
+
+impl Model for Quorum {
+    type Node = QuorumNode;
+    type Invariants = ();
+
+    const NAME: &'static str = "Quorum";
+    const SUMMARY: &'static str =
+        "a key-value store with N replicas, R of which answer a read and W a write (Dynamo, SOSP'07)";
+
+    const WORDS: Option<Vocabulary> = Some(Vocabulary {
+        roles: &[],
+        marks: &[
+            "anti-entropy repaired",
+            "disk failed",
+            "earlier attempt ignored",
+            "hint handed off",
+            "hint kept",
+            "key moved",
+            "log refused",
+            "measuring read",
+            "membership changed",
+            "membership changing",
+            "not visible in time",
+            "quorum not reached",
+            "read repaired",
+            "read written back",
+            "siblings",
+            "sloppy write",
+            "suspected",
+            "tombstone purged",
+            "too few thought up",
+            "trusted again",
+        ],
+        messages: <QuorumNode as Node>::MESSAGE_KINDS,
+    });
+
+    const LEVELS: bool = true;
+    const REPLICATED: bool = true;
+
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        if let config::Placement::Copysets { scatter: scatter @ 10_001.. } = self.placement {
+            return Err(("placement".into(), format!("scatter: at most 10000, found {scatter}")));
+        }
+        let perfect_clocks = cluster.clock.offset == SimDuration::ZERO && cluster.clock.drift_ppm == 0.0;
+        let (numbers, count) = regions(cluster);
+        self.check(cluster.nodes, count, perfect_clocks)?;
+        QuorumConfig::new(self, cluster.nodes, numbers).check_regions()
+    }
+
+    /// Estimates memory use: one shared ring, plus a failure detector per pair of nodes if `liveness` is set.
+    fn memory(&self, cluster: &Cluster) -> u64 {
+        let watches = if self.liveness.is_some() { cluster.squared(128) } else { 0 };
+        watches.saturating_add(u64::from(cluster.nodes) * u64::from(self.points) * 16)
+    }
+
+    fn validate_level(&self, cluster: &Cluster, level: ConsistencyLevel) -> Result<(), String> {
+        self.check_level(level, regions(cluster).1)
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        matches!(call, Call::Read | Call::Write(_) | Call::Delete)
+    }
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<QuorumNode as Node>::Config>> {
+        cluster.alike(Arc::new(QuorumConfig::new(self, cluster.nodes, regions(cluster).0)))
+    }
+
+    fn replicas(nodes: &[(Peer, &QuorumNode)], _: Time) -> Option<Replicas> {
+        Some(convergence::compare(nodes))
+    }
+
+    fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n QuorumNode)>) -> Option<crate::interface::Contents> {
+        Some(convergence::converged_values(&nodes.collect::<Vec<_>>()))
+    }
+
+    fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {
+        let NodeState::Up(node) = state else { return };
+        node.glance(out);
+        out.text(|| {
+            let name =
+                |key: &Option<Key>| key.map_or_else(|| "the object".to_string(), |key| format!("x{key}"));
+            let held =
+                node.all_held().iter().map(|(key, held)| format!("{}: {}", name(key), held.cell.answer()));
+            let hints = node
+                .kept_for_others()
+                .iter()
+                .map(|((home, key), hint)| format!("{} for {home}: {}", name(key), hint.cell.answer()));
+            held.chain(hints).collect::<Vec<_>>().join("\n")
+        });
+    }
+
+    crate::compat::views::deprecated_views!();
+}

@@ -1,0 +1,6 @@
+//! Tests of Raft.
+
+mod bulk;
+mod mistakes;
+mod random;
+mod scripts;

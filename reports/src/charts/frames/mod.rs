@@ -1,0 +1,10 @@
+//! Parts that several charts share.
+
+#[cfg(feature = "pictures")]
+pub(crate) mod fault_strip;
+pub(crate) mod heat_rows;
+#[cfg(feature = "pictures")]
+pub(crate) mod lanes;
+pub(crate) mod operation_strip;
+pub(crate) mod time_series;
+pub(crate) mod violations;

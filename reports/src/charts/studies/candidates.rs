@@ -1,0 +1,120 @@
+//! Charts each metric's distribution for every candidate of a comparison: a histogram, the median, and the middle 95%
+//! of runs.
+
+use crate::data::comparison::{ComparedMetric, Comparison};
+use crate::draw::axis::Axis;
+use crate::draw::canvas::{Canvas, Paint, Rect};
+use crate::draw::chart::Chart;
+use crate::draw::heading::heading;
+use crate::draw::number::{short, unit_of, unit_suffix};
+use crate::draw::style::{BLUE, Color, INK, LABEL, MARGIN, MUTED, SMALL, WIDTH};
+use crate::draw::text::{count, fit};
+
+const ROW_HEIGHT: f64 = 46.0;
+const LABELS_WIDTH: f64 = 210.0;
+const NUMBERS: f64 = 330.0;
+const BINS: usize = 80;
+/// Maximum number of metrics drawn.
+const METRICS_MAX: usize = 12;
+
+/// Draws the distributions of a comparison's candidates.
+#[must_use]
+pub fn candidates(input: &Comparison) -> String {
+    let mut canvas = Canvas::new("candidates", WIDTH);
+    let subtitle = format!(
+        "each metric in {} under each candidate · line: median · bracket: middle 95% of the runs",
+        count(input.worlds, "run")
+    );
+    let mut y = heading(&mut canvas, "distributions per candidate", &input.title, &subtitle) + 10.0;
+    for metric in input.shown().take(METRICS_MAX) {
+        y = panel(&mut canvas, input, metric, y);
+    }
+    canvas.finish(y + 8.0, &format!("Distributions per candidate of {}", input.title), &subtitle)
+}
+
+fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: f64) -> f64 {
+    let all = || metric.policies.iter().flat_map(|policy| policy.values.iter().copied());
+    let (min, max) = (all().fold(f64::INFINITY, f64::min), all().fold(f64::NEG_INFINITY, f64::max));
+    let (name, unit, size) = unit_of(&metric.name, min.abs().max(max.abs()));
+    let title = if unit.is_empty() { name } else { format!("{name} ({unit})") };
+    canvas.text(MARGIN, top + 16.0, &fit(&title, LABEL.size, true, WIDTH - 2.0 * MARGIN), &LABEL.bold());
+    let rect = Rect::new(
+        MARGIN + LABELS_WIDTH,
+        top + 26.0,
+        WIDTH - 2.0 * MARGIN - LABELS_WIDTH - NUMBERS,
+        ROW_HEIGHT * metric.policies.len() as f64,
+    );
+    let chart = Chart { rect, x: Axis::spanning(min / size, max / size, 6, ""), y: Axis::unlabelled(1.0) };
+    chart.grid(canvas);
+    let rows: Vec<Vec<f64>> = metric.policies.iter().map(|policy| sorted(&policy.values, size)).collect();
+    for (index, values) in rows.iter().enumerate() {
+        let bottom = rect.y + ROW_HEIGHT * (index as f64 + 1.0);
+        let label = fit(&input.labels[index], SMALL.size, index == input.baseline, LABELS_WIDTH - 12.0);
+        let look = if index == input.baseline { SMALL.bold() } else { SMALL };
+        canvas.text(MARGIN, bottom - 14.0, &label, &look);
+        if values.is_empty() {
+            continue;
+        }
+        row(canvas, &chart, values, bottom);
+        let at = |share: f64| checks::stats::summary::percentile(values, share).unwrap_or(0.0);
+        let unit = unit_suffix(unit);
+        let text = format!("median {}{unit}, {} – {}", short(at(0.5)), short(at(0.025)), short(at(0.975)));
+        canvas.text(
+            rect.right() + 14.0,
+            bottom - 14.0,
+            &fit(&text, SMALL.size, false, NUMBERS - 14.0),
+            &SMALL.color(MUTED),
+        );
+    }
+    chart.x_axis(canvas) + 14.0
+}
+
+fn sorted(values: &[f64], size: f64) -> Vec<f64> {
+    let mut values: Vec<f64> = values.iter().map(|value| value / size).collect();
+    values.sort_by(f64::total_cmp);
+    values
+}
+
+/// Draws one candidate's histogram, median and 95% bracket.
+fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
+    let bins = chart.x.bin(values, BINS);
+    let max = bins.iter().copied().max().unwrap_or(0).max(1);
+    let columns = chart.strip(bottom - (ROW_HEIGHT - 16.0), ROW_HEIGHT - 16.0, max as f64);
+    columns.histogram(canvas, &bins, Paint::solid(Color(0xa9d2ef)));
+    columns.horizontal_rule(canvas, 0.0, Paint::line(Color(0xb9c2cb), 1.0));
+    let quantiles =
+        [0.025, 0.5, 0.975].map(|share| checks::stats::summary::percentile(values, share).unwrap_or(0.0));
+    let bracket = chart.strip(bottom - (ROW_HEIGHT - 9.0), ROW_HEIGHT - 9.0, 1.0);
+    bracket.vertical_rule(canvas, quantiles[1], Paint::line(INK, 2.0));
+    bracket.x_error_bar(canvas, quantiles, 1.0, 6.0, Paint::solid(BLUE).outlined(BLUE, 2.2));
+}
+
+#[cfg(test)]
+mod tests {
+    use checks::metric::direction::Better;
+
+    use super::candidates;
+    use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+
+    #[test]
+    fn every_candidate_has_a_row() {
+        let policy = |values: &[f64]| ComparedPolicy { values: values.to_vec(), ..ComparedPolicy::default() };
+        let input = Comparison {
+            title: "x".into(),
+            labels: vec!["first".into(), "second".into()],
+            baseline: 0,
+            worlds: 3,
+            metrics: vec![ComparedMetric {
+                name: "latency_ms_p99".into(),
+                better: Better::Less,
+                policies: vec![policy(&[1.0, 2.0, 3.0]), policy(&[2.0, 4.0, 6.0])],
+            }],
+            conclusions: Vec::new(),
+            origin: String::new(),
+            replay: String::new(),
+            phases: None,
+        };
+        let svg = candidates(&input);
+        assert!(svg.contains(">first<") && svg.contains("median 4 ms"), "{svg}");
+    }
+}

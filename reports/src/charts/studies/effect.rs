@@ -1,0 +1,225 @@
+//! The effect plot of a paired comparison. For each metric and candidate, it shows the mean difference from the
+//! baseline, its 95% confidence interval, and how many runs each side won.
+
+use checks::metric::direction::Better;
+
+use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+use crate::draw::axis::Axis;
+use crate::draw::canvas::{Canvas, Fill, Hatch, Paint, Rect};
+use crate::draw::chart::Chart;
+use crate::draw::heading::heading;
+use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};
+use crate::draw::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
+use crate::draw::text::{count, fit};
+
+const ROW_HEIGHT: f64 = 34.0;
+/// Column widths in pixels. From left to right: labels, chart, numbers, then win counts.
+const LABELS: f64 = 210.0;
+const CHART: f64 = 370.0;
+const NUMBERS: f64 = 310.0;
+/// Maximum number of metrics drawn. The report's tables list all of them.
+const METRICS_MAX: usize = 12;
+/// Color of a difference that is not statistically significant.
+const NOT_SIGNIFICANT: Color = MUTED;
+
+/// Draws the effect plot of a comparison.
+#[must_use]
+pub fn effect(input: &Comparison) -> String {
+    let mut canvas = Canvas::new("effect", WIDTH);
+    let base = input.labels.get(input.baseline).map_or("", String::as_str);
+    let subtitle = format!(
+        "mean difference to {base} in the same {}, with 95% intervals; filled: significant (Holm-adjusted); \
+         bars: share of runs with a smaller and with a greater value",
+        count(input.worlds, "run")
+    );
+    let mut y = heading(&mut canvas, "paired differences", &input.title, &subtitle) + 10.0;
+    let shown: Vec<&ComparedMetric> = input.shown().collect();
+    for metric in shown.iter().take(METRICS_MAX) {
+        y = panel(&mut canvas, input, metric, y);
+    }
+    if shown.is_empty() {
+        canvas.text(MARGIN, y + 16.0, "no metric differs between the candidates", &LABEL.color(MUTED));
+        y += 30.0;
+    }
+    if shown.len() > METRICS_MAX {
+        let text = format!("and {} more metrics in the tables", shown.len() - METRICS_MAX);
+        canvas.text(MARGIN, y + 4.0, &text, &SMALL.color(MUTED));
+        y += 22.0;
+    }
+    canvas.finish(y + 8.0, &format!("Paired differences of {}", input.title), &subtitle)
+}
+
+/// Draws one metric's panel, with a row for each candidate except the baseline. Returns the y coordinate below it.
+fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: f64) -> f64 {
+    let others: Vec<(usize, &ComparedPolicy)> =
+        metric.policies.iter().enumerate().filter(|(index, _)| *index != input.baseline).collect();
+    let ends = |p: &ComparedPolicy| [p.difference - p.ci95, p.difference + p.ci95];
+    let (mut min, mut max) = (0.0f64, 0.0f64);
+    for end in others.iter().flat_map(|(_, policy)| ends(policy)) {
+        (min, max) = (min.min(end), max.max(end));
+    }
+    let (name, unit, size) = unit_of(&metric.name, min.abs().max(max.abs()));
+    let unit = unit_suffix(unit);
+    canvas.text(MARGIN, top + 16.0, &fit(&name, LABEL.size, true, LABELS + CHART * 0.3), &LABEL.bold());
+    let base = metric.policies[input.baseline].mean;
+    let (own, own_unit, own_size) = unit_of(&metric.name, base);
+    assert_eq!(own, name, "the same metric");
+    let baseline = format!("baseline {}{}", short(base / own_size), unit_suffix(own_unit));
+    canvas.text(WIDTH - MARGIN, top + 16.0, &baseline, &SMALL.color(MUTED).end());
+    let rect = Rect::new(MARGIN + LABELS, top + 30.0, CHART, ROW_HEIGHT * others.len() as f64);
+    let mut axis = Axis::spanning(min / size, max / size, 5, "");
+    axis.title =
+        format!("difference{}", if unit.is_empty() { String::new() } else { format!(" ({})", unit.trim()) });
+    let chart = Chart { rect, x: axis, y: Axis::unlabelled(1.0) };
+    chart.grid(canvas);
+    direction(canvas, &chart, metric.better);
+    chart.vertical_rule(canvas, 0.0, Paint::line(INK, 1.6));
+    for (row, (index, policy)) in others.iter().enumerate() {
+        let y = rect.y + ROW_HEIGHT * (row as f64 + 0.5);
+        let label = fit(&input.labels[*index], SMALL.size, false, LABELS - 12.0);
+        canvas.text(MARGIN, y + 5.0, &label, &SMALL);
+        interval(canvas, &chart, metric.better, policy, (y, size));
+        let share = if base == 0.0 {
+            String::new()
+        } else {
+            format!(" ({})", signed_percent(policy.difference / base.abs()))
+        };
+        let sign = if policy.difference > 0.0 { "+" } else { "" };
+        let numbers =
+            format!("{sign}{} ± {}{unit}{share}", short(policy.difference / size), short(policy.ci95 / size));
+        canvas.text(rect.right() + 18.0, y + 5.0, &fit(&numbers, SMALL.size, false, NUMBERS - 14.0), &SMALL);
+        wins(canvas, metric.better, policy, input.worlds, y);
+    }
+    chart.x_axis(canvas) + 14.0
+}
+
+fn signed_percent(share: f64) -> String {
+    format!("{}{}", if share > 0.0 { "+" } else { "" }, percent(share))
+}
+
+/// Returns `Some(true)` for a significant improvement and `Some(false)` for a significant regression. Returns `None` if
+/// the difference is not significant or has no better direction.
+fn is_gain(better: Better, policy: &ComparedPolicy) -> Option<bool> {
+    if policy.p_adjusted >= 0.05 || policy.difference == 0.0 {
+        return None;
+    }
+    match better {
+        Better::Less => Some(policy.difference < 0.0),
+        Better::More => Some(policy.difference > 0.0),
+        Better::Unknown => None,
+    }
+}
+
+fn color(better: Better, policy: &ComparedPolicy) -> Color {
+    match is_gain(better, policy) {
+        Some(true) => GREEN,
+        Some(false) => VERMILLION,
+        None if policy.p_adjusted < 0.05 => BLUE,
+        None => NOT_SIGNIFICANT,
+    }
+}
+
+/// Draws a confidence interval with a dot at the mean: filled if the difference is significant, hollow otherwise.
+fn interval(
+    canvas: &mut Canvas,
+    chart: &Chart,
+    better: Better,
+    policy: &ComparedPolicy,
+    (y, size): (f64, f64),
+) {
+    let values = [-policy.ci95, 0.0, policy.ci95].map(|offset| (policy.difference + offset) / size);
+    let color = color(better, policy);
+    let paint = Paint::solid(if policy.p_adjusted < 0.05 { color } else { PAPER }).outlined(color, 2.2);
+    chart.strip(y, 0.0, 1.0).x_error_bar(canvas, values, 0.0, 10.0, paint);
+}
+
+/// Draws a "better" arrow above the chart that points in the direction of improvement.
+fn direction(canvas: &mut Canvas, chart: &Chart, better: Better) {
+    let rect = chart.rect;
+    match better {
+        Better::Less => canvas.text(rect.x, rect.y - 8.0, "← better", &SMALL.color(GREEN)),
+        Better::More => canvas.text(rect.right(), rect.y - 8.0, "better →", &SMALL.color(GREEN).end()),
+        Better::Unknown => {}
+    }
+}
+
+/// Draws a bar of the runs in which the candidate was below the baseline (from the left) and above it (from the right).
+fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u64, y: f64) {
+    let left = MARGIN + LABELS + CHART + NUMBERS + 10.0;
+    let room = WIDTH - MARGIN - left;
+    let bar = Rect::new(left, y - 13.0, room, 12.0);
+    canvas.rect(bar, &Paint::solid(Color(0xe7eaee)));
+    let good = Fill::Solid(Color(0x8fd0bb));
+    let bad = Fill::Hatched(Hatch::Rising, VERMILLION, Color(0xfbd9bf));
+    let plain = Fill::Solid(Color(0xa9d2ef));
+    let (smaller, greater) = match better {
+        Better::Less => (good, bad),
+        Better::More => (bad, good),
+        Better::Unknown => (plain, plain),
+    };
+    let runs = worlds.max(1) as f64;
+    let chart = Chart { rect: bar, x: Axis::unlabelled(runs), y: Axis::unlabelled(1.0) };
+    let tip = format!("less in {}, more in {} of {}", policy.smaller, policy.greater, worlds);
+    canvas.with_tooltip(&tip, |canvas| {
+        chart.bar(canvas, [(0.0, 0.0), (policy.smaller as f64, 1.0)], Paint::filled(smaller));
+        chart.bar(canvas, [(runs - policy.greater as f64, 0.0), (runs, 1.0)], Paint::filled(greater));
+    });
+    let look = crate::draw::canvas::Type { size: 14.0, ..SMALL.color(MUTED) };
+    canvas.text(bar.x, y + 13.0, &format!("{} less", whole(policy.smaller)), &look);
+    canvas.text(bar.right(), y + 13.0, &format!("{} more", whole(policy.greater)), &look.end());
+}
+
+#[cfg(test)]
+mod tests {
+    use checks::metric::direction::Better;
+
+    use super::{effect, is_gain};
+    use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+
+    fn sample() -> Comparison {
+        let policy = |values: &[f64], difference: f64, ci95: f64, p_adjusted: f64| ComparedPolicy {
+            values: values.to_vec(),
+            mean: 10.0,
+            difference,
+            ci95,
+            p_adjusted,
+            smaller: 2,
+            ..ComparedPolicy::default()
+        };
+        Comparison {
+            title: "raft/healthy".into(),
+            labels: vec!["a".into(), "b & c".into()],
+            baseline: 0,
+            worlds: 2,
+            metrics: vec![ComparedMetric {
+                name: "latency_ms_p99".into(),
+                better: Better::Less,
+                policies: vec![policy(&[10.0, 10.0], 0.0, 0.0, 1.0), policy(&[8.0, 8.0], -2.0, 0.1, 0.001)],
+            }],
+            conclusions: Vec::new(),
+            origin: String::new(),
+            replay: String::new(),
+            phases: None,
+        }
+    }
+
+    #[test]
+    fn gains_have_a_direction() {
+        let input = sample();
+        let policy = &input.metrics[0].policies[1];
+        assert_eq!(is_gain(Better::Less, policy), Some(true));
+        assert_eq!(is_gain(Better::More, policy), Some(false));
+        assert_eq!(is_gain(Better::Unknown, policy), None);
+    }
+
+    #[test]
+    fn the_picture_tells_its_numbers() {
+        let svg = effect(&sample());
+        for part in ["b &amp; c", "← better", "−2 ± 0.1", "2 less", "baseline 10"] {
+            assert!(svg.contains(part), "{part}");
+        }
+        let mut empty = sample();
+        empty.metrics.clear();
+        assert!(effect(&empty).contains("no metric differs"));
+    }
+}

@@ -1,0 +1,10 @@
+//! Charts over many runs: explorations, comparisons and sweeps.
+
+pub(crate) mod candidates;
+pub mod distributions;
+pub(crate) mod effect;
+pub(crate) mod heatmap;
+pub(crate) mod pareto;
+pub(crate) mod phases;
+pub(crate) mod sensitivity;
+pub(crate) mod stability;

@@ -1,0 +1,90 @@
+//! Functions that show a recording without annotations, and so use the conventional meaning of its texts.
+
+#[cfg(feature = "pictures")]
+use std::path::{Path, PathBuf};
+
+use sim_core::records::recording::Annotations;
+
+#[cfg(feature = "pictures")]
+use crate::ReportError;
+use crate::data::Run;
+use crate::pages::player::{Player, PlayerData, Source};
+#[cfg(feature = "pictures")]
+use crate::pages::run::{Picture, page_with_player};
+#[cfg(feature = "pictures")]
+use crate::pages::write_reports::write_player;
+
+fn with_player<T>(
+    run: &Run<'_>,
+    played: &PlayerData<'_>,
+    source: Option<&Source<'_>>,
+    show: impl FnOnce(&Player<'_>) -> T,
+) -> T {
+    let annotations = Annotations::conventional(run.record, played.recording);
+    let player = Player::new(*played, &annotations);
+    show(&source.map_or(player, |source| player.live(source)))
+}
+
+/// Returns the player's data as JSON.
+#[must_use]
+pub fn document(run: &Run<'_>, played: &PlayerData<'_>) -> String {
+    with_player(run, played, None, |player| player.document(run))
+}
+
+/// Renders the player for a run as an HTML section.
+#[must_use]
+pub fn section(run: &Run<'_>, played: &PlayerData<'_>) -> String {
+    with_player(run, played, None, |player| player.section(run))
+}
+
+/// Like `section`, but also embeds the scenario so that the player can modify and rerun it.
+#[must_use]
+pub fn live_section(run: &Run<'_>, played: &PlayerData<'_>, source: &Source<'_>) -> String {
+    with_player(run, played, Some(source), |player| player.section(run))
+}
+
+/// Writes the pictures of a recorded run, and its page with the player.
+///
+/// # Errors
+/// As of [`write_player`].
+#[cfg(feature = "pictures")]
+pub fn write_played(
+    run: &Run<'_>,
+    played: &PlayerData<'_>,
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
+    with_player(run, played, None, |player| write_player(run, player, folder))
+}
+
+/// The same with a player that can change the run.
+///
+/// # Errors
+/// As of [`write_player`].
+#[cfg(feature = "pictures")]
+pub fn write_live(
+    run: &Run<'_>,
+    played: &PlayerData<'_>,
+    source: &Source<'_>,
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
+    with_player(run, played, Some(source), |player| write_player(run, player, folder))
+}
+
+/// Renders a run's HTML report with a player that can modify and rerun the scenario.
+#[must_use]
+#[cfg(feature = "pictures")]
+pub fn live_page(
+    run: &Run<'_>,
+    played: &PlayerData<'_>,
+    source: &Source<'_>,
+    pictures: &[Picture],
+) -> String {
+    page_with_player(&live_section(run, played, source), run, pictures)
+}
+
+/// Renders a run's HTML report with the player above the charts.
+#[must_use]
+#[cfg(feature = "pictures")]
+pub fn played_page(run: &Run<'_>, played: &PlayerData<'_>, pictures: &[Picture]) -> String {
+    page_with_player(&section(run, played), run, pictures)
+}

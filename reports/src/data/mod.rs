@@ -1,0 +1,127 @@
+//! Input data for reports in addition to the run record: check verdicts, metrics and the replay command.
+//!
+//! This crate defines these types itself so that it depends only on records and verdicts.
+
+#[cfg(feature = "pictures")]
+pub mod comparison;
+pub(crate) mod infection_state;
+pub(crate) mod lanes;
+pub(crate) mod operations;
+pub(crate) mod partitions;
+pub mod phases;
+#[cfg(feature = "pictures")]
+pub mod stability;
+pub mod summary;
+#[cfg(feature = "pictures")]
+pub mod sweep;
+pub mod violation_context;
+pub(crate) mod witness;
+
+use checks::metric::gossip::infection_curve::Curve;
+use checks::verdict::{Verdict, Witness};
+use sim_core::Record;
+
+#[cfg(feature = "pictures")]
+use crate::draw::style::{SLIDE_WIDTH, WIDTH};
+
+/// The result of one check on a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// The check's name, such as `linearizable`.
+    pub check: String,
+    /// The verdict, including the witness if the check failed.
+    pub verdict: Verdict,
+    /// One-line explanation; may be empty.
+    pub detail: String,
+}
+
+/// Input for the report of a single run.
+#[derive(Clone, Copy, Debug)]
+pub struct Run<'a> {
+    pub record: &'a Record,
+    /// Check results, in display order.
+    pub findings: &'a [Finding],
+    /// Metric names and values, in display order. Each name includes its unit: `recover_ns`, `latency_ms_p99`,
+    /// `sent_bytes`, `ops_per_second`.
+    pub metrics: &'a [(String, f64)],
+    /// Command that replays the run; may be empty.
+    pub replay: &'a str,
+    /// The scenario's description; empty if unknown.
+    pub about: &'a str,
+    /// Whether the verdicts match the scenario's expectation; `None` if unknown.
+    pub as_expected: Option<bool>,
+    /// Lay out charts for slides: at half the width, so that text appears twice as large on screen.
+    pub is_slide: bool,
+}
+
+impl<'a> Run<'a> {
+    /// Creates a `Run` with no check results or metrics.
+    #[must_use]
+    pub fn of(record: &'a Record) -> Run<'a> {
+        Run { record, findings: &[], metrics: &[], replay: "", about: "", as_expected: None, is_slide: false }
+    }
+
+    /// Returns the layout width of the charts, in pixels.
+    #[cfg(feature = "pictures")]
+    pub(crate) fn width(&self) -> f64 {
+        if self.is_slide { SLIDE_WIDTH } else { WIDTH }
+    }
+
+    /// Returns the name and witness of each failed check.
+    pub fn witnesses(&self) -> impl Iterator<Item = (&'a str, &'a Witness)> + use<'a> {
+        self.findings.iter().filter_map(|finding| match &finding.verdict {
+            Verdict::Fail(witness) => Some((finding.check.as_str(), witness.as_ref())),
+            _ => None,
+        })
+    }
+
+    /// Returns the worst verdict of all checks: `pass`, `unknown` or `fail`. A property violation that stopped the run
+    /// counts as `fail`.
+    #[must_use]
+    pub fn verdict(&self) -> &'static str {
+        let any = |word: &str| self.findings.iter().any(|finding| finding.verdict.word() == word);
+        if self.record.violation.is_some() || any("fail") {
+            "fail"
+        } else if any("unknown") || self.findings.is_empty() {
+            "unknown"
+        } else {
+            "pass"
+        }
+    }
+}
+
+/// Input for the report on many runs of one scenario.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Distributions {
+    pub scenario: String,
+    /// The seed of each run.
+    pub seeds: Vec<u64>,
+    /// The runs that failed.
+    pub failures: Vec<Failure>,
+    pub metrics: Vec<MetricOverSeeds>,
+    /// Command that repeats the exploration; may be empty.
+    pub replay: String,
+    /// Infection curves (spread of an update across nodes), for the runs that have one.
+    pub curves: Vec<Curve>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Failure {
+    /// Index of the run in [`Distributions::seeds`].
+    pub run: usize,
+    /// Name of the failed check.
+    pub check: String,
+    /// One-line explanation.
+    pub detail: String,
+    /// Command that replays the run.
+    pub replay: String,
+}
+
+/// One metric's value in every run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct MetricOverSeeds {
+    /// Metric name, including its unit as in [`Run::metrics`].
+    pub name: String,
+    /// Values in the order of [`Distributions::seeds`]. NaN or missing if a run did not report the metric.
+    pub values: Vec<f64>,
+}

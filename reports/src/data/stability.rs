@@ -1,0 +1,94 @@
+//! Input data for the report of a metastability search.
+
+use crate::draw::number::duration;
+use crate::pages::table::Table;
+
+/// Results of a search for the shortest trigger that causes a metastable failure.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Stability {
+    pub title: String,
+    /// Description of the trigger.
+    pub trigger: String,
+    /// Description of the condition that counts as recovery.
+    pub recovered: String,
+    /// Path of the setting that controls the load.
+    pub load: String,
+    /// Shortest trigger duration tested.
+    pub shortest_ns: f64,
+    /// Longest trigger duration tested.
+    pub longest_ns: f64,
+    /// Labels of the trigger sizes tested; empty if the size was not varied.
+    pub sizes: Vec<String>,
+    /// Results for each load level.
+    pub loads: Vec<LoadPoint>,
+    /// Conclusions, as sentences.
+    pub conclusions: Vec<String>,
+}
+
+/// Results at one load level.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct LoadPoint {
+    /// The load value, in scenario file syntax.
+    pub label: String,
+    /// `stable`, `vulnerable` or `overloaded`.
+    pub region: String,
+    /// The threshold for each trigger size.
+    pub sizes: Vec<TriggerThreshold>,
+}
+
+/// The trigger duration beyond which the system does not recover, in nanoseconds.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum TriggerThreshold {
+    /// The system is unhealthy even without a trigger.
+    Overloaded,
+    /// The system recovers even from the longest trigger tested.
+    Never,
+    /// The system does not recover even from the shortest trigger tested.
+    Shortest {
+        /// Shortest trigger duration tested.
+        stuck: f64,
+    },
+    /// The threshold lies between two tested durations.
+    Between {
+        /// Longest trigger from which the system recovered.
+        recovers: f64,
+        /// Shortest trigger from which the system did not recover.
+        stuck: f64,
+    },
+}
+
+impl TriggerThreshold {
+    /// Returns the shortest trigger duration from which the system did not recover.
+    #[must_use]
+    pub fn stuck(&self) -> Option<f64> {
+        match self {
+            TriggerThreshold::Shortest { stuck } | TriggerThreshold::Between { stuck, .. } => Some(*stuck),
+            _ => None,
+        }
+    }
+
+    fn table_cells(&self) -> [String; 2] {
+        match self {
+            TriggerThreshold::Overloaded => ["–".into(), "–".into()],
+            TriggerThreshold::Never => ["every one tried".into(), "none tried".into()],
+            TriggerThreshold::Shortest { stuck } => ["none tried".into(), duration(*stuck)],
+            TriggerThreshold::Between { recovers, stuck } => [duration(*recovers), duration(*stuck)],
+        }
+    }
+}
+
+impl Stability {
+    /// Returns a table with a row for each load and trigger size.
+    pub(crate) fn table(&self) -> Table {
+        let mut rows = Vec::new();
+        for load in &self.loads {
+            for (i, threshold) in load.sizes.iter().enumerate() {
+                let size = self.sizes.get(i).cloned().unwrap_or_else(|| "as it is".into());
+                let [recovers, stuck] = threshold.table_cells();
+                rows.push(vec![load.label.clone(), load.region.clone(), size, recovers, stuck]);
+            }
+        }
+        let head = ["load", "region", "size", "recovers from", "stuck after"];
+        Table { title: "Thresholds".into(), head: head.map(str::to_string).into(), rows, numbers: vec![3, 4] }
+    }
+}

@@ -1,0 +1,94 @@
+//! The decisions that led to a violation: changes of headline fields in its causal past.
+
+use std::collections::BTreeSet;
+
+use sim_core::Time;
+use sim_core::records::recording::Recording;
+
+/// The most decisions before a violation.
+const DECISIONS_MAX: usize = 16;
+
+/// A change of a headline field.
+pub(super) struct Decision<'a> {
+    pub(super) at: Time,
+    pub(super) node: usize,
+    pub(super) field: &'a (String, String),
+    pub(super) before: &'a str,
+    pub(super) after: &'a str,
+}
+
+/// A recording whose events have absolute times.
+pub(super) struct Timeline<'a> {
+    pub(super) recording: &'a Recording,
+    pub(super) times: Vec<Time>,
+}
+
+impl<'a> Timeline<'a> {
+    pub(super) fn of(recording: &'a Recording) -> Timeline<'a> {
+        let times = recording.events.at.iter().scan(0, |now, gap| {
+            *now += gap;
+            Some(Time(*now))
+        });
+        Timeline { recording, times: times.collect() }
+    }
+
+    pub(super) fn text(&self, index: u32) -> &'a str {
+        self.recording.texts.get_index(index as usize).map_or("", String::as_str)
+    }
+
+    /// The events of one kind, such as `mark`.
+    pub(super) fn events_of_kind(&self, kind: &str) -> impl Iterator<Item = usize> {
+        let kind = self.recording.texts.get_index_of(kind);
+        let kinds = self.recording.events.what.iter().enumerate();
+        kinds.filter(move |(_, what)| Some(**what as usize) == kind).map(|(event, _)| event)
+    }
+
+    /// The last decisions in the causal past of the last event up to `until`, the latest first.
+    pub(super) fn decisions(&self, until: Time) -> Vec<Decision<'a>> {
+        let past = self.causal_past(self.times.partition_point(|at| *at <= until));
+        let mut decisions = Vec::new();
+        for (node, tracks) in self.recording.nodes.iter().enumerate() {
+            for track in tracks {
+                let field = self.recording.fields.get_index(track.field as usize);
+                let Some(field) = field.filter(|(name, _)| self.recording.headlines.contains(name)) else {
+                    continue;
+                };
+                let (mut event, mut before) = (0, "");
+                for (gap, value) in track.at.iter().zip(&track.value) {
+                    event += *gap as usize;
+                    let after = self.text(*value);
+                    if past.get(event) == Some(&true) && !before.is_empty() && !after.is_empty() {
+                        decisions
+                            .push((event, Decision { at: self.times[event], node, field, before, after }));
+                    }
+                    before = after;
+                }
+            }
+        }
+        decisions.sort_by_key(|(event, _)| std::cmp::Reverse(*event));
+        decisions.into_iter().take(DECISIONS_MAX).map(|(_, decision)| decision).collect()
+    }
+
+    /// For each of the first `count` events, whether the last of them is that event or depends on it.
+    fn causal_past(&self, count: usize) -> Vec<bool> {
+        let events = &self.recording.events;
+        let mut past = vec![false; count];
+        // Once an event at a node is in the past, all earlier events at that node are.
+        let mut reached = BTreeSet::new();
+        for event in (0..count).rev() {
+            let who = events.who[event];
+            let is_at_node = who > 0 && self.text(events.what[event]) != "drop";
+            past[event] |= event + 1 == count || is_at_node && reached.contains(&who);
+            if !past[event] {
+                continue;
+            }
+            if is_at_node {
+                reached.insert(who);
+            }
+            if let Some(cause) = event.checked_sub(events.cause[event] as usize) {
+                past[cause] = true;
+            }
+        }
+        past
+    }
+}

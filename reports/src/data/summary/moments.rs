@@ -1,0 +1,401 @@
+//! Selects three to six key moments of a run, by weighting candidate events and keeping the highest weights.
+
+use std::collections::BTreeMap;
+
+use checks::metric::availability::downtime::Downtime;
+use checks::metric::availability::outage;
+use checks::metric::gossip::detection::{Suspicion, suspicions};
+use checks::metric::gossip::first_hearings;
+use sim_core::records::recording::Recording;
+use sim_core::records::terminology::Roles;
+use sim_core::records::{ProcessChange, ProcessEvent};
+use sim_core::{
+    Answer, Entry, Injection, Outcome, Peer, Reason, Record, RoleClass, SimDuration, StatusChange, Time,
+    Value,
+};
+
+use super::forgotten_votes::forgotten_vote;
+use super::{Moment, describe_fault, describe_fault_end};
+use crate::data::Run;
+use crate::data::violation_context::ViolationContext;
+use crate::data::witness::format_entry;
+use crate::draw::number::{duration, whole};
+use crate::draw::style::in_epoch;
+
+/// Maximum number of key moments.
+const MOMENTS_MAX: usize = 6;
+/// Candidates with at most this weight are used only to reach `MOMENTS_MIN` moments.
+const WEIGHT_MIN: u32 = 25;
+const MOMENTS_MIN: usize = 3;
+/// Maximum length of an operation's description, in characters.
+const TEXT_MAX: usize = 100;
+/// A takeover up to this long before the old leader steps down counts as the same handover.
+const HANDOVER_WINDOW: SimDuration = SimDuration::ms(50);
+/// Replica divergence shorter than this is just messages in flight, and is not reported.
+const DIVERGENCE_MIN: SimDuration = SimDuration::ms(200);
+
+/// Candidate key moments with their weights.
+struct Candidates(Vec<(u32, Moment)>);
+
+impl Candidates {
+    fn add(&mut self, weight: u32, kind: &'static str, at: Time, text: String) {
+        self.0.push((weight, Moment { at, text, kind }));
+    }
+}
+
+pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Moment> {
+    let mut all = Candidates(Vec::new());
+    violations(run, &mut all);
+    faults(run.record, &mut all);
+    leaders(run.record, &mut all);
+    convergence(run, &mut all);
+    rumor(run.record, &mut all);
+    detection(run.record, &mut all);
+    collapse(run.record, &mut all);
+    client_results(run, &mut all);
+    fallback_moments(run.record, &mut all);
+    if let Some(recording) = recording {
+        marks(recording, &mut all);
+        if let Some((at, text)) = forgotten_vote(run.record, recording) {
+            all.add(95, "mark", at, text);
+        }
+    }
+    // The sort is stable, so the candidate added first wins a tie.
+    all.0.sort_by_key(|(weight, moment)| (std::cmp::Reverse(*weight), moment.at));
+    let mut kept: Vec<Moment> = Vec::new();
+    for (weight, moment) in all.0 {
+        let limit = if weight > WEIGHT_MIN { MOMENTS_MAX } else { MOMENTS_MIN };
+        if kept.len() < limit && !kept.iter().any(|other| other.at == moment.at) {
+            kept.push(moment);
+        }
+    }
+    kept.sort_by_key(|moment| moment.at);
+    kept
+}
+
+/// Truncates `text` to `TEXT_MAX` characters, because a value may have hundreds of elements.
+fn truncate(text: String) -> String {
+    match text.char_indices().nth(TEXT_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+/// Describes an operation's completion: `n4 answers c1's read x0: 896`. If the result is a long list, says only whether
+/// it contains `sought`.
+fn describe_reply(record: &Record, entry: &Entry, sought: Option<&Value>) -> String {
+    let case = ViolationContext::of_run(record);
+    let mut told = format_entry(entry, &case);
+    if let (Outcome::Ok(Answer::Value(list)), Some(sought)) = (&entry.outcome, sought)
+        && told.len() > TEXT_MAX
+        && let Some(summary) = list.summary(sought)
+    {
+        told = format!("{}: {summary}", case.format_call(&entry.operation));
+    }
+    let told = format!("{}'s {}", case.process_name(entry.process), truncate(told));
+    let verb = if entry.operation.call.is_read_only() { "answers" } else { "acknowledges" };
+    match (entry.answered_by, &entry.outcome) {
+        (Some(node), Outcome::Ok(_)) => format!("{} {verb} {told}", record.name_of(node)),
+        _ => told,
+    }
+}
+
+fn violations(run: &Run<'_>, all: &mut Candidates) {
+    let record = run.record;
+    if let Some(violation) = &record.violation {
+        all.add(100, "violation", violation.at, format!("{}: {}", violation.property, violation.detail));
+    }
+    let Some((_, witness)) = run.witnesses().next() else { return };
+    let entries = witness.entries.iter().filter_map(|index| record.history.entries.get(*index));
+    let mut ended: Vec<&Entry> = entries.filter(|entry| entry.completed != Time::NEVER).collect();
+    let sought = ended.iter().find_map(|entry| entry.operation.call.value());
+    let answered = |entry: &Entry| describe_reply(record, entry, sought);
+    if let Some(last) = ended.pop() {
+        all.add(99, "violation", last.completed, format!("{}: {}", witness.anomaly, answered(last)));
+    }
+    for (nth, entry) in ended.iter().rev().take(3).enumerate() {
+        all.add(80 - nth as u32, "operation", entry.completed, answered(entry));
+    }
+}
+
+fn faults(record: &Record, all: &mut Candidates) {
+    let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
+    let mut faults: Vec<_> = faults.collect();
+    // If the run ends in a violation, the latest faults matter most.
+    if record.violation.is_some() {
+        faults.reverse();
+    }
+    for (nth, (index, fault)) in faults.into_iter().take(3).enumerate() {
+        all.add(if nth == 0 { 75 } else { 45 }, "fault", fault.at, describe_fault(record, index, fault));
+        if let Some(until) = fault.until.filter(|until| *until > fault.at && nth == 0) {
+            all.add(40, "heal", until, describe_fault_end(record, fault));
+        }
+    }
+}
+
+fn leaders(record: &Record, all: &mut Candidates) {
+    let classes = Roles::of(record);
+    let word = classes.epoch().word();
+    let is_office = |role: &str| classes.class_of(role).is_exclusive();
+    let fault = record.effective_faults().next().map(|fault| fault.at);
+    let mut after_fault = false;
+    let mut roles: BTreeMap<Peer, &str> = BTreeMap::new();
+    // Collect only changes into an exclusive role. A node that already had the role merely started a new epoch.
+    let mut new: Vec<&StatusChange> = Vec::new();
+    let mut stepped_down: Option<(&StatusChange, &str)> = None;
+    for change in &record.statuses {
+        let before = roles.insert(change.node, &change.role);
+        if before != Some(&change.role) && is_office(&change.role) {
+            new.push(change);
+        }
+        // Releasing a lock is routine, so it does not count as stepping down.
+        let office = before.filter(|role| is_office(role) && classes.class_of(role) != RoleClass::LockHolder);
+        if let Some(office) = office.filter(|_| !is_office(&change.role) && !change.role.is_empty()) {
+            stepped_down = stepped_down.or(Some((change, office)));
+        }
+    }
+    let told = |change: &StatusChange, verb: &str| {
+        format!("{} {verb}{}", record.name_of(change.node), in_epoch(word, change.epoch))
+    };
+    if let Some((change, office)) = stepped_down.filter(|_| record.violation.is_none()) {
+        // Prefer to report the successor's takeover, if there is one.
+        let is_then =
+            |next: &StatusChange| next.at + HANDOVER_WINDOW >= change.at && next.node != change.node;
+        let next = new.iter().find(|next| next.role == office && is_then(next));
+        let (at, text) = match next {
+            Some(next) => (next.at, told(next, &format!("becomes {office}"))),
+            None => (change.at, told(change, &format!("is {} again", change.role))),
+        };
+        all.add(42, "leader", at, text);
+    }
+    if record.violation.is_some() {
+        // Only the last two leaders are likely to be involved in the violation.
+        new.drain(..new.len().saturating_sub(2));
+    }
+    for (nth, change) in new.into_iter().enumerate() {
+        let is_next = !after_fault && fault.is_some_and(|at| change.at > at);
+        after_fault |= is_next;
+        let weight = match nth {
+            _ if is_next => 70,
+            0 => 35,
+            1 => 30,
+            _ => continue,
+        };
+        all.add(weight, "leader", change.at, told(change, &format!("becomes {}", change.role)));
+    }
+}
+
+/// Adds a moment for the longest replica divergence: its end, or its start if the replicas never converged.
+fn convergence(run: &Run<'_>, all: &mut Candidates) {
+    let record = run.record;
+    let Some(samples) = record.measures.get("replicas_unsettled") else {
+        let heal = record.effective_faults().filter_map(|fault| fault.until).max();
+        let after = run.metrics.iter().find(|(name, _)| name == "converged_after_heal_ms");
+        if let (Some(heal), Some((_, after))) = (heal, after) {
+            all.add(
+                65,
+                "heal",
+                heal + SimDuration((after * 1e6) as u64),
+                "every update is everywhere".into(),
+            );
+        }
+        return;
+    };
+    let mut since = None;
+    let mut longest: Option<(SimDuration, Time)> = None;
+    for sample in samples {
+        match (sample.value > 0, since) {
+            (true, None) => since = Some(sample.at),
+            (false, Some(began)) => {
+                since = None;
+                longest = longest.max(Some((sample.at.since(began), sample.at)));
+            }
+            _ => {}
+        }
+    }
+    let open = since.map(|began| (record.ended.since(began), began));
+    if let Some((_, began)) =
+        open.filter(|open| *open >= longest.unwrap_or_default() && open.0 >= DIVERGENCE_MIN)
+    {
+        all.add(65, "mark", began, "from here on replicas differ, to the end".into());
+    } else if let Some((_, at)) = longest.filter(|(took, _)| *took >= DIVERGENCE_MIN) {
+        all.add(65, "heal", at, "all replicas hold the same again".into());
+    }
+}
+
+/// Adds moments for a rumor reaching the first node, half of the nodes, 99% of them, and the last node.
+fn rumor(record: &Record, all: &mut Candidates) {
+    let heard = first_hearings(record);
+    let nodes = record.node_count as usize;
+    let mut add = |weight, count: usize, text: String| {
+        if let Some(hearing) = count.checked_sub(1).and_then(|index| heard.get(index)) {
+            all.add(weight, "answer", hearing.at, text);
+        }
+    };
+    let first = heard.first().map(|hearing| record.name_of(hearing.node)).unwrap_or_default();
+    add(30, 1, format!("{first} has a rumor to tell"));
+    add(55, nodes.div_ceil(2), "half of the nodes have heard it".into());
+    if nodes >= 100 {
+        add(45, nodes - nodes / 100, "99% of the nodes have heard it".into());
+    }
+    let rest = match nodes - heard.len() {
+        0 => "the last node hears it".to_string(),
+        never => format!("the last node hears it; {} never do", whole(never as u64)),
+    };
+    add(65, heard.len(), rest);
+}
+
+/// Adds moments for the first and last node to detect the first crash. If no node crashed, adds the first false
+/// suspicion.
+fn detection(record: &Record, all: &mut Candidates) {
+    let Some(crash) = record.effective_faults().find(|fault| fault.fault == "Crash") else {
+        let is_down =
+            |change: &ProcessChange| matches!(change.life, ProcessEvent::Crashed | ProcessEvent::Halted);
+        if record.lives.iter().any(is_down) {
+            return;
+        }
+        let first = suspicions(record).into_iter().min_by_key(|own| own.from);
+        if let Some((own, of)) = first.and_then(|own| Some((own, u32::try_from(own.of).ok()?))) {
+            let [by, of] = [own.by, of].map(|node| record.name_of(Peer::node(node)));
+            all.add(55, "answer", own.from, format!("{by} suspects {of}, which is up"));
+        }
+        return;
+    };
+    let Some(victim) = crash.targets.first() else { return };
+    let ended = crash.until.unwrap_or(Time::NEVER);
+    let is_right =
+        |own: &Suspicion| own.of == i64::from(victim.raw()) && own.from >= crash.at && own.from < ended;
+    let mut right: Vec<Suspicion> = suspicions(record).into_iter().filter(is_right).collect();
+    right.sort_by_key(|own| (own.by, own.from));
+    right.dedup_by_key(|own| own.by);
+    right.sort_by_key(|own| own.from);
+    let Some((first, last)) = right.first().zip(right.last()) else { return };
+    let name = record.name_of(*victim);
+    let after = |own: &Suspicion| duration(own.from.since(crash.at).0 as f64);
+    let by = record.name_of(Peer::node(first.by));
+    all.add(68, "answer", first.from, format!("{by} is the first to suspect {name}, after {}", after(first)));
+    if right.len() > 1 {
+        let told = format!("{} nodes suspect {name}, after {}", whole(right.len() as u64), after(last));
+        all.add(62, "answer", last.from, told);
+    }
+}
+
+/// Adds a moment for the start of the longest outage. An outage that outlasts the faults gets a high weight.
+fn collapse(record: &Record, all: &mut Candidates) {
+    let Some(outage) = outage::longest(record) else { return };
+    let is_hit = |at: Time| {
+        let in_force = |fault: &Injection| fault.at <= at && fault.until.is_none_or(|until| until > at);
+        record.effective_faults().any(in_force)
+    };
+    let is_caused = is_hit(outage.from + SimDuration(outage.lasts.0 / 2));
+    let mut text = match outage.is_open {
+        true => "from here on almost nothing succeeds".to_string(),
+        false => format!("for {} almost nothing succeeds", duration(outage.lasts.0 as f64)),
+    };
+    if !is_caused && record.effective_faults().next().is_some() {
+        text.push_str(match is_hit(outage.from) {
+            true => ", even after the fault has ended",
+            false => ", though no fault is in force",
+        });
+    }
+    all.add(if is_caused { 58 } else { 90 }, "answer", outage.from, text);
+}
+
+/// Adds moments for client results: the first reply, the first reply after a long gap, the slowest reply and the first
+/// failure.
+fn client_results(run: &Run<'_>, all: &mut Candidates) {
+    let record = run.record;
+    let mut ends: Vec<&Entry> = record.history.entries.iter().filter(|entry| entry.is_ok()).collect();
+    ends.sort_by_key(|entry| (entry.completed, entry.completed_index));
+    if let ([first, .., last], Some(Downtime { length, recovered: Some(at), .. })) =
+        (ends.as_slice(), Downtime::of(record))
+    {
+        let mean = last.completed.since(first.completed).0 / ends.len() as u64;
+        if length.0 / 20 > mean {
+            let text = format!("first answer after {} without one", duration(length.0 as f64));
+            // Blame a fault that started during or shortly before the gap. A short gap without a cause gets a low
+            // weight.
+            let from = at.0.saturating_sub(length.0.saturating_mul(2));
+            let cause = record
+                .faults
+                .iter()
+                .enumerate()
+                .rfind(|(_, fault)| fault.no_effect().is_none() && (from..at.0).contains(&fault.at.0));
+            let is_long = length.0 >= record.ended.0 / 100;
+            let weight = if cause.is_some() || is_long { 60 } else { WEIGHT_MIN };
+            all.add(weight, "answer", at, text);
+            if let Some((index, fault)) = cause {
+                all.add(69, "fault", fault.at, describe_fault(record, index, fault));
+            }
+        }
+    }
+    if let Some(first) = ends.first() {
+        all.add(
+            10,
+            "answer",
+            first.completed,
+            format!("first answer: {}", describe_reply(record, first, None)),
+        );
+    }
+    let took = |entry: &&Entry| entry.completed.since(entry.invoked);
+    if let Some(slowest) = ends.iter().copied().max_by_key(took) {
+        let text = format!("slowest answer: {}", duration(took(&slowest).0 as f64));
+        all.add(12, "answer", slowest.completed, text);
+    }
+    // Operations cut off by the end of the run are not failures.
+    let failed = |entry: &&Entry| {
+        matches!(entry.outcome, Outcome::Failed(reason) if reason != Reason::EndOfRun)
+            && entry.completed != Time::NEVER
+    };
+    let first = |from: Time| {
+        let failed = record.history.entries.iter().filter(failed).filter(|entry| entry.invoked >= from);
+        failed.min_by_key(|entry| entry.completed)
+    };
+    if let Some(entry) = first(Time::ZERO) {
+        let text = format!("first failure: {}", describe_reply(record, entry, None));
+        all.add(25, "answer", entry.completed, text);
+    }
+    // Show the first fault's effect on clients.
+    let fault = record.effective_faults().next().map(|fault| fault.at);
+    if let Some(entry) = fault.and_then(first).filter(|_| record.violation.is_none()) {
+        let text = format!("first failure after the fault: {}", describe_reply(record, entry, None));
+        all.add(50, "answer", entry.completed, text);
+    }
+}
+
+/// Adds low-weight fallback moments: the start of the run, the first election candidate, and the end.
+fn fallback_moments(record: &Record, all: &mut Candidates) {
+    let roles = Roles::of(record);
+    if let Some(change) = record.statuses.iter().find(|change| roles.class_of(&change.role).is_in_election())
+    {
+        all.add(20, "leader", change.at, format!("{} becomes {}", record.name_of(change.node), change.role));
+    }
+    if record.ended > Time::ZERO {
+        all.add(2, "mark", Time::ZERO, "the run starts".into());
+        all.add(1, "mark", record.ended, "the run ends".into());
+    }
+}
+
+/// Adds moments for the first and last occurrence of the three rarest marks.
+fn marks(recording: &Recording, all: &mut Candidates) {
+    let events = &recording.events;
+    let mut seen: BTreeMap<&str, (Time, Time, u32)> = BTreeMap::new();
+    let mut at = Time::ZERO;
+    let text = |index: u32| recording.texts.get_index(index as usize).map_or("", String::as_str);
+    for event in 0..events.len() {
+        at.0 += events.at[event];
+        if text(events.what[event]) == "mark" {
+            let own = seen.entry(text(events.word[event])).or_insert((at, at, 0));
+            (own.1, own.2) = (at, own.2 + 1);
+        }
+    }
+    let mut seen: Vec<(&str, (Time, Time, u32))> = seen.into_iter().collect();
+    seen.sort_by_key(|(_, (first, _, times))| (*times, *first));
+    for (mark, (first, last, times)) in seen.into_iter().take(3) {
+        let word = if times > 1 { "first " } else { "" };
+        all.add(8, "mark", first, format!("{word}“{mark}”"));
+        if times > 1 && !recording.is_cut {
+            all.add(5, "mark", last, format!("last “{mark}” of {times}"));
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Summarizes a run in a sentence or two.
+
+use checks::metric::availability::in_flight::outcomes;
+use checks::metric::availability::outage;
+use checks::metric::gossip::first_hearings;
+use checks::metric::resolution;
+use sim_core::{Record, SimDuration, Time};
+
+use super::describe_fault;
+use crate::data::Run;
+use crate::draw::number::{duration, instant, percent, whole};
+use crate::draw::text::count;
+
+pub(super) fn sentence(run: &Run<'_>) -> String {
+    let record = run.record;
+    if let Some(violation) = &record.violation {
+        let fault = preceding_fault(record, violation.at).unwrap_or_default();
+        return format!("{}: {}.{fault}", capitalize(&violation.property), violation.detail);
+    }
+    if let Some((_, witness)) = run.witnesses().next() {
+        let last = witness.entries.last().and_then(|index| record.history.entries.get(*index));
+        let fault = last.and_then(|entry| preceding_fault(record, entry.invoked)).unwrap_or_default();
+        return format!("{}: {}.{fault}", capitalize(&witness.anomaly), witness.headline);
+    }
+    let (ok, failed, unknown) = outcomes(record);
+    let operations = ok + failed + unknown;
+    let mut text = match record.effective_faults().count() as u64 {
+        0 => count(u64::from(record.node_count), "node"),
+        faults => format!("{} and {}", count(u64::from(record.node_count), "node"), count(faults, "fault")),
+    };
+    if let Some(spread) = spread(record) {
+        text = format!("{text}: {spread}");
+    }
+    if operations > 0 {
+        let share = ok as f64 / operations as f64;
+        text.push_str(&match ok == operations {
+            true => format!(": all {} operations succeeded", whole(operations)),
+            false => format!(": {} of {} operations succeeded", percent(share), whole(operations)),
+        });
+    }
+    match record.history.entries.len() as u64 - operations {
+        0 => {}
+        in_flight => text.push_str(&format!(" ({} more still in flight)", whole(in_flight))),
+    }
+    match run.verdict() {
+        "pass" => text.push_str(", and every check passed"),
+        "fail" => text.push_str(", but a check failed"),
+        _ => {}
+    }
+    if let Some(text) = starved_clients(record).map(|few| format!("{text}. {few}")) {
+        return text;
+    }
+    const OUTAGE: &str = "outage_ms_longest";
+    let metric = |name: &str| run.metrics.iter().find(|(own, _)| own == name).map(|(_, value)| *value);
+    let Some(ms) = metric(OUTAGE).filter(|ms| *ms > 0.0 && operations > 0) else { return text + "." };
+    let resolution = resolution(OUTAGE, metric)
+        .map(|(_, ms)| format!(" (resolution at this request rate: {})", duration(ms * 1e6)))
+        .unwrap_or_default();
+    format!("{text}. The longest time without an answer was {}{resolution}.", duration(ms * 1e6))
+}
+
+/// Describes how many nodes a rumor reached, and how quickly.
+fn spread(record: &Record) -> Option<String> {
+    let heard = first_hearings(record);
+    let (first, last) = (heard.first()?, heard.last()?);
+    let took = duration(last.at.since(first.at).0 as f64);
+    Some(match u64::from(record.node_count) - heard.len() as u64 {
+        0 => format!("all of them heard the rumor within {took}"),
+        never => {
+            format!("{} heard the rumor within {took}, {} never did", whole(heard.len() as u64), whole(never))
+        }
+    })
+}
+
+/// Describes a partial outage, in which some clients had no success for a long time while the others were served.
+fn starved_clients(record: &Record) -> Option<String> {
+    let waits = outage::longest_per_client(record);
+    let longest = waits.iter().copied().max().filter(|longest| *longest >= SimDuration::ms(500))?;
+    // Split clients into those that waited at least half of the longest wait, and those that waited less than a
+    // quarter.
+    let (many, few) =
+        (waits.iter().filter(|own| own.0 * 2 >= longest.0), waits.iter().filter(|own| own.0 * 4 < longest.0));
+    let (cut, served) = (many.count(), few.count());
+    (cut + served == waits.len() && served > 0).then(|| {
+        let total = count(waits.len() as u64, "client");
+        format!(
+            "{cut} of {total} had no success for up to {}, while the others were served.",
+            duration(longest.0 as f64)
+        )
+    })
+}
+
+/// Describes the fault that preceded time `at`, if it is the only fault so far or the only active one. With several,
+/// the cause is ambiguous.
+fn preceding_fault(record: &Record, at: Time) -> Option<String> {
+    let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
+    let before: Vec<_> = faults.filter(|(_, fault)| fault.at <= at).collect();
+    let in_force: Vec<_> =
+        before.iter().filter(|(_, fault)| fault.until.is_none_or(|until| until > at)).copied().collect();
+    let only = |all: &[_]| if let [only] = all { Some(*only) } else { None };
+    let (index, fault) = only(&before).or_else(|| only(&in_force))?;
+    let when = instant(fault.at.0, record.ended.0);
+    Some(format!(" At {when}, {}.", describe_fault(record, index, fault)))
+}
+
+fn capitalize(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
+}

@@ -1,0 +1,103 @@
+//! Input data for the report of a parameter sweep.
+
+use crate::draw::number::{metric_within, short};
+use crate::pages::table::Table;
+
+/// Results of a parameter sweep, prepared for the report.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Sweep {
+    pub title: String,
+    pub parameters: Vec<Parameter>,
+    /// True if the points form a full grid.
+    pub grid: bool,
+    /// Metric names, with the objective first.
+    pub metrics: Vec<String>,
+    pub points: Vec<Point>,
+    /// Index of the best point in `points`.
+    pub best: Option<usize>,
+    /// The two metrics of the Pareto front, each as (index in `metrics`, whether lower is better).
+    pub pareto: Option<[(usize, bool); 2]>,
+    /// Indexes of the points on the Pareto front, sorted by its first metric.
+    pub front: Vec<usize>,
+    /// Sensitivity estimates, one per metric.
+    pub sensitivity: Vec<Sensitivity>,
+    /// Conclusions, as sentences.
+    pub conclusions: Vec<String>,
+}
+
+/// A setting that the sweep varies.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Parameter {
+    /// Path of the setting in the scenario.
+    pub path: String,
+    /// True if the values are spaced logarithmically.
+    pub log: bool,
+}
+
+/// One combination of parameter values, with its results.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Point {
+    pub label: String,
+    /// The value of each parameter, in scenario file syntax.
+    pub values: Vec<String>,
+    /// The value of each parameter, as a number.
+    pub coordinates: Vec<f64>,
+    /// Each metric's mean and the half-width of its 95% confidence interval; NaN if there is no data.
+    pub means: Vec<(f64, f64)>,
+    /// True if the point satisfies the sweep's bounds on metrics.
+    pub keeps: bool,
+    /// Number of runs at this point.
+    pub worlds: u64,
+}
+
+/// Estimates of how strongly one metric depends on each parameter.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Sensitivity {
+    pub metric: String,
+    /// Fraction of the variance that the linear regression explains.
+    pub r_squared: Option<f64>,
+    /// For each parameter: the standardized regression coefficient and the first-order effect.
+    pub parameters: Vec<(Option<f64>, Option<f64>)>,
+}
+
+impl Sweep {
+    pub(crate) fn table(&self) -> Table {
+        let row = |(index, point): (usize, &Point)| {
+            let mut cells = vec![point.label.clone(), point.worlds.to_string()];
+            for (name, (mean, ci95)) in self.metrics.iter().zip(&point.means) {
+                cells.push(if mean.is_finite() { metric_within(name, *mean, *ci95) } else { "–".into() });
+            }
+            let mut notes: Vec<&str> = Vec::new();
+            notes.extend((self.best == Some(index)).then_some("best"));
+            notes.extend(self.front.contains(&index).then_some("on the front"));
+            notes.extend((!point.keeps).then_some("breaks a bound"));
+            cells.push(notes.join(", "));
+            cells
+        };
+        let head = ["point".to_string(), "runs".to_string()];
+        Table {
+            title: "Points".into(),
+            head: head.into_iter().chain(self.metrics.clone()).chain([String::new()]).collect(),
+            rows: self.points.iter().enumerate().map(row).collect(),
+            numbers: (1..self.metrics.len() + 2).collect(),
+        }
+    }
+
+    pub(crate) fn sensitivity_table(&self, estimate: &Sensitivity) -> Table {
+        let cell = |value: Option<f64>| value.map_or("–".to_string(), short);
+        let row = |(parameter, (line, share)): (&Parameter, &(Option<f64>, Option<f64>))| {
+            vec![parameter.path.clone(), cell(*line), cell(*share)]
+        };
+        let line = estimate.r_squared.map_or(String::new(), |r| format!(" (R² {})", short(r)));
+        Table {
+            title: format!("{} by parameter", estimate.metric),
+            head: vec![
+                "parameter".into(),
+                format!("standardized coefficient{line}"),
+                "first-order effect".into(),
+            ],
+            rows: self.parameters.iter().zip(&estimate.parameters).map(row).collect(),
+            numbers: vec![1, 2],
+        }
+    }
+}

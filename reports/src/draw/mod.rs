@@ -1,0 +1,18 @@
+//! Drawing primitives: the SVG canvas, axes, labels, colours, and the formatting of numbers and text.
+
+pub(crate) mod arrow;
+#[cfg(feature = "pictures")]
+pub mod axis;
+pub mod canvas;
+#[cfg(feature = "pictures")]
+pub mod chart;
+pub mod heading;
+pub(crate) mod labels;
+pub mod markup;
+pub mod number;
+pub(crate) mod paint;
+pub(crate) mod plotters_backend;
+#[cfg(feature = "pictures")]
+mod series;
+pub mod style;
+pub mod text;

@@ -1,0 +1,281 @@
+//! The JSON document that the player loads: the parts of the run's record and recording that it needs.
+//!
+//! Peers are numbered as in [`sim_core::records::recording::Events`]. Long lists are stored column by column.
+
+use std::collections::BTreeSet;
+
+use checks::verdict::Verdict;
+use serde::Serialize;
+use sim_core::records::recording::{Annotations, Recording};
+use sim_core::records::terminology::Roles;
+use sim_core::records::{NodeInfo, ProcessEvent};
+use sim_core::{Call, Injection, MicroOp, Operation, Peer, Record, Time};
+
+use super::Player;
+use crate::data::Run;
+use crate::data::lanes::end_ns;
+use crate::data::partitions::isolated_nodes;
+use crate::data::summary::{Step, Story, outcome_words, peer_code as code, steps, story, violated_at};
+
+/// Maximum number of role changes included.
+const STATUSES_MAX: usize = 50_000;
+/// Number of time bins for the timeline's operation counts.
+const TIME_BINS: usize = 120;
+
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    schema: u32,
+    scenario: &'a str,
+    seed: u64,
+    about: &'a str,
+    replay: &'a str,
+    verdict: &'static str,
+    as_expected: Option<bool>,
+    ended: Time,
+    events: u64,
+    node_count: u32,
+    nodes: &'a [NodeInfo],
+    clients: &'a [String],
+    /// The protocol's word for an epoch, such as "term" or "view".
+    epoch: &'static str,
+    story: Story,
+    steps: Vec<Step>,
+    notes: &'a [String],
+    faults: Vec<FaultRow<'a>>,
+    fault_lines: &'a [u32],
+    /// Time at which all faults heal.
+    heals: Time,
+    /// Counts of `[succeeded, other]` operations per time bin, by invocation time.
+    outcomes: Vec<[u32; 2]>,
+    statuses: Statuses<'a>,
+    lives: ProcessEvents,
+    checks: Vec<Check<'a>>,
+    operations: Operations,
+    recording: &'a Recording,
+    annotations: &'a Annotations,
+}
+
+#[derive(Serialize)]
+struct FaultRow<'a> {
+    fault: &'a str,
+    detail: &'a str,
+    at: Time,
+    until: Option<Time>,
+    /// ID of the scenario's fault entry that caused this injection; `None` for a manual intervention.
+    line: Option<u32>,
+    targets: Vec<i64>,
+    /// The sides of a partition.
+    groups: Vec<Vec<i64>>,
+    /// Nodes outside the partition's largest side.
+    cut_off: Vec<usize>,
+    is_idle: bool,
+}
+
+/// Role changes, stored as columns. `rank` is 2 for a leader, 1 for a candidate and 0 otherwise.
+#[derive(Default, Serialize)]
+struct Statuses<'a> {
+    at: Vec<u64>,
+    node: Vec<u32>,
+    role: Vec<&'a str>,
+    rank: Vec<u8>,
+    epoch: Vec<u64>,
+}
+
+/// Process state changes (`up`, `down`, `paused`), stored as columns.
+#[derive(Default, Serialize)]
+struct ProcessEvents {
+    at: Vec<u64>,
+    node: Vec<u32>,
+    life: Vec<&'static str>,
+}
+
+#[derive(Serialize)]
+struct Check<'a> {
+    name: &'a str,
+    verdict: &'static str,
+    detail: &'a str,
+    anomaly: &'a str,
+    headline: &'a str,
+    story: &'a [String],
+    /// 1-based history indexes of the operations involved in the violation.
+    operations: Vec<usize>,
+    /// The objects of these operations, named as nodes show them.
+    objects: BTreeSet<String>,
+    /// Time of the violation.
+    at: Option<Time>,
+}
+
+/// The operations that overlap the recorded interval or are part of a violation, stored as columns.
+#[derive(Default, Serialize)]
+struct Operations {
+    /// 1-based index in the history.
+    place: Vec<usize>,
+    process: Vec<u32>,
+    asked: Vec<String>,
+    answer: Vec<String>,
+    /// Outcome: `ok`, `failed` or `unknown`.
+    end: Vec<&'static str>,
+    from: Vec<u64>,
+    /// Latency in nanoseconds; `None` if the operation never completed.
+    took: Vec<Option<u64>>,
+    by: Vec<i64>,
+}
+
+impl<'a> Document<'a> {
+    pub(super) fn of(run: &Run<'a>, player: &Player<'a>) -> Document<'a> {
+        let (record, played) = (run.record, &player.played);
+        let roles = Roles::of(record);
+        let story = story(run, Some(played.recording));
+        Document {
+            schema: 1,
+            scenario: &record.scenario,
+            seed: record.seed,
+            about: run.about,
+            replay: run.replay,
+            verdict: run.verdict(),
+            as_expected: run.as_expected,
+            ended: record.ended,
+            events: record.events,
+            node_count: record.node_count,
+            nodes: &record.nodes,
+            clients: &record.clients,
+            epoch: roles.epoch().word(),
+            steps: steps(run, played.recording, &story.moments),
+            story,
+            notes: played.notes,
+            faults: faults(record, played.fault_lines),
+            fault_lines: played.fault_lines,
+            heals: Time::ZERO + played.duration,
+            outcomes: outcomes(record),
+            statuses: statuses(record, &roles),
+            lives: process_events(record),
+            checks: checks(run),
+            operations: operations(run, played.recording),
+            recording: played.recording,
+            annotations: player.annotations,
+        }
+    }
+}
+
+fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
+    let cuts = isolated_nodes(record, end_ns(record));
+    let groups = |place: usize| {
+        let parted = record.parted.iter().find(|parted| parted.fault == place);
+        let side = |side: &Vec<Peer>| side.iter().copied().map(code).collect::<Vec<_>>();
+        parted.map_or_else(Vec::new, |parted| parted.groups.iter().map(side).collect::<Vec<_>>())
+    };
+    let row = |(place, fault): (usize, &'r Injection)| FaultRow {
+        fault: &fault.fault,
+        detail: &fault.detail,
+        at: fault.at,
+        until: fault.until,
+        line: lines.get(fault.line).copied(),
+        targets: fault.targets.iter().copied().map(code).collect(),
+        groups: groups(place),
+        cut_off: cuts
+            .iter()
+            .filter(|cut| cut.fault == place)
+            .flat_map(|cut| cut.nodes.iter().copied())
+            .collect(),
+        is_idle: fault.no_effect().is_some(),
+    };
+    record.faults.iter().enumerate().map(row).collect()
+}
+
+fn outcomes(record: &Record) -> Vec<[u32; 2]> {
+    let mut parts = vec![[0; 2]; TIME_BINS];
+    for entry in &record.history.entries {
+        let part = (entry.invoked.0 / (record.ended.0 / TIME_BINS as u64 + 1)) as usize;
+        parts[part.min(TIME_BINS - 1)][usize::from(!entry.is_ok())] += 1;
+    }
+    parts
+}
+
+fn statuses<'r>(record: &'r Record, roles: &Roles) -> Statuses<'r> {
+    let mut all = Statuses::default();
+    for change in record.statuses.iter().take(STATUSES_MAX) {
+        all.at.push(change.at.0);
+        all.node.push(change.node.raw());
+        all.role.push(&change.role);
+        let class = roles.class_of(&change.role);
+        all.rank.push(if class.leads() { 2 } else { u8::from(class.is_in_election()) });
+        all.epoch.push(change.epoch);
+    }
+    all
+}
+
+fn process_events(record: &Record) -> ProcessEvents {
+    let mut all = ProcessEvents::default();
+    for change in &record.lives {
+        all.at.push(change.at.0);
+        all.node.push(change.node.raw());
+        all.life.push(match change.life {
+            ProcessEvent::Up | ProcessEvent::Resumed => "up",
+            ProcessEvent::Crashed | ProcessEvent::Halted => "down",
+            ProcessEvent::Paused => "paused",
+        });
+    }
+    all
+}
+
+fn checks<'a>(run: &Run<'a>) -> Vec<Check<'a>> {
+    let record = run.record;
+    let check = |finding: &'a crate::data::Finding| {
+        let mut check = Check {
+            name: &finding.check,
+            verdict: finding.verdict.word(),
+            detail: &finding.detail,
+            anomaly: "",
+            headline: "",
+            story: &[],
+            operations: Vec::new(),
+            objects: BTreeSet::new(),
+            at: None,
+        };
+        if let Verdict::Fail(witness) = &finding.verdict {
+            check.anomaly = &witness.anomaly;
+            check.headline = &witness.headline;
+            check.story = &witness.story;
+            check.operations = witness.entries.iter().map(|place| place + 1).collect();
+            check.at = violated_at(record, witness);
+            let entries = witness.entries.iter().filter_map(|place| record.history.entries.get(*place));
+            check.objects = entries.flat_map(|entry| objects(&entry.operation)).collect();
+        }
+        check
+    };
+    run.findings.iter().map(check).collect()
+}
+
+fn objects(operation: &Operation) -> Vec<String> {
+    let keys = match &operation.call {
+        Call::Txn(steps) => steps
+            .iter()
+            .map(|(MicroOp::Append(key, _) | MicroOp::Write(key, _) | MicroOp::Read(key, _))| *key)
+            .collect(),
+        _ => Vec::from_iter(operation.key),
+    };
+    keys.iter().map(|key| format!("x{key}")).collect()
+}
+
+fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
+    let in_witness: Vec<usize> =
+        run.witnesses().flat_map(|(_, witness)| witness.entries.iter().copied()).collect();
+    let mut all = Operations::default();
+    for (place, entry) in run.record.history.entries.iter().enumerate() {
+        let is_recorded = entry.invoked <= recording.until && entry.completed >= recording.from;
+        if !is_recorded && !in_witness.contains(&place) {
+            continue;
+        }
+        let (end, answer) = outcome_words(entry);
+        all.place.push(place + 1);
+        all.process.push(entry.process);
+        all.asked.push(entry.operation.to_string());
+        all.answer.push(answer);
+        all.end.push(end);
+        all.from.push(entry.invoked.0);
+        let ended = entry.completed != Time::NEVER;
+        all.took.push(ended.then(|| entry.completed.since(entry.invoked).0));
+        all.by.push(entry.answered_by.map_or(0, code));
+    }
+    all
+}

@@ -1,0 +1,65 @@
+//! The player: an interactive page for stepping through a run. This module converts a run to the player's JSON and
+//! bundles it with the scripts and styles from `player/` into one file.
+
+mod document;
+mod pack;
+mod page;
+mod scripts;
+pub mod source;
+
+use sim_core::SimDuration;
+use sim_core::records::recording::{Annotations, Recording};
+
+use crate::data::Run;
+use document::Document;
+
+pub use page::head;
+pub use source::Source;
+
+/// Data that the player needs in addition to the run's record.
+#[derive(Clone, Copy, Debug)]
+pub struct PlayerData<'a> {
+    /// The event-by-event recording of the run.
+    pub recording: &'a Recording,
+    /// The scenario author's notes, one per line: what to look for and what to try next.
+    pub notes: &'a [String],
+    /// IDs of the scenario's fault entries. Interventions refer to faults by these IDs.
+    pub fault_lines: &'a [u32],
+    /// Length of the phase in which faults are injected.
+    pub duration: SimDuration,
+}
+
+/// The player of a recorded run.
+#[derive(Clone, Copy, Debug)]
+pub struct Player<'a> {
+    played: PlayerData<'a>,
+    annotations: &'a Annotations,
+    source: Option<&'a Source<'a>>,
+}
+
+impl<'a> Player<'a> {
+    /// A player that steps through a recording.
+    #[must_use]
+    pub fn new(played: PlayerData<'a>, annotations: &'a Annotations) -> Player<'a> {
+        Player { played, annotations, source: None }
+    }
+
+    /// Adds the run's scenario. If `cargo xtask engine` compiled the engine, the page can then change the run.
+    #[must_use]
+    pub fn live(self, source: &'a Source<'a>) -> Player<'a> {
+        Player { source: Some(source), ..self }
+    }
+
+    /// The document that the player shows, as JSON.
+    #[must_use]
+    pub fn document(&self, run: &Run<'_>) -> String {
+        // All keys are strings or numbers, and writing to memory does not fail.
+        serde_json::to_string(&Document::of(run, self)).unwrap_or_default()
+    }
+
+    /// The player as a section of a page.
+    #[must_use]
+    pub fn section(&self, run: &Run<'_>) -> String {
+        page::section(run, self)
+    }
+}

@@ -1,0 +1,327 @@
+//! Builds the HTML report of a run or an exploration: one self-contained file with inline SVGs, suitable for sharing
+//! and printing.
+//!
+//! Charts, checks and tables need no JavaScript, so the browser's search finds everything. The report of a recorded run
+//! has the player above them ([`crate::pages::player`]).
+
+use checks::metric::availability::in_flight::outcomes;
+use checks::verdict::{Verdict, Witness};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use sim_core::Record;
+use sim_core::records::recording::NODES_MAX;
+
+pub use crate::charts::run_charts::Picture;
+use crate::charts::run_charts::run_pictures;
+use crate::data::lanes::end_ns;
+use crate::data::summary::{Moment, story};
+use crate::data::violation_context::ViolationContext;
+use crate::data::witness::{entry_details, witness_operations};
+use crate::data::{Distributions, Run};
+use crate::draw::heading::run_name;
+use crate::draw::markup;
+use crate::draw::number::{duration, instant, metric, unit_of, whole as grouped};
+use crate::draw::text::{count, split_camel_case};
+use crate::pages::player;
+
+/// The report's style sheet. It follows the reader's light or dark preference, and prints on white.
+const STYLE: &str = include_str!("page.css");
+/// Maximum rows per table. The record has the full data.
+const ROWS_MAX: usize = 200;
+
+/// Renders a run's HTML report without the player.
+#[must_use]
+pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
+    let body = html! {
+        @if run.record.node_count > NODES_MAX {
+            p.aside { "The player shows runs of at most " (grouped(u64::from(NODES_MAX))) " nodes, so this page has none." }
+        }
+        (summary_html(run))
+        (report(run, pictures))
+    };
+    page(&run_name(run.record), body)
+}
+
+/// Renders the run's summary and key moments as static HTML, in place of the player.
+fn summary_html(run: &Run<'_>) -> Markup {
+    let story = story(run, None);
+    let moment = |moment: &Moment| vec![instant(moment.at.0, run.record.ended.0), moment.text.clone()];
+    let moments: Vec<Vec<String>> = story.moments.iter().map(moment).collect();
+    html! { p { (story.sentence) } (table("Moments", &["at", "what"], &moments, &[])) }
+}
+
+pub(crate) fn page_with_player(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
+    // `play` builds both as markup, and its public functions return them as text.
+    let (head, player) = (PreEscaped(player::head()), PreEscaped(player.to_string()));
+    html_document(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
+}
+
+/// Renders the report body: verdict, charts and tables.
+fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
+    let record = run.record;
+    let verdict = run.verdict();
+    let expected = match (run.as_expected, verdict) {
+        (Some(true), "fail") => " This is what the scenario is made to show.",
+        (Some(false), _) => " The scenario expects otherwise.",
+        _ => "",
+    };
+    let (witnesses, plots): (Vec<&Picture>, Vec<&Picture>) =
+        pictures.iter().partition(|(name, _)| name.starts_with("witness") || name.starts_with("cycle"));
+    let narrow = run_pictures(&Run { is_slide: true, ..*run });
+    html! {
+        h1 { (run_name(record)) }
+        @if !run.about.is_empty() { p { (run.about) } }
+        p class={ "verdict " (verdict) } { (conclusion(run)) (expected) }
+        (replay_command(run.replay))
+        (run_details(record))
+        (checks(run))
+        (figures(witnesses.into_iter().chain(plots), &narrow))
+        (faults(record))
+        details { summary { "Metrics" } (metrics(run.metrics)) (marks(record)) (network(record)) }
+    }
+}
+
+/// Renders the HTML report of an exploration (one scenario, many seeds).
+#[must_use]
+pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
+    let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
+    let title = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
+    let failed = input.failures.len() as u64;
+    let (class, text) = match (failed, input.seeds.is_empty()) {
+        (_, true) => ("unknown", "No runs.".to_string()),
+        (0, false) => ("pass", "Every check passed on every seed.".to_string()),
+        _ => ("fail", format!("{}.", count(failed, "failure"))),
+    };
+    let rows: Vec<Vec<String>> = input
+        .failures
+        .iter()
+        .map(|failure| {
+            let seed = input.seeds.get(failure.run).map_or_else(String::new, u64::to_string);
+            vec![seed, failure.check.clone(), failure.detail.clone(), failure.replay.clone()]
+        })
+        .collect();
+    let body = html! {
+        h1 { (title) }
+        p class={ "verdict " (class) } { (text) }
+        (replay_command(&input.replay))
+        @for svg in pictures { (figure(svg, None)) }
+        (table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]))
+    };
+    page(&title, body)
+}
+
+pub(crate) fn page(title: &str, body: Markup) -> String {
+    html_document(title, Markup::default(), Markup::default(), body)
+}
+
+/// Builds a complete HTML document. `head` is appended to `<head>`, and `above` is full-width content before `<main>`.
+fn html_document(title: &str, head: Markup, above: Markup, body: Markup) -> String {
+    markup::finish(html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (title) " · Squall" }
+                style { (PreEscaped(STYLE)) }
+                (head)
+            }
+            body { (above) main { (body) } }
+        }
+        "\n"
+    })
+}
+
+/// The command that repeats a run or a campaign; nothing if `command` is empty.
+pub(crate) fn replay_command(command: &str) -> Markup {
+    html! { @if !command.is_empty() { p { "Again: " code { (command) } } } }
+}
+
+/// Embeds each chart as a `<figure>`, together with the version of the same name in `narrow`, if any.
+pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Markup {
+    html! {
+        @for (name, svg) in pictures {
+            (figure(svg, narrow.iter().find(|(other, _)| other == name).map(|(_, svg)| svg.as_str())))
+        }
+    }
+}
+
+/// A picture, and its variant with larger text for narrow screens. Both are finished SVG from a canvas.
+fn figure(wide: &str, narrow: Option<&str>) -> Markup {
+    let Some(narrow) = narrow else { return html! { figure { (PreEscaped(wide)) } } };
+    // IDs must be unique in a page, so `timeline-title` becomes `timeline-narrow-title`.
+    let named = narrow.split_once("aria-labelledby=\"").and_then(|(_, rest)| rest.split_once("-title"));
+    let narrow = named.map_or_else(String::new, |(stem, _)| {
+        narrow.replace(&format!("{stem}-"), &format!("{stem}-narrow-"))
+    });
+    html! { figure { div.wide { (PreEscaped(wide)) } div.narrow { (PreEscaped(narrow)) } } }
+}
+
+/// Renders a titled table, or nothing if `rows` is empty. `numbers` lists the indexes of numeric columns.
+pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> Markup {
+    if rows.is_empty() {
+        return Markup::default();
+    }
+    let class = |column: usize| numbers.contains(&column).then_some("n");
+    html! {
+        section {
+            h2 { (title) }
+            table {
+                thead { tr { @for (column, name) in head.iter().enumerate() { th scope="col" class=[class(column)] { (name) } } } }
+                tbody {
+                    @for row in rows.iter().take(ROWS_MAX) {
+                        tr { @for (column, cell) in row.iter().enumerate() { td class=[class(column)] { (cell) } } }
+                    }
+                }
+            }
+            @if rows.len() > ROWS_MAX {
+                p.aside { "and " (grouped((rows.len() - ROWS_MAX) as u64)) " more in the record" }
+            }
+        }
+    }
+}
+
+fn conclusion(run: &Run<'_>) -> String {
+    let failed: Vec<&str> = run.witnesses().map(|(check, _)| check).collect();
+    match run.verdict() {
+        "fail" if !failed.is_empty() => format!("Violated: {}.", failed.join(", ")),
+        "fail" => match &run.record.violation {
+            Some(violation) => format!("Violated: {}.", violation.property),
+            None => "Violated.".into(),
+        },
+        "pass" => format!("Passed: {}.", count(run.findings.len() as u64, "check")),
+        _ if run.findings.is_empty() => "No checks were run.".into(),
+        _ => "Undecided: a check was inconclusive.".into(),
+    }
+}
+
+fn run_details(record: &Record) -> Markup {
+    let (ok, failed, unknown) = outcomes(record);
+    let operations = format!("{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown));
+    let mut rows = vec![
+        ("scenario", record.scenario.clone()),
+        ("seed", record.seed.to_string()),
+        ("fingerprint", record.fingerprint.to_string()),
+        ("scenario hash", record.scenario_hash.clone()),
+        ("simulated time", duration(record.ended.0 as f64)),
+        ("events", grouped(record.events)),
+        ("nodes", grouped(u64::from(record.node_count))),
+        ("operations", operations),
+    ];
+    rows.retain(|(_, value)| !value.is_empty());
+    html! {
+        dl {
+            @for (name, value) in rows {
+                div {
+                    dt { (name) }
+                    dd { @if matches!(name, "fingerprint" | "scenario hash") { code { (value) } } @else { (value) } }
+                }
+            }
+        }
+    }
+}
+
+/// Renders each check's verdict, with a step-by-step explanation of each violation.
+fn checks(run: &Run<'_>) -> Markup {
+    let record = run.record;
+    if record.violation.is_none() && run.findings.is_empty() {
+        return Markup::default();
+    }
+    let case = ViolationContext::of_run(record);
+    let items = html! {
+        @if let Some(violation) = &record.violation {
+            li.fail {
+                strong { (violation.property) } " violated at " (instant(violation.at.0, end_ns(record)))
+                ", node " (record.name_of(violation.node)) ": " (violation.detail)
+            }
+        }
+        @for finding in run.findings {
+            li class=(finding.verdict.word()) {
+                strong { (finding.check) } ": " (finding.verdict.word())
+                @match &finding.verdict {
+                    Verdict::Fail(witness) => { " · " (witness_story(witness, &case)) }
+                    Verdict::Unknown(reason) => { " · " (reason) }
+                    Verdict::Pass => { @if !finding.detail.is_empty() { " · " (finding.detail) } }
+                }
+            }
+        }
+    };
+    html! { section { h2 { "Checks" } ul { (items) } } }
+}
+
+/// A violation's headline, its steps, and the operations that show it.
+fn witness_story(witness: &Witness, case: &ViolationContext<'_>) -> Markup {
+    let (exhibits, more) = witness_operations(witness, case);
+    html! {
+        (witness.anomaly) ". " (witness.headline)
+        ol.story { @for step in &witness.story { li { (step) } } }
+        @for exhibit in &exhibits {
+            p.aside { code { (exhibit.words) } " " (entry_details(exhibit.entry, case)) }
+        }
+        @if more > 0 { p.aside { "and " (more) " more operations" } }
+    }
+}
+
+/// Metric table titles, each with the name prefixes that it covers. The last table takes all other metrics.
+const METRIC_GROUPS: [(&str, &[&str]); 6] = [
+    ("Operations", &["operations", "availability", "throughput", "attempts"]),
+    ("Latency", &["latency"]),
+    ("Faults and recovery", &["outage", "recover", "failover", "faults", "crashes", "halts"]),
+    ("Leaders", &["elections", "leader", "leaderless"]),
+    ("Traffic", &["messages", "bytes"]),
+    ("Other metrics", &[]),
+];
+
+fn metrics(metrics: &[(String, f64)]) -> Markup {
+    let group = |name: &str| {
+        let word = name.split('_').next().unwrap_or(name);
+        let named = METRIC_GROUPS.iter().position(|(_, words)| words.contains(&word));
+        named.unwrap_or(METRIC_GROUPS.len() - 1)
+    };
+    let row = |(name, value): &(String, f64)| vec![unit_of(name, *value).0, metric(name, *value)];
+    let table_of = |(index, (title, _)): (usize, &(&str, &[&str]))| {
+        let own = metrics.iter().filter(|(name, _)| group(name) == index);
+        table(title, &["metric", "value"], &own.map(row).collect::<Vec<_>>(), &[1])
+    };
+    html! { @for table in METRIC_GROUPS.iter().enumerate().map(table_of) { (table) } }
+}
+
+fn faults(record: &Record) -> Markup {
+    let end = end_ns(record);
+    let row = |fault: &sim_core::Injection| {
+        let until = match fault.until {
+            Some(until) if until == fault.at => String::new(),
+            Some(until) => instant(until.0, end),
+            None => "end".into(),
+        };
+        vec![instant(fault.at.0, end), until, split_camel_case(&fault.fault), fault.detail.clone()]
+    };
+    let rows: Vec<Vec<String>> = record.faults.iter().map(row).collect();
+    table("Faults", &["from", "until", "fault", "on"], &rows, &[0, 1])
+}
+
+fn marks(record: &Record) -> Markup {
+    let rows: Vec<Vec<String>> =
+        record.marks.iter().map(|(name, count)| vec![name.clone(), grouped(*count)]).collect();
+    table("Marks", &["mark", "count"], &rows, &[1])
+}
+
+fn network(record: &Record) -> Markup {
+    let counts = record.network;
+    let all = [
+        ("sent", counts.sent),
+        ("delivered", counts.delivered),
+        ("bytes", counts.bytes),
+        ("lost on a link", counts.lost),
+        ("duplicated", counts.duplicated),
+        ("stopped by a partition", counts.blocked),
+        ("dropped by a full queue or too large", counts.overflowed),
+        ("dropped as damaged", counts.corrupted),
+        ("arrived at a dead node", counts.to_dead),
+        ("turned away by a full inbox", counts.inbox_full),
+    ];
+    let shown = all.iter().filter(|(_, count)| *count > 0);
+    let rows: Vec<Vec<String>> =
+        shown.map(|(name, count)| vec![(*name).to_string(), grouped(*count)]).collect();
+    table("Messages", &["messages", "count"], &rows, &[1])
+}

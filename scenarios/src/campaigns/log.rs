@@ -1,0 +1,113 @@
+//! The log of finished runs in an output folder. A campaign reads it at the start, appends to it as runs finish, and
+//! sorts it at the end.
+//!
+//! A kill loses at most the line being written. A power loss loses the runs that finished since the last sync,
+//! typically one second's worth. Lost runs are simply run again.
+
+use std::io;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+
+use super::folder::{Folder, io_error};
+use super::log_format::{Builds, Lines, canonicalize, line, repair};
+use crate::format::error::ScenarioError;
+
+/// File name of the log of `explore`.
+pub const RUNS: &str = "runs.jsonl";
+/// File name of the log of `compare`, `sweep` and `metastable`.
+pub const WORLDS: &str = "worlds.jsonl";
+
+/// Minimum interval between syncs of appended lines.
+const SYNC_EVERY: Duration = Duration::from_secs(1);
+
+/// An open run log.
+pub struct Log<'a> {
+    folder: &'a Folder,
+    name: &'static str,
+    found: Lines,
+    end: Mutex<WriteBuffer>,
+}
+
+/// The bytes still to append, and the time of the last sync.
+struct WriteBuffer {
+    unwritten: Vec<u8>,
+    synced: Instant,
+}
+
+impl<'a> Log<'a> {
+    /// Opens a log, creating or repairing it if necessary.
+    ///
+    /// # Errors
+    /// If the file cannot be read or is not a run log.
+    pub fn open(folder: &'a Folder, name: &'static str) -> Result<Log<'a>, ScenarioError> {
+        let found = folder.read(name)?;
+        let Some(text) = repair(found.as_deref().unwrap_or_default()) else {
+            return Err(ScenarioError::Folder(format!(
+                "{} is not a log of finished runs: choose another --out",
+                folder.path().join(name).display()
+            )));
+        };
+        if found.is_none_or(|found| found != text) {
+            folder.write(name, &text)?;
+        }
+        let end = Mutex::new(WriteBuffer { unwritten: Vec::new(), synced: now() });
+        Ok(Log { folder, name, found: Lines::parse(text, Builds::This), end })
+    }
+
+    /// Returns the runs that the log contained when it was opened.
+    #[must_use]
+    pub fn found(&self) -> &Lines {
+        &self.found
+    }
+
+    /// Appends a run. Bytes that cannot be written stay buffered, and are retried with the next run and on `close`.
+    pub fn add<T: Serialize>(&self, hash: &str, seed: u64, run: &T) {
+        self.add_lines(line(hash, seed, run).as_bytes());
+    }
+
+    /// Appends raw lines, such as those of another log.
+    pub fn add_lines(&self, lines: &[u8]) {
+        let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
+        end.unwritten.extend_from_slice(lines);
+        if self.write(&mut end).is_ok()
+            && end.synced.elapsed() >= SYNC_EVERY
+            && self.folder.sync(self.name).is_ok()
+        {
+            end.synced = now();
+        }
+    }
+
+    fn write(&self, end: &mut WriteBuffer) -> io::Result<()> {
+        while !end.unwritten.is_empty() {
+            let taken = self.folder.append(self.name, &end.unwritten)?;
+            if taken == 0 {
+                return Err(io::ErrorKind::WriteZero.into());
+            }
+            end.unwritten.drain(..taken);
+        }
+        Ok(())
+    }
+
+    /// Flushes the log and rewrites it in canonical order.
+    ///
+    /// # Errors
+    /// If a write fails. Runs already in the file are preserved.
+    pub fn close(&self) -> Result<(), ScenarioError> {
+        let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
+        self.write(&mut end).map_err(|why| io_error(&self.folder.path().join(self.name), why))?;
+        let text = self.folder.read(self.name)?.unwrap_or_default();
+        let ordered = canonicalize(&text);
+        if ordered == text {
+            let synced = self.folder.sync(self.name);
+            return synced.map_err(|why| io_error(&self.folder.path().join(self.name), why));
+        }
+        self.folder.write(self.name, &ordered)
+    }
+}
+
+#[expect(clippy::disallowed_methods, reason = "decides only when the log is synced, never what is in it")]
+fn now() -> Instant {
+    Instant::now()
+}

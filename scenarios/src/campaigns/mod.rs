@@ -1,0 +1,211 @@
+//! The campaign runner: runs scenarios with many seeds in parallel, with support for resuming from an output folder and
+//! for sharding.
+//!
+//! `explore`, `compare`, `sweep` and `metastable` are built on it. [`disk`] abstracts the file system, and [`folder`]
+//! locks and writes the output folder. [`log_format`] and [`log`] store finished runs, and [`manifest`] their scenarios.
+//! [`seeds`] shards the seeds, and [`run_summary`] is the per-run summary that comparisons store.
+
+#[cfg(test)]
+mod crash_disk;
+pub mod disk;
+pub mod folder;
+pub mod log;
+pub(crate) mod log_format;
+pub mod manifest;
+pub(crate) mod run_summary;
+pub mod seeds;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rayon::iter::{ParallelBridge, ParallelIterator};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::format::error::ScenarioError;
+use crate::format::escape::panic_message;
+use crate::format::limits::ProgressHandle;
+use crate::format::validated::ValidScenario;
+use crate::runner::{Outcome, RunOptions, run_with_pulse};
+use folder::Folder;
+use log::Log;
+use manifest::{RUN_MANIFEST, RunManifest};
+use seeds::Seeds;
+
+pub use run_summary::{RunKey, RunSummary, RunTable};
+
+/// One side of a comparison, or one point of a sweep.
+#[derive(Clone, Debug)]
+pub struct Candidate {
+    /// The display name: the scenario's name, or the values that were varied.
+    pub label: String,
+    /// The scenario to run.
+    pub loaded: ValidScenario,
+}
+
+/// The summary of a run that a campaign stores.
+pub trait Summarize: Serialize + DeserializeOwned + Send {
+    /// Summarizes a finished run.
+    fn of(outcome: Outcome) -> Self;
+    /// Creates the summary of a run that panicked.
+    fn panicked(message: String) -> Self;
+    /// Returns true if the progress display should count the run as failed.
+    fn is_failure(&self) -> bool;
+}
+
+/// Receives progress reports from a campaign. Calls come from any thread, in any order.
+pub trait Progress: Sync {
+    /// Reports that `runs` more runs are planned.
+    fn planned(&self, runs: u64);
+    /// Reports that a run has started. `pulse` tracks its progress.
+    fn began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
+        let _ = (loaded, pulse);
+    }
+    /// Reports that a run has finished after processing `events` events.
+    fn ended(&self, is_failure: bool, events: u64);
+}
+
+/// Ignores all progress reports.
+impl Progress for () {
+    fn planned(&self, _: u64) {}
+    fn ended(&self, _: bool, _: u64) {}
+}
+
+/// Runs scenarios with many seeds in parallel, optionally logging the results.
+pub struct Campaign<'a> {
+    jobs: usize,
+    progress: &'a dyn Progress,
+    stop: &'a AtomicBool,
+    out: Option<OutputDir<'a>>,
+}
+
+/// The output folder of a campaign, with its run log and manifest.
+struct OutputDir<'a> {
+    folder: &'a Folder,
+    log: Log<'a>,
+    recipe: RunManifest,
+    /// True if `recipe` has changes that are not yet on disk.
+    is_dirty: bool,
+}
+
+impl<'a> Campaign<'a> {
+    /// Creates a campaign without an output folder. `jobs` is the number of parallel runs, or 0 for one per CPU.
+    /// Setting `stop` ends the campaign early, with the runs finished so far.
+    #[must_use]
+    pub fn new(jobs: usize, progress: &'a dyn Progress, stop: &'a AtomicBool) -> Campaign<'a> {
+        Campaign { jobs, progress, stop, out: None }
+    }
+
+    /// Attaches an output folder. Runs already in its log are reused, and new runs are appended.
+    ///
+    /// # Errors
+    /// If the folder's files cannot be read or were not written by squall.
+    pub fn keep_in(
+        mut self,
+        folder: &'a Folder,
+        log: &'static str,
+        command: &str,
+    ) -> Result<Campaign<'a>, ScenarioError> {
+        let mut recipe = RunManifest::read(folder)?;
+        let is_unwritten = recipe.add_command(command);
+        self.out = Some(OutputDir { folder, log: Log::open(folder, log)?, recipe, is_dirty: is_unwritten });
+        Ok(self)
+    }
+
+    /// Returns the run log, if the campaign has an output folder.
+    #[must_use]
+    pub fn log(&self) -> Option<&Log<'a>> {
+        self.out.as_ref().map(|out| &out.log)
+    }
+
+    /// Returns true if the stop flag is set.
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
+    }
+
+    /// Runs each scenario with each seed, reusing logged runs. Returns the results sorted by seed, then by the index
+    /// paired with each scenario. If the campaign is stopped, the results are partial.
+    pub fn run<T: Summarize>(
+        &mut self,
+        scenarios: &[(usize, &ValidScenario)],
+        seeds: &Seeds,
+    ) -> Vec<(RunKey, T)> {
+        self.run_by(scenarios, seeds, &|loaded, seed, pulse| {
+            run_with_pulse(loaded, seed, &RunOptions::default(), pulse)
+        })
+    }
+
+    /// Like `run`, but calls the given function to execute each run.
+    pub(crate) fn run_by<T: Summarize>(
+        &mut self,
+        scenarios: &[(usize, &ValidScenario)],
+        seeds: &Seeds,
+        run_one: &(dyn Fn(&ValidScenario, u64, &Arc<ProgressHandle>) -> Outcome + Sync),
+    ) -> Vec<(RunKey, T)> {
+        // Return early to avoid iterating over a possibly huge range of seeds.
+        if scenarios.is_empty() {
+            return Vec::new();
+        }
+        if let Some(out) = &mut self.out {
+            // Write the manifest before running anything. If that fails, `close` retries and reports the error.
+            scenarios.iter().for_each(|(_, loaded)| out.is_dirty |= out.recipe.add(loaded));
+            let _ = out.write_manifest();
+        }
+        let log = self.log();
+        let found = |loaded: &ValidScenario| {
+            log.map_or(0, |log| log.found().seeds(&loaded.hash, seeds).count() as u64)
+        };
+        let known: u64 = scenarios.iter().map(|(_, loaded)| found(loaded)).sum();
+        self.progress.planned(seeds.count().saturating_mul(scenarios.len() as u64) - known);
+        let attempt = |(seed, candidate, loaded): (u64, usize, &ValidScenario)| {
+            let key = RunKey { seed, candidate };
+            if let Some(summary) = log.and_then(|log| log.found().get(&loaded.hash, seed)) {
+                return (key, summary);
+            }
+            let pulse = Arc::new(ProgressHandle::default());
+            self.progress.began(loaded, &pulse);
+            // `AssertUnwindSafe` is sound because a run owns all the state that it mutates.
+            let ended = catch_unwind(AssertUnwindSafe(|| {
+                let outcome = run_one(loaded, seed, &pulse);
+                (outcome.record.events, T::of(outcome))
+            }));
+            let (events, summary) = ended.unwrap_or_else(|panic| (0, T::panicked(panic_message(&*panic))));
+            // Do not log a run that exhausted this machine's resources, so that it is retried later, perhaps elsewhere.
+            if let Some(log) = log.filter(|_| !pulse.is_low_on_memory()) {
+                log.add(&loaded.hash, seed, &summary);
+            }
+            self.progress.ended(summary.is_failure(), events);
+            (key, summary)
+        };
+        // Iterate lazily, so that seeds that never run cost nothing.
+        let all =
+            seeds.iter().flat_map(|seed| scenarios.iter().map(move |(index, own)| (seed, *index, *own)));
+        let wanted = all.take_while(|_| !self.is_stopped());
+        crate::runner::malloc_warmup::keep_freed();
+        let mut runs: Vec<(RunKey, T)> =
+            crate::runner::parallel::with_jobs(self.jobs, || wanted.par_bridge().map(attempt).collect());
+        runs.sort_by_key(|(key, _)| *key);
+        runs
+    }
+
+    /// Flushes pending writes and rewrites the log in canonical order.
+    ///
+    /// # Errors
+    /// If a write fails.
+    pub fn close(&mut self) -> Result<(), ScenarioError> {
+        let Some(out) = &mut self.out else { return Ok(()) };
+        out.log.close().and(out.write_manifest())
+    }
+}
+
+impl OutputDir<'_> {
+    fn write_manifest(&mut self) -> Result<(), ScenarioError> {
+        if self.is_dirty {
+            self.folder.write(RUN_MANIFEST, self.recipe.to_text().as_bytes())?;
+            self.is_dirty = false;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,204 @@
+//! `squall explain`: looks up a name among scenarios, models, fields, metrics and all other named things, and describes
+//! each match.
+
+use std::collections::BTreeSet;
+
+use checks::consistency::anomalies;
+use checks::metric;
+use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
+use indexmap::IndexSet;
+use sim_core::Describe as _;
+use sim_core::types::describe::Description;
+
+use super::types::{describe, describe_member, field_line};
+use super::vocabulary::explain_vocabulary;
+use super::{GLOSSARY, Item, Kind, item, list, models, types};
+use crate::catalog::field_paths;
+use crate::format::header_comment::Header;
+use crate::format::schema::{CheckSpec, Scenario};
+use crate::format::syntax::nearest;
+use crate::format::{library, presets};
+
+/// Describes everything that has the given name.
+///
+/// # Errors
+/// If nothing matches, returns similar names as suggestions.
+pub fn explain(name: &str) -> Result<String, Vec<String>> {
+    // Accept the `model.` prefix that overrides use.
+    let name = name.strip_prefix("model.").unwrap_or(name);
+    let types = types::types_in(&[Scenario::SHAPE]);
+    let mut sections: Vec<String> = Vec::new();
+    if library::text(name).is_some() {
+        let comment = library::comment(name).unwrap_or_default();
+        sections.push(format!("scenario {name}\n\n{comment}\n\nsquall run {name}\nsquall show {name}"));
+    }
+    if library::comparison(name).is_some() {
+        let comment = library::comment(name).unwrap_or_default();
+        sections.push(format!("comparison {name}\n\n{comment}\n\nsquall compare {name}\nsquall show {name}"));
+    }
+    for model in models().iter().filter(|model| model.name.eq_ignore_ascii_case(name)) {
+        let settings = model.shape.description().as_ref().map(describe);
+        sections.push(format!("model {}: {}\n\n{}", model.name, model.summary, settings.unwrap_or_default()));
+    }
+    sections.extend(explain_from_tables(name));
+    let mut typed = at_path(name);
+    if name.contains('.') {
+        typed.extend(at_path(&format!("model.{name}")));
+    }
+    typed.extend(variants_named(&types, name));
+    if models().iter().all(|model| model.name != name) {
+        typed.extend(types.iter().filter(|own| own.name == name || own.alias() == Some(name)).map(describe));
+    }
+    sections.extend(if typed.is_empty() { fields_named(&types, name) } else { typed });
+    // Remove duplicates: a type can match both by its name and by a variant's name.
+    let sections: Vec<String> = sections.into_iter().collect::<IndexSet<String>>().into_iter().collect();
+    if !sections.is_empty() {
+        return Ok(sections.join("\n\n"));
+    }
+    // Results name a check by its alias, in small letters.
+    let checks = CheckSpec::SHAPE.members();
+    if let Some(check) =
+        checks.iter().find(|check| check.aliases().any(|alias| normalize(alias) == normalize(name)))
+    {
+        return explain(check.name);
+    }
+    let (near, mentioning) = (similar_names(name), mentioning(&types, name));
+    if let Some(meant) = near.iter().find(|own| *own != name && normalize(own) == normalize(name)) {
+        return explain(meant);
+    }
+    if !near.is_empty() || mentioning.is_empty() {
+        return Err(near);
+    }
+    Ok(format!("Nothing has the name {name}. It is mentioned by{}", lines(&mentioning)))
+}
+
+/// Describes the matches for `name` among metrics, glossary terms, violations, history models, fault presets and model
+/// vocabularies.
+fn explain_from_tables(name: &str) -> Vec<String> {
+    let mut sections = Vec::new();
+    if let Some(metric) = metric::descriptor(name) {
+        sections.push(format!("metric {}: {}", metric.name, metric.text));
+    }
+    sections.extend(
+        GLOSSARY.iter().filter(|(word, _)| *word == name).map(|(word, about)| format!("{word}: {about}.")),
+    );
+    if let Some(about) = anomalies::describe_anomaly(name) {
+        sections.push(format!("violation \"{name}\": {about}."));
+    }
+    if let Some((model, about)) =
+        CATALOGUE.iter().chain(MAELSTROM_WORKLOADS).find(|(model, _)| *model == name)
+    {
+        sections.push(format!("history check: {model}\n\n{about}.\n\nsquall check HISTORY --model {model}"));
+    }
+    if let Some(preset) = presets::find(name) {
+        let lines = preset.lines.replace("), (when", "),\n  (when");
+        sections.push(format!(
+            "fault plan {name}: {}\n\nfaults: [\n  {lines},\n]\n\nsquall run SCENARIO --set faults={name}",
+            preset.about
+        ));
+    }
+    sections.extend(explain_vocabulary(name));
+    sections
+}
+
+/// Formats each item on a separate indented line.
+fn lines(items: &[Item]) -> String {
+    items.iter().map(|item| format!("\n  {}: {}", item.name, item.about)).collect()
+}
+
+/// Lowercases a name and removes punctuation and spaces, so that `read your writes` in a verdict matches
+/// `ReadYourWrites`.
+fn normalize(name: &str) -> String {
+    name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+/// The field at a path of a scenario, then the type that it holds. The path may lead through variants, items and aliases.
+fn at_path(path: &str) -> Vec<String> {
+    let mut names = path.split('.').map(|name| name.split('[').next().unwrap_or(name));
+    let first = names.next().and_then(|name| Scenario::SHAPE.member(name));
+    let field = first.and_then(|first| names.try_fold(first, |outer, name| outer.shape.member(name)));
+    let Some(field) = field else { return Vec::new() };
+    let is_variant = field.name.starts_with(char::is_uppercase);
+    let line = if is_variant { describe_member(&field, true) } else { field_line(&standard(path), &field) };
+    [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect()
+}
+
+/// The same path with standard names. Listings write `[]` for any item.
+fn standard(path: &str) -> String {
+    if path.contains("[]") {
+        return field_paths::standard(&path.replace("[]", "[0]")).replace("[0]", "[]");
+    }
+    field_paths::standard(path)
+}
+
+/// Describes each enum variant with this name and its settings, excluding the enum of models.
+fn variants_named(types: &[Description], name: &str) -> Vec<String> {
+    let mut sections = Vec::new();
+    for own in types.iter().filter(|own| own.is_enum && !types::is_model_enum(own)) {
+        for variant in own.members.iter().filter(|variant| variant.is_named(name)) {
+            let kind = own.name.trim_end_matches("Spec").to_lowercase();
+            sections.push(format!("{kind}{} {}", types::model_suffix(own), describe_member(variant, true)));
+            sections.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
+        }
+    }
+    sections
+}
+
+/// Describes each field with this name, followed by the fields' types.
+fn fields_named(types: &[Description], name: &str) -> Vec<String> {
+    let (mut sections, mut held) = (Vec::new(), Vec::new());
+    for own in types.iter().filter(|own| !own.is_enum) {
+        for field in own.members.iter().filter(|field| field.is_named(name)) {
+            sections.push(field_line(&format!("{} of {}", field.name, own.name), field));
+            held.extend(field.shape.description().as_ref().map(describe));
+        }
+    }
+    for variant in types.iter().flat_map(|own| own.members.iter()) {
+        let own = types::variant_fields(variant).iter().filter(|field| field.is_named(name));
+        sections.extend(own.map(|field| field_line(&format!("{} of {}", field.name, variant.name), field)));
+    }
+    sections.extend(held);
+    sections
+}
+
+/// Finds the types, variants and scenarios whose documentation mentions `word`, such as a product name. Returns each
+/// with the matching sentence.
+fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
+    let word = word.to_lowercase();
+    let has_word = |sentence: &str| {
+        let text = sentence.to_lowercase();
+        text.split(|c: char| !c.is_alphanumeric()).any(|own| own == word)
+    };
+    let found = |name: &str, text: &str| {
+        let sentence = text.split_inclusive(". ").find(|sentence| has_word(sentence))?;
+        Some(item(name, sentence.split_whitespace().collect::<Vec<_>>().join(" ")))
+    };
+    let mut all: Vec<Item> = Vec::new();
+    for own in types.iter().filter(|own| !types::is_model_enum(own)) {
+        all.extend(found(own.name, own.text));
+        for member in own.members.iter() {
+            let name = if own.is_enum { member.name } else { own.name };
+            all.extend(found(name, member.text));
+            all.extend(types::variant_fields(member).iter().filter_map(|field| found(name, field.text)));
+        }
+    }
+    for name in library::names() {
+        all.extend(Header::of_library(name).story.iter().filter_map(|paragraph| found(name, paragraph)));
+    }
+    let mut named = BTreeSet::new();
+    all.retain(|item| named.insert(item.name.clone()));
+    all
+}
+
+/// Returns names similar to `name`, closest first.
+fn similar_names(name: &str) -> Vec<String> {
+    let mut names: Vec<String> = Kind::ALL.into_iter().flat_map(list).map(|item| item.name).collect();
+    let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_string();
+    let mut found: Vec<String> = names.iter().filter(|own| last(own) == name).cloned().collect();
+    while found.len() < 5 {
+        let Some(best) = nearest(name, names.iter().map(String::as_str)).map(str::to_string) else { break };
+        names.retain(|own| *own != best);
+        found.push(best);
+    }
+    found
+}

@@ -1,0 +1,89 @@
+//! Released names of methods. Each one calls the method under its standard name.
+
+impl crate::studies::advise::result::Advice {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `rejections`"]
+    pub fn unfit(&self, study: &crate::studies::advise::Study) -> Vec<String> {
+        self.rejections(study)
+    }
+}
+
+impl crate::campaigns::log_format::Lines {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `offset_of`"]
+    pub fn begins(&self, hash: &str, seed: u64) -> Option<usize> {
+        self.offset_of(hash, seed)
+    }
+}
+
+impl crate::campaigns::seeds::Seeds {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `contains`"]
+    pub fn has(&self, seed: u64) -> bool {
+        self.contains(seed)
+    }
+}
+
+impl crate::campaigns::manifest::ManifestEntry {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `has_same_arguments`"]
+    pub fn is_as_typed(&self, other: &crate::campaigns::manifest::ManifestEntry) -> bool {
+        self.has_same_arguments(other)
+    }
+}
+
+impl crate::studies::compare::comparison::MetricComparison {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `differ_significantly`"]
+    pub fn are_told_apart(&self, a: usize, b: usize, pairs: usize) -> bool {
+        self.differ_significantly(a, b, pairs)
+    }
+}
+
+impl crate::studies::compare::comparison::Comparison {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `metastable_command`"]
+    pub fn beyond(&self) -> Option<String> {
+        self.metastable_command()
+    }
+}
+
+impl crate::studies::compare::gate_result::GateResult {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `summary`"]
+    pub fn words(&self) -> String {
+        self.summary()
+    }
+}
+
+impl crate::studies::hunt::strategy::Strategy {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `name_and_help`"]
+    pub const fn told(self) -> (&'static str, &'static str) {
+        self.name_and_help()
+    }
+}
+
+impl crate::format::header_comment::Header {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `first_problem`"]
+    pub fn lacks(&self) -> Option<String> {
+        self.first_problem()
+    }
+}
+
+impl crate::runner::Outcome {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `rare_pass_note`"]
+    pub fn seldom_passed(&self, loaded: &crate::format::validated::ValidScenario) -> Option<String> {
+        self.rare_pass_note(loaded)
+    }
+}
+
+impl crate::format::schema::Scenario {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `all_checks`"]
+    pub fn judged(&self) -> impl Iterator<Item = &crate::format::schema::CheckSpec> {
+        self.all_checks()
+    }
+}

@@ -1,0 +1,274 @@
+//! Diagnoses a failing run: the events that led to the failure, when it became inevitable, which random draws and
+//! faults it depends on, and the nearest passing run.
+//!
+//! Every random stream belongs to an entity, such as a node or a link. A run can therefore be replayed to some instant
+//! and continued with one or all entities reseeded. Each continuation is called a future. The fraction of futures that
+//! still fail shows how inevitable the failure was at that instant.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicBool;
+
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::records::trace::TraceLine;
+use sim_core::{SimDuration, Time};
+
+use crate::debug::explanation::{Explanation, story};
+use crate::format::run_checks::CheckResult;
+use crate::format::schema::Scenario;
+use crate::format::validated::ValidScenario;
+use crate::runner::attempt;
+use crate::runner::failure_predicate::FailureOracle;
+use crate::runner::parallel::par_filter;
+use crate::runner::replay::lines;
+
+/// Number of reseeded continuations to run from one instant.
+pub const FUTURES: u64 = 24;
+/// Number of continuations to run when reseeding a single entity.
+pub const FUTURES_PER_ENTITY: u64 = 12;
+/// Maximum number of bisection steps to locate the instant at which the failure became inevitable.
+const BISECTION_STEPS: u32 = 12;
+/// Maximum number of entities to test by reseeding.
+const ENTITIES_MAX: usize = 60;
+/// If at least this fraction of seeds fails, the failure is treated as independent of random draws.
+const CERTAIN_FAILURE_RATE: f64 = 0.9;
+
+/// The result of diagnosing a failing run.
+#[derive(Clone, Debug)]
+pub struct Diagnosis {
+    /// Name of the failing check.
+    pub check: String,
+    /// The check's failure message.
+    pub detail: String,
+    /// The events that led to the failure.
+    pub story: Explanation,
+    /// Fraction of other seeds that also fail.
+    pub chance: f64,
+    /// When the failure became inevitable. `None` if nearly every seed fails.
+    pub decided: Option<TippingPoint>,
+    /// Label of each fault and scheduled change in the scenario, with its role in the failure.
+    pub faults: Vec<(String, FaultRole)>,
+    /// The nearest passing run, if the diagnosis found any.
+    pub passing: Option<NearestPass>,
+}
+
+/// The role that a fault plays in a failure, determined by rerunning without the fault.
+#[derive(Clone, Debug)]
+pub enum FaultRole {
+    /// The run still fails without the fault.
+    None,
+    /// The run passes without the fault. Contains the first event leading to the failure that no longer occurs.
+    Needed(Option<TraceLine>),
+    /// This seed passes without the fault, but the given number of [`FUTURES`] other seeds still fail. The fault only
+    /// changes which seeds fail.
+    Luck(u64),
+}
+
+/// The interval in which a failure became inevitable, and the entities whose random draws caused it.
+#[derive(Clone, Debug)]
+pub struct TippingPoint {
+    /// Latest tested instant at which different random draws were still likely to avoid the failure.
+    pub open: Time,
+    /// Earliest tested instant at which different random draws were unlikely to avoid the failure.
+    pub closed: Time,
+    /// Fraction of continuations that still fail when reseeded at `open` and at `closed`.
+    pub shares: (f64, f64),
+    /// Entities whose random draws matter, most decisive first. Each comes with the fraction of continuations that
+    /// still fail when only that entity is reseeded at `open`.
+    pub by: Vec<(Entity, f64)>,
+}
+
+/// A passing run that differs from the failing run only in one entity's random draws.
+#[derive(Clone, Debug)]
+pub struct NearestPass {
+    /// The reseeding that makes the run pass.
+    pub change: Change,
+    /// First event at which the runs diverge: in the failing run, then in the passing run.
+    pub parting: Option<(TraceLine, TraceLine)>,
+}
+
+/// Diagnoses why a run fails `check`, or its first failing check if `check` is `None`.
+///
+/// Calls `told` early with the check's result and the events that led to it, because the rest of the diagnosis takes
+/// many runs.
+///
+/// # Errors
+/// No check fails, or the named check does not fail.
+pub fn diagnose(
+    loaded: &ValidScenario,
+    seed: u64,
+    check: Option<&str>,
+    told: &dyn Fn(&CheckResult, &Explanation),
+    stop: &AtomicBool,
+) -> Result<Diagnosis, String> {
+    let (judge, outcome) = FailureOracle::of(loaded, seed, check, stop)?;
+    let scenario = &loaded.scenario;
+    let failed = outcome.checks.iter().find(|own| own.name == judge.target.check);
+    let failed = failed.ok_or("no check fails")?;
+    let (detail, story) = (failed.detail.clone(), story(loaded, seed, &outcome, failed));
+    told(failed, &story);
+    let future = |entity: &Entity, from: Time, other: u64| {
+        with_change(
+            scenario,
+            Change::Reseed { entity: entity.clone(), from: SimDuration(from.0), seed: other },
+        )
+    };
+    let share = |entity: &Entity, from: Time, count: u64| {
+        let failed = par_filter(next_seeds(seed, count), |other| judge.fails(&future(entity, from, *other)));
+        failed.len() as f64 / count as f64
+    };
+    let chance = {
+        let failed = par_filter(next_seeds(seed, FUTURES), |other| judge.fails_with(scenario, *other));
+        failed.len() as f64 / FUTURES as f64
+    };
+    let proven = judge.failure_time(scenario).unwrap_or(outcome.record.ended);
+    let decided = (chance < CERTAIN_FAILURE_RATE).then(|| {
+        // Bisect for the instant at which the failure probability passes the midpoint between its base rate and 1.
+        let midway = f64::midpoint(chance, 1.0);
+        let (mut open, mut closed) = ((Time::ZERO, chance), (proven, 1.0));
+        for _ in 0..BISECTION_STEPS {
+            let at = Time(u64::midpoint(open.0.0, closed.0.0));
+            if closed.0.since(open.0) <= SimDuration(1_000) {
+                break;
+            }
+            let now = share(&Entity::All, at, FUTURES);
+            if now < midway { open = (at, now) } else { closed = (at, now) }
+        }
+        let acting = active_entities(loaded, seed, open.0, proven);
+        let by = acting.into_iter().map(|entity| {
+            let still = share(&entity, open.0, FUTURES_PER_ENTITY);
+            (entity, still)
+        });
+        let mut by: Vec<(Entity, f64)> = by.filter(|(_, still)| *still < 1.0).collect();
+        by.sort_by(|a, b| a.1.total_cmp(&b.1));
+        TippingPoint { open: open.0, closed: closed.0, shares: (open.1, closed.1), by }
+    });
+    let passing = decided.as_ref().and_then(|decided| {
+        let (entity, _) = decided.by.first()?;
+        let other = next_seeds(seed, FUTURES_PER_ENTITY).into_iter().find(|other| {
+            let scenario = future(entity, decided.open, *other);
+            !judge.fails(&scenario)
+        })?;
+        let change =
+            Change::Reseed { entity: entity.clone(), from: SimDuration(decided.open.0), seed: other };
+        let changed = ValidScenario::bare(with_change(scenario, change.clone()));
+        Some(NearestPass { change, parting: first_divergence(loaded, &changed, seed, proven) })
+    });
+    let faults = fault_roles(&judge, scenario, &story.lines);
+    Ok(Diagnosis { check: judge.target.check.clone(), detail, story, chance, decided, faults, passing })
+}
+
+/// Reruns without each fault and each scheduled change in turn to determine its role in the failure.
+fn fault_roles(
+    judge: &FailureOracle<'_>,
+    scenario: &Scenario,
+    past: &[TraceLine],
+) -> Vec<(String, FaultRole)> {
+    let mut named = scenario.clone();
+    // Pin the fault ids, so that removing one fault does not change the random streams of the others.
+    for (index, line) in named.faults.iter_mut().enumerate() {
+        line.id.get_or_insert(index as u32);
+    }
+    let part = |without: Scenario| {
+        if judge.fails(&without) {
+            return FaultRole::None;
+        }
+        let failing = par_filter(next_seeds(judge.seed, FUTURES), |other| judge.fails_with(&without, *other));
+        if !failing.is_empty() {
+            return FaultRole::Luck(failing.len() as u64);
+        }
+        FaultRole::Needed(first_missing(past, &lines(&ValidScenario::bare(without), judge.seed, Time::NEVER)))
+    };
+    let mut parts = Vec::new();
+    for (index, line) in scenario.faults.iter().enumerate() {
+        let mut without = named.clone();
+        without.faults.remove(index);
+        parts.push((format!("faults[{index}] {}", line.fault.name()), part(without)));
+    }
+    for (index, change) in scenario.changes.iter().enumerate() {
+        let mut without = named.clone();
+        without.changes.remove(index);
+        parts.push((format!("changes[{index}] {change}"), part(without)));
+    }
+    parts
+}
+
+/// Returns the first event in `story` that does not occur in `other`.
+fn first_missing(story: &[TraceLine], other: &[TraceLine]) -> Option<TraceLine> {
+    fn event(line: &TraceLine) -> (&str, &str, &str, &str) {
+        (&line.who, line.what, &line.peer, &line.text)
+    }
+    let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+    for line in other {
+        *counts.entry(event(line)).or_default() += 1;
+    }
+    // Other kinds of event are uninformative, or just happen at a different time.
+    let told = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
+    let mut lacks = told.filter(|line| match counts.get_mut(&event(line)) {
+        Some(left) if *left > 0 => {
+            *left -= 1;
+            false
+        }
+        _ => true,
+    });
+    lacks.next().cloned()
+}
+
+/// Returns the `count` seeds that follow `seed`.
+fn next_seeds(seed: u64, count: u64) -> Vec<u64> {
+    (1..=count).map(|further| seed.wrapping_add(further)).collect()
+}
+
+fn with_change(scenario: &Scenario, change: Change) -> Scenario {
+    let mut scenario = scenario.clone();
+    scenario.changes.push(change);
+    scenario
+}
+
+/// Returns the entities that were active between `from` and `until`.
+fn active_entities(loaded: &ValidScenario, seed: u64, from: Time, until: Time) -> Vec<Entity> {
+    let mut links = BTreeSet::new();
+    let mut nodes = BTreeSet::new();
+    let mut clients = BTreeSet::new();
+    for line in lines(loaded, seed, until).into_iter().filter(|line| line.at >= from) {
+        match line.what {
+            "send" | "reply" | "attempt" if line.who != line.peer => {
+                links.insert((line.who, line.peer));
+            }
+            "arm" | "sync" | "boot" => {
+                nodes.insert(line.who);
+            }
+            _ => {}
+        }
+    }
+    // Identify clients by the attempts that they send.
+    for (from, _) in &links {
+        if !nodes.contains(from) && from.starts_with('c') {
+            clients.insert(from.clone());
+        }
+    }
+    let faults = attempt(loaded, seed).record.faults;
+    let ids = loaded.scenario.fault_ids();
+    let injected: BTreeSet<u32> = faults
+        .iter()
+        .filter(|fault| fault.at >= from)
+        .filter_map(|fault| ids.get(fault.line).copied())
+        .collect();
+    let links = links.into_iter().map(|(from, to)| Entity::Link(from, to));
+    let own = nodes.into_iter().map(Entity::Node).chain(clients.into_iter().map(Entity::Client));
+    own.chain(injected.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect()
+}
+
+/// Returns the first pair of trace lines at which two runs diverge.
+fn first_divergence(
+    one: &ValidScenario,
+    other: &ValidScenario,
+    seed: u64,
+    until: Time,
+) -> Option<(TraceLine, TraceLine)> {
+    let same = |(a, b): &(TraceLine, TraceLine)| {
+        (a.at, &a.who, a.what, &a.peer, &a.text) == (b.at, &b.who, b.what, &b.peer, &b.text)
+    };
+    // The reseed itself appears in the trace but does not count as a difference.
+    let events = |of| lines(of, seed, until).into_iter().filter(|line| !line.text.starts_with("Reseed"));
+    events(one).zip(events(other)).find(|pair| !same(pair))
+}

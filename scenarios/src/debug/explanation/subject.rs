@@ -1,0 +1,234 @@
+//! Identifies the operations, keys, log entries and nodes that a violation involves.
+
+use checks::verdict::{Verdict, Witness};
+use sim_core::records::recording::Field;
+use sim_core::{Answer, Call, Entry, Key, MicroOp, Outcome, Peer, Record, SimDuration, Time, Value};
+
+use crate::format::run_checks::CheckResult;
+use crate::format::schema::CheckSpec;
+use crate::format::validated::ValidScenario;
+use crate::runner::involved::involved;
+use crate::runner::{self, panics};
+
+/// Maximum number of operations in an explanation.
+const OPERATIONS_MAX: usize = 4;
+
+/// The category of a violation, which determines how it is explained.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// A model invariant was violated.
+    Invariant,
+    Panic,
+    /// Clients received inconsistent replies.
+    Replies,
+    /// Too many operations failed.
+    Failures,
+    /// Leaders changed too often.
+    Leaders,
+    /// A measurement was out of bounds.
+    Measure,
+    /// Replicas did not converge.
+    Replicas,
+}
+
+/// The operations, keys, nodes and log entries that a violation involves.
+#[derive(Clone, Debug)]
+pub(super) struct Subject {
+    pub(super) kind: Kind,
+    /// Indexes of the relevant operations in the history.
+    pub(super) operations: Vec<usize>,
+    /// Keys that the relevant operations access.
+    pub(super) keys: Vec<Option<Key>>,
+    /// Nodes named in the violation's message.
+    pub(super) nodes: Vec<String>,
+    /// Log indexes named in the violation's message.
+    pub(super) entries: Vec<u64>,
+    /// Name, node, value and time of a representative out-of-bounds measurement.
+    pub(super) measure: Option<(String, usize, i64, Time)>,
+}
+
+impl Subject {
+    /// Determines the subject of a failed check.
+    pub(super) fn of(loaded: &ValidScenario, outcome: &runner::Outcome, failed: &CheckResult) -> Subject {
+        let (scenario, record) = (&loaded.scenario, &outcome.record);
+        let spec = scenario.all_checks().find(|spec| spec.name() == failed.name);
+        let witness = match &failed.verdict {
+            Verdict::Fail(witness) => (**witness).clone(),
+            _ => Witness::default(),
+        };
+        let mut subject = Subject {
+            kind: Kind::Replies,
+            operations: Vec::new(),
+            keys: Vec::new(),
+            nodes: Vec::new(),
+            entries: Vec::new(),
+            measure: None,
+        };
+        let not_ok = |from: Time, until: Time| {
+            let entries = record.history.entries.iter().enumerate();
+            let mut failed =
+                entries.filter(move |(_, entry)| !entry.is_ok() && (from..until).contains(&entry.invoked));
+            failed.next().map(|(index, _)| index)
+        };
+        match spec {
+            None if failed.name == panics::CHECK => subject.kind = Kind::Panic,
+            Some(CheckSpec::Invariants) => {
+                subject.kind = Kind::Invariant;
+                let involved = involved(loaded, outcome);
+                subject.nodes = involved.nodes.iter().map(|node| record.name_of(*node)).collect();
+                subject.entries = involved.entries;
+            }
+            Some(CheckSpec::Steady(_)) => subject.kind = Kind::Leaders,
+            Some(CheckSpec::Agrees(_)) => {
+                subject.kind = Kind::Replicas;
+                subject.nodes = first_behind(record).map(|node| record.name_of(node)).into_iter().collect();
+            }
+            Some(CheckSpec::Share { from, until, .. }) => {
+                subject.kind = Kind::Failures;
+                subject.operations = not_ok(Time::ZERO + *from, Time::ZERO + *until).into_iter().collect();
+            }
+            Some(CheckSpec::Metric(name, _, max)) => subject.pick_measurement(record, name, *max),
+            Some(spec) if spec.is_aggregate() => {
+                subject.kind = Kind::Failures;
+                subject.operations = witness.entries.first().copied().into_iter().collect();
+            }
+            _ => subject.operations = representative_ops(&record.history.entries, &witness.entries),
+        }
+        subject.add_origins(&record.history.entries);
+        for entry in subject.operations.iter().filter_map(|index| record.history.entries.get(*index)) {
+            for key in keys(entry) {
+                if !subject.keys.contains(&key) {
+                    subject.keys.push(key);
+                }
+            }
+        }
+        subject
+    }
+
+    /// Adds the writes of the values that the subject's reads returned, including a value that appears twice in a list.
+    fn add_origins(&mut self, all: &[Entry]) {
+        let reads =
+            self.operations.iter().filter_map(|index| all.get(*index)).filter(|_| self.kind == Kind::Replies);
+        let sought = |read: &Entry| match returned_value(read) {
+            Some(Value::List(values)) if self.operations.len() == 1 => {
+                let again = |(index, value): &(usize, &Value)| values[..*index].contains(value);
+                values.iter().enumerate().find(again).map(|(_, value)| value.clone())
+            }
+            Some(Value::List(_) | Value::Nil) | None => None,
+            Some(value) if read.operation.call.is_read_only() => Some(value.clone()),
+            Some(_) => None,
+        };
+        let sought: Vec<(Option<Key>, Value)> =
+            reads.filter_map(|read| Some((read.operation.key, sought(read)?))).collect();
+        let wrote = |(key, value): &(Option<Key>, Value)| {
+            all.iter().position(|entry| entry.operation.key == *key && written_value(entry) == Some(value))
+        };
+        for index in sought.iter().filter_map(wrote) {
+            if !self.operations.contains(&index) {
+                self.operations.push(index);
+            }
+        }
+        self.operations.sort();
+    }
+
+    /// Selects a representative measurement or operation for an out-of-bounds metric.
+    fn pick_measurement(&mut self, record: &Record, metric: &str, max: f64) {
+        self.kind = Kind::Measure;
+        let measures = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
+        if metric.starts_with("task_ms") {
+            let done = |entry: &Entry| match &entry.operation.call {
+                Call::Enqueue(Value::Int(task)) => {
+                    measures("task_done").iter().find(|measure| measure.value == *task)
+                }
+                _ => None,
+            };
+            let entries = record.history.entries.iter().enumerate();
+            let took =
+                entries.filter_map(|(index, entry)| Some((done(entry)?.at.since(entry.invoked), index)));
+            self.operations = took.max().map(|(_, index)| index).into_iter().collect();
+            return;
+        }
+        let name = match metric.strip_prefix("measure_").and_then(|name| name.rsplit_once('_')) {
+            Some((name, _)) => name,
+            None if metric.starts_with("false_positive") => "declared_dead",
+            None => metric,
+        };
+        let had_fault = |node: i64| {
+            let mut targets = record.faults.iter().flat_map(|fault| &fault.targets);
+            targets.any(|peer| !peer.is_client() && i64::from(peer.raw()) == node)
+        };
+        let found = if name == "declared_dead" {
+            measures(name).iter().find(|measure| !had_fault(measure.value))
+        } else {
+            let beyond = measures(name).iter().find(|measure| measure.value as f64 > max);
+            beyond.or_else(|| measures(name).iter().max_by_key(|measure| measure.value))
+        };
+        self.measure = found.map(|own| (name.to_string(), own.node.index(), own.value, own.at));
+    }
+
+    /// Returns the values that the subject's operations wrote or read.
+    pub(super) fn values(&self, all: &[Entry]) -> Vec<Value> {
+        let own = self.operations.iter().filter_map(|index| all.get(*index));
+        own.flat_map(|entry| written_value(entry).into_iter().chain(returned_value(entry))).cloned().collect()
+    }
+
+    /// Whether a field of a node matters.
+    pub(super) fn is_relevant(&self, field: &Field) -> bool {
+        match self.kind {
+            Kind::Invariant => {
+                field.item.is_empty() || field.index.is_some_and(|index| self.entries.contains(&index))
+            }
+            _ => field.index.is_none(),
+        }
+    }
+}
+
+/// The first replica that lacks something at the end of the run.
+fn first_behind(record: &Record) -> Option<Peer> {
+    let end = record.measures.get("replicas_unsettled")?.last()?.at;
+    let behind = record.measures.get("replica_behind")?.iter();
+    behind.filter(|measure| measure.at == end && measure.value > 0).map(|measure| measure.node).min()
+}
+
+/// Picks representative operations from a large witness: the last few to complete, plus the slowest of the rest if it
+/// took over a second.
+fn representative_ops(all: &[Entry], told: &[usize]) -> Vec<usize> {
+    if told.len() <= OPERATIONS_MAX {
+        return told.to_vec();
+    }
+    let mut last: Vec<usize> = told.iter().copied().filter(|index| all[*index].is_ok()).collect();
+    last.sort_by_key(|index| all[*index].completed);
+    let took = |index: &usize| all[*index].completed.since(all[*index].invoked);
+    let mut picked = last.split_off(last.len().saturating_sub(OPERATIONS_MAX - 1));
+    picked.extend(
+        last.into_iter().max_by_key(|index| took(index)).filter(|index| took(index) > SimDuration::secs(1)),
+    );
+    picked.sort_by_key(|index| all[*index].invoked);
+    picked
+}
+
+/// Returns the keys that an operation accesses.
+fn keys(entry: &Entry) -> Vec<Option<Key>> {
+    match &entry.operation.call {
+        Call::Txn(steps) => steps
+            .iter()
+            .map(|step| match step {
+                MicroOp::Append(key, _) | MicroOp::Write(key, _) | MicroOp::Read(key, _) => Some(*key),
+            })
+            .collect::<Vec<_>>(),
+        _ => vec![entry.operation.key],
+    }
+}
+
+/// Returns the value that an operation writes, if any.
+pub(super) fn written_value(entry: &Entry) -> Option<&Value> {
+    entry.operation.call.value()
+}
+
+/// Returns the value in an operation's successful reply, if any.
+pub(super) fn returned_value(entry: &Entry) -> Option<&Value> {
+    match &entry.outcome {
+        Outcome::Ok(Answer::Value(value)) => Some(value),
+        _ => None,
+    }
+}

@@ -1,0 +1,193 @@
+//! Exports a run's record and causal trace in the formats of other tools.
+//!
+//! Each format has a submodule and streams its output. No format buffers the trace. A format that needs it repeats the
+//! run, which is deterministic.
+
+mod csv;
+mod in_flight;
+mod itf;
+mod mermaid;
+mod otlp;
+mod perfetto;
+mod prometheus;
+mod shiviz;
+
+use std::io::{self, Write};
+use std::str::FromStr;
+
+use checks::histories::KeyNames;
+use checks::write_jepsen_edn;
+use serde::{Serialize, Serializer};
+use sim_core::records::trace::TraceLine;
+use sim_core::{Entry, Record, Time};
+
+use crate::format::limits;
+use crate::format::validated::ValidScenario;
+use crate::runner::driver::{drive, drive_until_panic};
+use crate::runner::replay::for_each_line;
+use crate::runner::{reports_panics, with_scenario_id};
+
+/// An export format for an external tool.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// Chrome trace events for Perfetto: tracks for nodes, operations and faults, and arrows for messages.
+    Perfetto,
+    /// OpenTelemetry: operations, or the traces of services, as spans in OTLP/JSON.
+    Otlp,
+    /// ShiViz: events with vector clocks.
+    Shiviz,
+    /// Mermaid: a sequence diagram for documents.
+    Mermaid,
+    /// The Informal Trace Format of Apalache and Quint: a sequence of states with each node's role and epoch.
+    Itf,
+    /// Prometheus text format: the run's metrics and a latency histogram.
+    Prometheus,
+    /// CSV with one row per event.
+    Csv,
+    /// Jepsen's history.edn.
+    Jepsen,
+}
+
+impl Format {
+    /// All formats with their command-line names.
+    pub const ALL: [(&'static str, Format); 8] = [
+        ("perfetto", Format::Perfetto),
+        ("otlp", Format::Otlp),
+        ("shiviz", Format::Shiviz),
+        ("mermaid", Format::Mermaid),
+        ("itf", Format::Itf),
+        ("prometheus", Format::Prometheus),
+        ("csv", Format::Csv),
+        ("jepsen", Format::Jepsen),
+    ];
+}
+
+impl FromStr for Format {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Format, String> {
+        let found = Format::ALL.iter().find(|(own, _)| own.eq_ignore_ascii_case(name));
+        found.map(|(_, format)| *format).ok_or_else(|| {
+            let names = Format::ALL.map(|(name, _)| name);
+            format!("there is no format \"{name}\"; use one of {}", names.join(", "))
+        })
+    }
+}
+
+/// An exported run, held in memory.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exported {
+    /// The exported document.
+    pub text: String,
+    /// Notes on anything that the export omits.
+    pub left_out: Option<String>,
+}
+
+/// Runs a scenario and exports the events in `window` to a string. Use [`write()`] to stream the document instead.
+#[must_use]
+pub fn export(loaded: &ValidScenario, seed: u64, window: (Time, Time), format: Format) -> Exported {
+    let mut text = Vec::new();
+    // Writing to memory does not fail.
+    let notes = write(loaded, seed, window, format, &mut text).unwrap_or_default();
+    let left_out = (!notes.is_empty()).then(|| notes.join("; "));
+    Exported { text: String::from_utf8_lossy(&text).into_owned(), left_out }
+}
+
+/// Runs a scenario until `until` and writes the events, operations and traces that begin at or after `from`. Returns
+/// notes for the user on anything omitted. `out` gets many small writes, so it should be buffered.
+///
+/// # Errors
+/// Any I/O error from `out`.
+pub fn write(
+    loaded: &ValidScenario,
+    seed: u64,
+    (from, until): (Time, Time),
+    format: Format,
+    out: &mut dyn Write,
+) -> io::Result<Vec<String>> {
+    let mut run = Run { loaded, seed, from, until, notes: Vec::new() };
+    let record = match format {
+        Format::Perfetto => perfetto::write(&run, out),
+        Format::Otlp => otlp::write(&run, out),
+        Format::Shiviz => shiviz::write(&run, out),
+        Format::Mermaid => mermaid::write(&mut run, out),
+        Format::Itf => itf::write(&run, out),
+        Format::Prometheus => prometheus::write(&mut run, out),
+        Format::Csv => csv::write(&run, out),
+        Format::Jepsen => jepsen(&mut run, out),
+    }?;
+    run.notes.extend(limits::reached(&loaded.scenario, &record).map(|limit| limit.detail));
+    if from > record.ended {
+        run.notes.push(format!("the run ends at {}, before --from {from}", record.ended));
+    }
+    Ok(run.notes)
+}
+
+/// The run and the window to export.
+struct Run<'r> {
+    loaded: &'r ValidScenario,
+    seed: u64,
+    from: Time,
+    until: Time,
+    /// Notes for the user on anything that the export omits.
+    notes: Vec<String>,
+}
+
+impl Run<'_> {
+    /// Runs to the end of the window, without a trace.
+    fn record(&self) -> Record {
+        let scenario = &self.loaded.scenario;
+        let drive = if reports_panics(self.loaded) { drive_until_panic } else { drive };
+        with_scenario_id(self.loaded, drive(scenario, scenario.model.get(), self.seed, self.until, None))
+    }
+
+    /// Runs to the end of the window, and passes each line in the window to `visit`.
+    fn lines(&self, visit: impl FnMut(TraceLine)) -> Record {
+        for_each_line(self.loaded, self.seed, (self.from, self.until), visit)
+    }
+
+    /// Like `lines`, but with a fallible callback, which is not called again after an error.
+    fn write_lines(&self, mut write: impl FnMut(TraceLine) -> io::Result<()>) -> io::Result<Record> {
+        let mut result = Ok(());
+        let record = self.lines(|line| {
+            if result.is_ok() {
+                result = write(line);
+            }
+        });
+        result.map(|()| record)
+    }
+
+    /// Returns the operations invoked in the window.
+    fn operations<'a>(&self, record: &'a Record) -> &'a [Entry] {
+        let entries = &record.history.entries;
+        &entries[entries.partition_point(|entry| entry.invoked < self.from)..]
+    }
+
+    /// Returns a title made of the scenario's name and the seed.
+    fn title(&self) -> String {
+        format!("{}, seed {}", self.loaded.name, self.seed)
+    }
+}
+
+/// A JSON array whose items are computed while it is written.
+struct Streamed<F>(F);
+
+impl<F: Fn() -> I, I: Iterator<Item: Serialize>> Serialize for Streamed<F> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0())
+    }
+}
+
+/// Writes the history in Jepsen's `history.edn` format.
+fn jepsen(run: &mut Run<'_>, mut out: &mut dyn Write) -> io::Result<Record> {
+    let mut record = run.record();
+    let earlier = record.history.entries.len() - run.operations(&record).len();
+    if earlier > 0 {
+        record.history.entries.drain(..earlier);
+        run.notes.push(format!(
+            "the history leaves out {earlier} operations before --from; a checker may report reads of their writes as violations"
+        ));
+    }
+    write_jepsen_edn(&record.history, &KeyNames::default(), &mut out)?;
+    Ok(record)
+}

@@ -1,0 +1,61 @@
+//! The labels of messages in sequence diagrams.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use sim_core::nodes::NodeInput;
+use sim_core::nodes::dispatch::EngineNode;
+use sim_core::nodes::erased::AnyNode;
+use sim_core::records::trace::{Trace, TraceLine};
+use sim_core::{Fingerprint, Observer, SimEvent, Time, Violation};
+
+use crate::format::validated::ValidScenario;
+use crate::runner::driver::drive_until_panic;
+
+/// Puts the model's label before the text of each line in which a message arrives or is lost. It omits a label that differs
+/// from the message's kind only in case. Lines do not have the kind as data, so this repeats the run.
+pub fn label_messages(loaded: &ValidScenario, seed: u64, lines: &mut [TraceLine]) {
+    let model = loaded.scenario.model.get();
+    let terminology = model.terminology();
+    let labels: BTreeMap<_, _> =
+        terminology.labels().filter(|(kind, label)| !kind.eq_ignore_ascii_case(label)).collect();
+    let times = || lines.iter().map(|line| line.at);
+    let Some((from, until)) = times().min().zip(times().max()).filter(|_| !labels.is_empty()) else { return };
+    let latest_line = Cell::new(0);
+    let trace = Trace::new(Vec::new(), from, |line: TraceLine| latest_line.set(line.id));
+    let kinds = lines.iter().map(|line| (line.id, None)).collect();
+    let mut observers = (trace, Kinds { latest_line: &latest_line, kinds });
+    drive_until_panic(&loaded.scenario, model, seed, until, Some(&mut observers));
+    for line in lines {
+        if let Some(label) = observers.1.kinds[&line.id].and_then(|kind| labels.get(kind)) {
+            line.text = format!("{label} · {}", line.text);
+        }
+    }
+}
+
+/// Collects the message kinds of some lines. It follows the trace, which has numbered the current line.
+struct Kinds<'a> {
+    latest_line: &'a Cell<u64>,
+    kinds: BTreeMap<u64, Option<&'static str>>,
+}
+
+impl Observer<AnyNode> for Kinds<'_> {
+    fn before(
+        &mut self,
+        _: Time,
+        _: Fingerprint,
+        happening: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
+        if let Some(slot) = self.kinds.get_mut(&self.latest_line.get()) {
+            *slot = match happening {
+                SimEvent::Work { work: NodeInput::Message { message, .. }, .. } => {
+                    Some(AnyNode::kind(message))
+                }
+                SimEvent::Dropped { kind, .. } => Some(*kind),
+                _ => None,
+            };
+        }
+        ControlFlow::Continue(())
+    }
+}

@@ -1,0 +1,63 @@
+//! Delta debugging: minimizes a list of items while a failure still reproduces.
+
+use rayon::iter::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
+
+/// Maximum number of chunks to split the items into, for short runs. Items that remain at that granularity are kept.
+pub(super) const CHUNKS_MAX: u64 = 64;
+
+/// Removes chunks of `items` while `fails` still holds, halving the chunk size when no chunk can go. Stops at single
+/// items or at `max_chunks` chunks. The result does not depend on the number of threads.
+pub(super) fn ddmin<T: Clone + Send + Sync>(
+    mut items: Vec<T>,
+    max_chunks: u64,
+    fails: &(dyn Fn(&[T]) -> bool + Sync),
+) -> Vec<T> {
+    if items.is_empty() || fails(&[]) {
+        return Vec::new();
+    }
+    // Minimum chunk size: when many items remain, testing each alone takes too many runs.
+    let min_chunk = |items: &[T]| items.len().div_ceil(max_chunks.max(1) as usize);
+    let mut size = items.len().div_ceil(2);
+    loop {
+        // Later items depend on earlier items, so try removing the last chunk first.
+        let ends: Vec<usize> = (1..=items.len()).rev().step_by(size).collect();
+        let found = ends.into_par_iter().by_exponential_blocks().find_map_first(|end| {
+            let start = end.saturating_sub(size);
+            let rest: Vec<T> = items[..start].iter().chain(&items[end..]).cloned().collect();
+            (rest.len() < items.len() && !rest.is_empty() && fails(&rest)).then_some(rest)
+        });
+        match found {
+            Some(rest) => {
+                items = rest;
+                size = size.min(items.len().div_ceil(2)).max(1);
+            }
+            None if size <= min_chunk(&items) => return items,
+            None => size = size.div_ceil(2),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use super::{CHUNKS_MAX, ddmin};
+
+    #[test]
+    fn what_is_needed_stays() {
+        let tried = AtomicU32::new(0);
+        let needed = [3, 500, 501, 997];
+        let fails = |items: &[u32]| {
+            tried.fetch_add(1, Ordering::Relaxed);
+            needed.iter().all(|item| items.contains(item))
+        };
+        assert_eq!(ddmin((0..1000).collect(), CHUNKS_MAX, &fails), needed);
+        assert!(tried.into_inner() < 400, "halves go first");
+    }
+
+    #[test]
+    fn nothing_stays_if_nothing_is_needed() {
+        assert!(ddmin(vec![1, 2, 3], 9, &|_| true).is_empty());
+        assert_eq!(ddmin(vec![1], 9, &|items| items == [1]), [1]);
+    }
+}

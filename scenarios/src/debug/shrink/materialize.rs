@@ -1,0 +1,186 @@
+//! Materializes a run's random choices as explicit scenario entries: client operations, injected faults and lost
+//! messages. The shrinker can then remove each entry separately.
+
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::PlannedFault;
+use sim_core::{
+    Call, ClientConfig, Fault, LinkConfig, Load, Operation, PartitionShape, Peer, Ratio, Record, SimDuration,
+    Target, Trigger, Value,
+};
+
+use crate::format::schema::Scenario;
+
+/// Converts a run's operations to script steps, each with the index of its client group.
+pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Scripted)> {
+    let all: u32 = scenario.clients.iter().map(|group| group.count).sum();
+    let mut issued = vec![0; all as usize];
+    let entry = |entry: &sim_core::Entry| {
+        // A process id modulo the number of clients gives its client.
+        let client = entry.process % all;
+        let (mut group, mut index) = (0, client);
+        while index >= scenario.clients[group].count {
+            index -= scenario.clients[group].count;
+            group += 1;
+        }
+        let number = issued[client as usize];
+        issued[client as usize] += 1;
+        (group, scripted(&entry.operation, index, number, SimDuration(entry.invoked.0)))
+    };
+    record.history.entries.iter().map(entry).collect()
+}
+
+/// Converts an operation to a script step. Anything that the step cannot express comes from the same random draws as
+/// before.
+fn scripted(operation: &Operation, client: u32, number: u64, at: SimDuration) -> Scripted {
+    let (ask, value) = match &operation.call {
+        Call::Read => (Some(OperationKind::Read), None),
+        Call::Write(value) => (Some(OperationKind::Write), Some(value)),
+        Call::Cas { to, .. } => (Some(OperationKind::Cas), Some(to)),
+        Call::Delete => (Some(OperationKind::Delete), None),
+        Call::Append(value) => (Some(OperationKind::Append), Some(value)),
+        Call::Insert(value) => (Some(OperationKind::Insert), Some(value)),
+        Call::Remove(value) => (Some(OperationKind::Remove), Some(value)),
+        Call::Enqueue(value) => (Some(OperationKind::Enqueue), Some(value)),
+        Call::Dequeue => (Some(OperationKind::Dequeue), None),
+        Call::Acquire => (Some(OperationKind::Acquire), None),
+        Call::Release => (Some(OperationKind::Release), None),
+        Call::Push(value) => (Some(OperationKind::Push), Some(value)),
+        Call::Add(1) => (Some(OperationKind::Increment), None),
+        Call::Add(-1) => (Some(OperationKind::Decrement), None),
+        _ => (None, None),
+    };
+    let value = match value {
+        Some(Value::Int(value)) => Some(*value),
+        _ => None,
+    };
+    let key = ask.and(operation.key).map(|key| key.0);
+    Scripted { at, client, ask, key, value, draws: Some(number) }
+}
+
+/// Returns the scenario with its clients scripted to issue exactly `operations`.
+pub(super) fn with_script(scenario: &Scenario, operations: &[(usize, Scripted)]) -> Scenario {
+    let mut scenario = scenario.clone();
+    for (group, clients) in scenario.clients.iter_mut().enumerate() {
+        let own = operations.iter().filter(|(of, _)| *of == group);
+        clients.load = Load::Script(own.map(|(_, step)| step.clone()).collect());
+        // Start at time zero, so that step times are absolute and easier to read.
+        clients.start = Default::default();
+    }
+    scenario
+}
+
+/// Returns all scripted operations sorted by time, or `None` if any client group is not scripted.
+pub(super) fn script(clients: &[ClientConfig]) -> Option<Vec<(usize, Scripted)>> {
+    let mut all = Vec::new();
+    for (group, clients) in clients.iter().enumerate() {
+        let Load::Script(steps) = &clients.load else { return None };
+        let at = |step: &Scripted| SimDuration(step.at.0 + clients.start.0);
+        all.extend(steps.iter().map(|step| (group, Scripted { at: at(step), ..step.clone() })));
+    }
+    all.sort_by_key(|(_, step)| step.at);
+    Some(all)
+}
+
+/// Converts each effective fault injection of a run to a fault with a fixed time and named targets.
+pub(super) fn injected_faults(scenario: &Scenario, record: &Record) -> Vec<PlannedFault> {
+    let name = |peer: &Peer| record.nodes.get(peer.index()).map(|node| node.name.clone());
+    let named =
+        |peers: &[Peer]| peers.iter().filter(|peer| !peer.is_client()).filter_map(name).collect::<Vec<_>>();
+    let to_fault = |(index, injection): (usize, &sim_core::Injection)| {
+        let line = scenario.faults.get(injection.line)?;
+        if injection.no_effect().is_some() {
+            return None;
+        }
+        let is_momentary = line.fault.is_momentary();
+        let healed = injection.until.filter(|until| Some(*until) != record.healed && !is_momentary);
+        let target = match line.target {
+            Target::Clients => Target::Clients,
+            _ => Target::Nodes(named(&injection.targets)),
+        };
+        let mut fault = line.fault.clone();
+        if let Fault::Partition { shape: shape @ (PartitionShape::Halves | PartitionShape::Minority), .. } =
+            &mut fault
+            && let Some(parted) = record.parted.iter().find(|parted| parted.fault == index)
+        {
+            // Put the smaller side first, because the clients of the first group are the ones cut off.
+            let mut groups: Vec<Vec<String>> = parted.groups.iter().map(|group| named(group)).collect();
+            groups.sort_by_key(Vec::len);
+            *shape = PartitionShape::Groups(groups);
+        }
+        let needs_names = matches!(&target, Target::Nodes(nodes) if nodes.is_empty());
+        let target = if needs_names { Target::default() } else { target };
+        let line = PlannedFault::new(Trigger::At(SimDuration(injection.at.0)), target, fault);
+        Some(match healed {
+            Some(until) => line.lasting(until.since(injection.at)),
+            None => line,
+        })
+    };
+    record.faults.iter().enumerate().filter_map(to_fault).collect()
+}
+
+/// Simplifications to try on a group of scripted clients.
+pub(super) const SIMPLIFICATIONS: [fn(&mut ClientConfig); 3] = [only_active, only_needed_mix, single_attempt];
+
+/// Removes clients that issue no operations and renumbers the rest.
+fn only_active(group: &mut ClientConfig) {
+    let Load::Script(steps) = &mut group.load else { return };
+    let mut active: Vec<u32> = steps.iter().map(|step| step.client).collect();
+    active.sort_unstable();
+    active.dedup();
+    for step in steps.iter_mut() {
+        step.client = active.partition_point(|client| *client < step.client) as u32;
+    }
+    group.count = active.len() as u32;
+}
+
+/// Reduces the workload to the operation kinds and the key range that the script uses.
+fn only_needed_mix(group: &mut ClientConfig) {
+    let Load::Script(steps) = &group.load else { return };
+    let mut asks: Vec<(OperationKind, f64)> = Vec::new();
+    for ask in steps.iter().filter_map(|step| step.ask) {
+        if !asks.iter().any(|(own, _)| *own == ask) {
+            asks.push((ask, 1.0));
+        }
+    }
+    if !asks.is_empty() && steps.iter().all(|step| step.ask.is_some()) {
+        group.mix.operations = asks;
+    }
+    if group.mix.keys > 0 {
+        group.mix.keys = steps.iter().filter_map(|step| step.key).max().map_or(group.mix.keys, |key| key + 1);
+    }
+}
+
+fn single_attempt(group: &mut ClientConfig) {
+    if !group.retry.is_absent() {
+        group.retry.attempts = 1;
+    }
+}
+
+/// Returns the scenario with links that never drop, duplicate or corrupt messages.
+pub(super) fn reliable(scenario: &Scenario) -> Scenario {
+    with_links(scenario, |link| {
+        (link.loss, link.duplicate, link.corrupt, link.burst) = (Ratio::ZERO, Ratio::ZERO, Ratio::ZERO, None);
+    })
+}
+
+/// Returns the scenario with all network latencies multiplied by `factor`.
+pub(super) fn with_latency(scenario: &Scenario, factor: f64) -> Scenario {
+    let mut scenario = with_links(scenario, |link| link.latency = link.latency.times(factor));
+    if let Some(topology) = &mut scenario.network.topology {
+        let distances = topology.rtt.iter_mut().chain(&mut topology.one_way);
+        distances.for_each(|(_, _, distance)| *distance = distance.times(factor));
+    }
+    scenario
+}
+
+fn with_links(scenario: &Scenario, mut change: impl FnMut(&mut LinkConfig)) -> Scenario {
+    let mut scenario = scenario.clone();
+    change(&mut scenario.network.link);
+    if let Some(topology) = &mut scenario.network.topology {
+        change(&mut topology.within_zone);
+        change(&mut topology.between_regions);
+        topology.within_region.iter_mut().for_each(change);
+    }
+    scenario
+}

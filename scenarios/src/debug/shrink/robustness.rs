@@ -1,0 +1,98 @@
+//! Makes a shrunk failure robust, so that it still reproduces when network latencies change.
+
+use std::sync::atomic::Ordering;
+
+use sim_core::SimDuration;
+
+use super::materialize::with_latency;
+use super::weight;
+use crate::format::schema::Scenario;
+use crate::runner::failure_predicate::FailureOracle;
+use crate::runner::parallel::{par_filter, par_map};
+
+/// Factors by which all latencies are scaled to test a failure's robustness.
+pub const LATENCIES: [f64; 4] = [0.5, 0.8, 1.25, 2.0];
+
+/// Event budget for trying other seeds. Shorter runs therefore try more seeds.
+const EVENT_BUDGET: u64 = 5_000_000;
+/// Minimum and maximum number of seeds to try.
+const SEEDS: (u64, u64) = (16, 20_000);
+/// Number of seeds tried per batch.
+const BATCH_SIZE: u64 = 500;
+
+/// Returns the number of factors in [`LATENCIES`] under which the scenario still fails.
+pub(super) fn robustness(judge: &FailureOracle<'_>, scenario: &Scenario, seed: u64) -> usize {
+    LATENCIES.iter().filter(|factor| judge.fails_with(&with_latency(scenario, **factor), seed)).count()
+}
+
+/// Returns the seed whose failure survives the most latency changes without making the run larger.
+pub(super) fn most_robust_seed(judge: &FailureOracle<'_>, scenario: &Scenario) -> u64 {
+    let current = robustness(judge, scenario, judge.seed);
+    // Skip long runs, since testing each seed takes up to five runs.
+    if current == LATENCIES.len() || judge.is_long() {
+        return judge.seed;
+    }
+    let (length, events) = weight(scenario, judge.seed);
+    let seeds = (EVENT_BUDGET / events.max(1)).clamp(SEEDS.0, SEEDS.1);
+    let (mut best, mut sturdiest) = (current, judge.seed);
+    for round in (1..=seeds).step_by(BATCH_SIZE as usize) {
+        let others: Vec<u64> = (round..(round + BATCH_SIZE).min(seeds + 1))
+            .map(|further| judge.seed.wrapping_add(further))
+            .collect();
+        let failing = par_filter(others, |seed| judge.fails_with(scenario, *seed));
+        let tried = par_map(&failing, |seed| robustness(judge, scenario, *seed));
+        for (survived, seed) in tried.into_iter().zip(failing) {
+            if survived > best && weight(scenario, seed).0 <= length {
+                (best, sturdiest) = (survived, seed);
+            }
+        }
+        if best == LATENCIES.len() || judge.stop.load(Ordering::Relaxed) {
+            break;
+        }
+    }
+    sturdiest
+}
+
+/// Extends the run slightly past the failure, in case different latencies delay it.
+pub(super) fn with_slack(judge: &FailureOracle<'_>, scenario: &Scenario) -> Scenario {
+    let Some(at) = judge.failure_time(scenario).filter(|_| !judge.is_long()) else { return scenario.clone() };
+    let current = robustness(judge, scenario, judge.seed);
+    let longer = [SimDuration::secs(1), SimDuration::ms(100)].into_iter().filter_map(|step| {
+        let mut longer = scenario.clone();
+        longer.run.duration = SimDuration((at.0 / step.0 + 2) * step.0);
+        (longer.run.duration > scenario.run.duration).then_some(longer)
+    });
+    let mut sound =
+        longer.filter(|longer| judge.fails(longer) && robustness(judge, longer, judge.seed) >= current);
+    sound.next().unwrap_or_else(|| scenario.clone())
+}
+
+/// Removes faults that the final steps made unnecessary. Gives the remaining faults explicit ids if the failure depends
+/// on their random streams, so that adding a fault later does not change the streams.
+pub(super) fn finalize_faults(judge: &FailureOracle<'_>, scenario: Scenario) -> Scenario {
+    if judge.is_long() || scenario.faults.is_empty() {
+        return scenario;
+    }
+    let current = robustness(judge, &scenario, judge.seed);
+    let mut settled = scenario;
+    for (index, line) in settled.faults.iter_mut().enumerate() {
+        line.id.get_or_insert(index as u32);
+    }
+    for index in (0..settled.faults.len()).rev() {
+        let mut without = settled.clone();
+        without.faults.remove(index);
+        if judge.fails(&without) && robustness(judge, &without, judge.seed) >= current {
+            settled = without;
+        }
+    }
+    let numbered_from = |first: Option<u32>| {
+        let mut other = settled.clone();
+        for (index, line) in other.faults.iter_mut().enumerate() {
+            line.id = first.map(|first| first + index as u32);
+        }
+        other
+    };
+    let plain = numbered_from(None);
+    let is_free = [plain.clone(), numbered_from(Some(1))].iter().all(|other| judge.fails(other));
+    if is_free && robustness(judge, &plain, judge.seed) >= current { plain } else { settled }
+}

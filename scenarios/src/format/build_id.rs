@@ -1,0 +1,34 @@
+//! Identifies the current build. Results can be reused or merged only if the same build produced them.
+
+use std::sync::LazyLock;
+use std::{env, fs, process};
+
+use sim_core::records::fingerprint::content_hash;
+
+use crate::format::schema::registry;
+
+/// The version shown to users.
+pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The version plus a hash of the sources that affect run results (see this crate's `build.rs`).
+const SOURCE_ID: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SQUALL_SOURCES"));
+
+/// Returns the build ID stored in run logs and shards.
+///
+/// The version is not enough, because two builds of one version may differ in a model. A program with custom models is
+/// identified by a hash of its executable, because their sources are unknown here.
+#[must_use]
+pub fn build() -> &'static str {
+    static OWN: LazyLock<String> = LazyLock::new(|| match env::current_exe().and_then(fs::read) {
+        Ok(program) => format!("{SOURCE_ID}.{:016x}", content_hash(&program)),
+        // The executable is unreadable, so use the process ID to avoid matching another build.
+        Err(_) => format!("{SOURCE_ID}.{}", process::id()),
+    });
+    if registry::is_extended() { &OWN } else { SOURCE_ID }
+}
+
+/// Returns the program name for printed commands: `squall`, or `cargo run --` in a crate with custom models.
+#[must_use]
+pub fn program() -> &'static str {
+    if registry::is_extended() { "cargo run --" } else { "squall" }
+}

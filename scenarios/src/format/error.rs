@@ -1,0 +1,111 @@
+//! User-facing errors from loading scenarios and setting up runs.
+
+use std::path::Path;
+
+use crate::format::library;
+
+/// An error that prevents a scenario from running.
+#[derive(Debug, thiserror::Error)]
+pub enum ScenarioError {
+    /// The name is neither a file nor a library scenario.
+    #[error("there is no scenario \"{name}\", neither as a file nor in the library{}", nearest.as_ref().map(|n| format!("; did you mean \"{n}\"?")).unwrap_or_default())]
+    NotFound {
+        /// The requested name.
+        name: String,
+        /// The closest existing name, as a suggestion.
+        nearest: Option<String>,
+    },
+    /// The name refers to a group of library scenarios, not to a single scenario.
+    #[error("\"{name}\" is a group of {count} scenarios: {first}, …; `squall list scenarios` lists all")]
+    Group {
+        /// The requested name.
+        name: String,
+        /// Number of scenarios in the group.
+        count: usize,
+        /// The group's first few scenario names, comma-separated.
+        first: String,
+    },
+    /// No library scenario has the requested tag.
+    #[error("no scenario has the tag \"{tag}\"{}", nearest.as_ref().map(|n| format!("; did you mean \"{n}\"?")).unwrap_or_default())]
+    NoTag {
+        /// The requested tag.
+        tag: String,
+        /// The closest existing tag, as a suggestion.
+        nearest: Option<String>,
+    },
+    /// The file exists but cannot be read.
+    #[error("{path}: {why}")]
+    Unreadable {
+        path: String,
+        /// The underlying I/O error.
+        why: std::io::Error,
+    },
+    /// The scenario text or an override is invalid. The diagnostic gives the position, field path, expected value and
+    /// closest name.
+    #[error("{0}")]
+    Invalid(Box<crate::format::syntax::Diagnostic>),
+    /// The candidates cannot be compared.
+    #[error("{0}")]
+    Comparison(String),
+    /// A file contains several runs, and none was selected or the selected run is not among them.
+    #[error("{0}")]
+    Capsules(String),
+    /// A directory has unexpected contents or is in use.
+    #[error("{0}")]
+    Folder(String),
+}
+
+impl ScenarioError {
+    /// Builds the error for an unknown scenario name, suggesting the closest match.
+    #[must_use]
+    pub fn not_in_library(name: &str) -> ScenarioError {
+        const FIRST: usize = 4;
+        let stem = name.trim_end_matches(".ron").trim_end_matches('/');
+        let parts = || {
+            library::names().into_iter().filter_map(|full_name| Some((full_name, full_name.split_once('/')?)))
+        };
+        let group: Vec<&str> = parts()
+            .filter(|(_, (group, _))| group.eq_ignore_ascii_case(stem))
+            .map(|(full_name, _)| full_name)
+            .collect();
+        if !group.is_empty() {
+            let first = group[..group.len().min(FIRST)].join(", ");
+            return ScenarioError::Group { name: name.to_string(), count: group.len(), first };
+        }
+        if let Some(file) = nearest_sibling_file(name) {
+            return ScenarioError::NotFound { name: name.to_string(), nearest: Some(file) };
+        }
+        let last =
+            parts().find(|(_, (_, last))| last.eq_ignore_ascii_case(stem)).map(|(full_name, _)| full_name);
+        let all = library::names().into_iter().chain(library::comparisons());
+        let nearest = last.or_else(|| crate::format::syntax::nearest(stem, all)).map(str::to_string);
+        ScenarioError::NotFound { name: name.to_string(), nearest }
+    }
+}
+
+/// Returns the `.ron` file in the same directory whose name is closest to the missing file's.
+fn nearest_sibling_file(name: &str) -> Option<String> {
+    let path = Path::new(name);
+    let wanted = path.extension().filter(|ending| *ending == "ron").and(path.file_name())?.to_str()?;
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let files = std::fs::read_dir(folder).ok()?.filter_map(|file| file.ok()?.file_name().into_string().ok());
+    let files: Vec<String> = files.filter(|file| file.ends_with(".ron")).collect();
+    let found = crate::format::syntax::nearest(wanted, files.iter().map(String::as_str))?;
+    Some(path.with_file_name(found).display().to_string())
+}
+
+impl ScenarioError {
+    /// Builds the error for an unknown tag, suggesting the closest match.
+    #[must_use]
+    pub fn no_tag(tag: &str) -> ScenarioError {
+        let all = library::all_tags();
+        let nearest = crate::format::syntax::nearest(tag, all.iter().map(String::as_str)).map(str::to_string);
+        ScenarioError::NoTag { tag: tag.to_string(), nearest }
+    }
+}
+
+impl From<Box<crate::format::syntax::Diagnostic>> for ScenarioError {
+    fn from(diagnostic: Box<crate::format::syntax::Diagnostic>) -> ScenarioError {
+        ScenarioError::Invalid(diagnostic)
+    }
+}

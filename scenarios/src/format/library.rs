@@ -1,0 +1,86 @@
+//! The scenarios and comparisons embedded in the program.
+//!
+//! `library/<group>/<name>.ron` becomes the scenario `<group>/<name>`, and `comparisons/<group>/<name>.ron` becomes a
+//! comparison. Adding the file is enough to register it.
+
+use sim_core::types::describe::Shape;
+
+use crate::format::syntax::Document;
+
+/// Name and contents of each library scenario, sorted by name.
+const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/library.rs"));
+
+/// Name and contents of each library comparison.
+const COMPARISONS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/comparisons.rs"));
+
+/// Returns the sorted names of the library's scenarios, such as `raft/healthy`.
+#[must_use]
+pub fn names() -> Vec<&'static str> {
+    FILES.iter().map(|(name, _)| *name).collect()
+}
+
+/// Returns the sorted names of the library's comparisons, such as `compare/jitter`.
+#[must_use]
+pub fn comparisons() -> Vec<&'static str> {
+    COMPARISONS.iter().map(|(name, _)| *name).collect()
+}
+
+/// Returns the text of a library comparison.
+#[must_use]
+pub fn comparison(name: &str) -> Option<&'static str> {
+    COMPARISONS.iter().find(|(entry_name, _)| *entry_name == name).map(|(_, text)| *text)
+}
+
+/// Returns the text of a library scenario or comparison.
+#[must_use]
+pub fn either(name: &str) -> Option<&'static str> {
+    text(name).or_else(|| comparison(name))
+}
+
+/// Returns the text of a library scenario.
+#[must_use]
+pub fn text(name: &str) -> Option<&'static str> {
+    FILES.iter().find(|(entry_name, _)| *entry_name == name).map(|(_, text)| *text)
+}
+
+/// One sentence on a scenario or comparison of the library: its `description`.
+#[must_use]
+pub fn about(name: &str) -> Option<String> {
+    Document::parse(either(name)?, name, Shape::NOTHING, &[]).ok()?.field("description")?.read().ok()
+}
+
+/// Returns the tags of a library scenario.
+#[must_use]
+pub fn tags(name: &str) -> Vec<String> {
+    let read = || Document::parse(text(name)?, name, Shape::NOTHING, &[]).ok()?.field("tags")?.read().ok();
+    read().unwrap_or_default()
+}
+
+/// Returns all tags used in the library, sorted.
+#[must_use]
+pub fn all_tags() -> Vec<String> {
+    let mut all: Vec<String> = names().into_iter().flat_map(tags).collect();
+    all.sort();
+    all.dedup();
+    all
+}
+
+/// Returns the header comment of a library scenario or comparison, without the `//` markers.
+#[must_use]
+pub fn comment(name: &str) -> Option<String> {
+    either(name).map(comment_of)
+}
+
+/// Returns the comment at the top of `text`, without the `//` markers.
+#[must_use]
+pub fn comment_of(text: &str) -> String {
+    let lines = text.lines().map_while(|line| line.trim_end().strip_prefix("//"));
+    let lines: Vec<&str> = lines.map(|line| line.strip_prefix(' ').unwrap_or(line)).collect();
+    lines.join("\n")
+}
+
+/// Returns the subcommand that runs a library file: `run` for a scenario, `compare` for a comparison.
+#[must_use]
+pub fn verb(name: &str) -> &'static str {
+    if text(name).is_some() { "run" } else { "compare" }
+}

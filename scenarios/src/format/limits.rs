@@ -1,0 +1,111 @@
+//! Default resource limits for a run, and the result reported when a run hits a limit.
+
+use checks::verdict::Verdict;
+use sim_core::engine::limits::{Limit, Limits};
+use sim_core::{Bytes, Record, Time};
+
+use crate::format::run_checks::CheckResult;
+use crate::format::schema::Scenario;
+
+pub use sim_core::engine::limits::ProgressHandle;
+
+/// Name of the check result that reports a limit.
+pub const CHECK: &str = "limit";
+
+/// Base limit on events at a single simulated instant, and the extra allowance per node and client.
+const PER_INSTANT_BASE: u64 = 1_000_000;
+const PER_INSTANT_PER_PEER: u64 = 100;
+/// Extra events allowed at one instant per pair of nodes, and the cap on their total. With zero latency, every node can
+/// message every other node at the same instant.
+const PER_INSTANT_PER_PAIR: u64 = 4;
+const PER_INSTANT_PAIRS_MAX: u64 = 100_000_000;
+/// Default memory limit, in bytes.
+const DEFAULT_MEMORY_BYTES: u64 = 2_000_000_000;
+
+/// Returns the scenario's limits, with defaults filled in. The defaults guard against stalled simulated time and memory
+/// exhaustion. They do not limit the total number of events.
+#[must_use]
+pub fn of(scenario: &Scenario) -> Limits {
+    let clients: u64 = scenario.clients.iter().map(|group| u64::from(group.count)).sum();
+    let nodes = u64::from(scenario.cluster.nodes);
+    let pairs = (nodes * nodes).saturating_mul(PER_INSTANT_PER_PAIR).min(PER_INSTANT_PAIRS_MAX);
+    let configured = &scenario.run.limits;
+    Limits {
+        events: configured.events.unwrap_or(u64::MAX),
+        at_once: PER_INSTANT_BASE + PER_INSTANT_PER_PEER * (nodes + clients) + pairs,
+        memory: configured.memory.map_or(DEFAULT_MEMORY_BYTES, |bytes| bytes.0),
+    }
+}
+
+/// Describes where and why a run was interrupted, and how to stop a run at the same event.
+pub(crate) fn interruption_note(scenario: &Scenario, record: &Record, events: u64) -> String {
+    let reason = match record.violation.as_ref().and_then(Limit::of) {
+        Some(Limit::Machine) => "before the machine ran out of memory",
+        _ => "by --max-time or Ctrl-C",
+    };
+    let end = Time::ZERO + scenario.run.schedule().end_at;
+    format!(
+        "stopped at {} of {end} {reason}; --max-events {events} ends a run at the same event",
+        record.ended
+    )
+}
+
+/// Relabels an interrupted run's record as having hit the event limit.
+pub(crate) fn as_event_limit(mut record: Record) -> Record {
+    record.violation.iter_mut().for_each(|violation| violation.property = Limit::Events.name().to_string());
+    record
+}
+
+/// Returns the record to report for a run that hit a limit. If wall-clock time or the machine's memory stopped the run,
+/// the result is not reproducible, so only identifying fields are kept.
+pub(crate) fn reproducible_record(mut record: Record) -> Record {
+    let reason = record.violation.take().as_ref().and_then(Limit::of);
+    if !matches!(reason, Some(Limit::Stopped | Limit::Machine)) {
+        return record;
+    }
+    header_only(&record)
+}
+
+/// Returns a record with only the identifying fields: scenario, seed, nodes and clients.
+pub(crate) fn header_only(record: &Record) -> Record {
+    Record {
+        scenario: record.scenario.clone(),
+        scenario_hash: record.scenario_hash.clone(),
+        seed: record.seed,
+        node_count: record.node_count,
+        nodes: record.nodes.clone(),
+        clients: record.clients.clone(),
+        ..Record::default()
+    }
+}
+
+/// Returns a check result that says which limit the run hit, when, and how to raise it. Returns `None` if it hit no
+/// limit.
+pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
+    let violation = record.violation.as_ref()?;
+    let limits = of(scenario);
+    let end = Time::ZERO + scenario.run.schedule().end_at;
+    let after = format!("at {} of {end}", violation.at);
+    let message = match Limit::of(violation)? {
+        Limit::Events => format!(
+            "stopped {after}, at the limit of {} events; raise it with --max-events or run.limits.events",
+            limits.events
+        ),
+        Limit::AtOnce => format!(
+            "stopped {after}: simulated time does not advance (at least {} events at this instant); add a delay to the fault, client or \
+             timer that repeats",
+            limits.at_once
+        ),
+        Limit::Memory => format!(
+            "stopped {after}, at the memory limit of {}; raise it with --max-memory or run.limits.memory",
+            Bytes(limits.memory)
+        ),
+        Limit::Stopped => "stopped by --max-time or Ctrl-C; the partial run is saved only with --out, because where it stops depends on the machine".to_string(),
+        Limit::Machine => {
+            "stopped before the machine ran out of memory; use fewer nodes or clients, a shorter run, or \
+                           --max-events"
+                .to_string()
+        }
+    };
+    Some(CheckResult { name: CHECK.into(), verdict: Verdict::Unknown(message.clone()), detail: message })
+}

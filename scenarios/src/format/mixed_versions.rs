@@ -1,0 +1,81 @@
+//! Per-node model settings: mixed-version clusters, and upgrades that take effect at a node's next boot.
+
+use sim_core::nodes::erased::AnyConfig;
+use sim_core::{ConfigError, NodeGroup, Time};
+
+use crate::format::schema::{AnyModel, InvalidSetting, Scenario};
+
+/// Returns the scenario's node groups with `cluster.versions` applied.
+pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup<AnyConfig>> {
+    let machines = scenario.cluster.machines();
+    let base = model.groups(&machines);
+    let versions = &scenario.cluster.versions;
+    if versions.is_empty() || scenario.model.name() != model.constants().name {
+        return base;
+    }
+    let names = scenario.world_config(base.clone(), 0).names();
+    let mut nodes = one_group_per_node(base, &names.places);
+    // Sort by start time so that the most recent version wins, regardless of order in the file.
+    let mut versions: Vec<_> = versions.iter().collect();
+    versions.sort_by_key(|version| version.from);
+    for version in versions {
+        let own = one_group_per_node(version.model.get().groups(&machines), &names.places);
+        for (place, other) in own.into_iter().enumerate() {
+            if names.nodes.get(place).is_some_and(|name| version.nodes.contains(name)) {
+                let before = nodes[place].config.clone();
+                nodes[place].config = before.until(Time::ZERO + version.from, other.config);
+            }
+        }
+    }
+    nodes
+}
+
+/// Splits the groups into one group per node.
+fn one_group_per_node(groups: Vec<NodeGroup<AnyConfig>>, places: &[String]) -> Vec<NodeGroup<AnyConfig>> {
+    let each = groups.into_iter().flat_map(|group| (0..group.count).map(move |_| group.clone()));
+    let single = |(place, group): (usize, NodeGroup<AnyConfig>)| NodeGroup {
+        count: 1,
+        places: places.get(place).filter(|place| !place.is_empty()).cloned().into_iter().collect(),
+        ..group
+    };
+    each.enumerate().map(single).collect()
+}
+
+/// Checks that each entry of `cluster.versions` names existing nodes and has valid settings for the scenario's model.
+pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
+    if scenario.cluster.versions.is_empty() {
+        return Ok(());
+    }
+    let (machines, model) = (scenario.cluster.machines(), scenario.model.get());
+    let known = scenario.world_config(model.groups(&machines), 0).names().nodes;
+    for (i, version) in scenario.cluster.versions.iter().enumerate() {
+        let wrong = |field: String, message: String, names: &[String]| {
+            let path = format!("cluster.versions[{i}].{field}");
+            Err(InvalidSetting { error: ConfigError { path, message }, names: names.to_vec() })
+        };
+        if version.nodes.is_empty() {
+            return wrong("nodes".into(), "a version requires at least one node".into(), &known);
+        }
+        if let Some(place) = version.nodes.iter().position(|name| !known.contains(name)) {
+            let name = &version.nodes[place];
+            return wrong(format!("nodes[{place}]"), format!("there is no node \"{name}\""), &known);
+        }
+        if version.model.name() != scenario.model.name() {
+            let own = scenario.model.name();
+            return wrong(
+                "model".into(),
+                format!("all nodes run {own}; a version can change the settings, but not the model"),
+                &[],
+            );
+        }
+        if let Err((field, message)) = version.model.get().validate(&machines) {
+            return wrong(format!("model.{}.{field}", version.model.name()), message, &[]);
+        }
+        for model in [&scenario.model, &version.model] {
+            if let Err((field, reason)) = model.get().validate_versions() {
+                return wrong("model".into(), format!("{}.{field} {reason}", model.name()), &[]);
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,18 @@
+//! The scenario file format: syntax, types, validation, and the built-in library of files.
+
+pub(crate) mod build_id;
+pub mod capsule;
+pub(crate) mod error;
+pub mod escape;
+pub mod header_comment;
+pub mod library;
+pub mod limits;
+pub(crate) mod mixed_versions;
+pub(crate) mod presets;
+pub(crate) mod run_checks;
+pub mod schema;
+pub(crate) mod syntax;
+pub(crate) mod unsupported_calls;
+mod validate_names;
+pub(crate) mod validated;
+pub(crate) mod world_config;

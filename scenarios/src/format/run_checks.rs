@@ -1,0 +1,353 @@
+//! Evaluates a scenario's checks on a run's record and compares the verdicts with the scenario's expectations.
+
+use std::ops::Range;
+
+use checks::consistency::weak::sessions::{self, Guarantee};
+use checks::consistency::weak::{agreement, convergence, durability, lost_update, staleness};
+use checks::consistency::workloads::consumed::{self, DeliveryGuarantee};
+use checks::consistency::workloads::retained::{self, Retention};
+use checks::consistency::workloads::{delivery, effects};
+use checks::consistency::{linearizability, vacuity};
+use checks::histories::KeyNames;
+use checks::histories::key_names::NamedHistory;
+use checks::properties::bounds::{self, Goal};
+use checks::properties::{self, DetailedVerdict};
+use checks::query::keys;
+use checks::verdict::{self, Verdict, Witness, unknown};
+use checks::{Finished, Metrics, Phases};
+use serde::Serialize;
+use sim_core::clients::workload::OperationKind;
+use sim_core::{ClientConfig, Entry, Record, SimDuration, Time, Value};
+
+use crate::format::schema::{CheckSpec, Expect, Scenario};
+use crate::format::syntax::nearest;
+use crate::format::unsupported_calls;
+
+/// Number of configurations after which the linearizability search gives up. Amounts to a few seconds.
+const CONFIGURATIONS_MAX: u64 = 5_000_000;
+
+/// The result of one check on one run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct CheckResult {
+    /// Name of the check, such as `linearizable`.
+    pub name: String,
+    /// The verdict. A failure includes a witness.
+    pub verdict: Verdict,
+    /// One-line explanation of the verdict.
+    pub detail: String,
+}
+
+/// Returns the times at which the run's faults heal, its quiet period begins and its clients stop.
+pub(crate) fn phases(scenario: &Scenario) -> Phases {
+    let run = &scenario.run;
+    let schedule = run.schedule();
+    Phases {
+        heal_at: Time::ZERO + schedule.heal_at,
+        calm_from: Time::ZERO + (run.duration + run.settle),
+        stop_at: Time::ZERO + schedule.stop_at,
+    }
+}
+
+/// Returns the interval during which the scenario's clients generate load.
+pub(crate) fn load_interval(scenario: &Scenario) -> Range<Time> {
+    let stop_at = scenario.run.schedule().stop_at;
+    let start = scenario.clients.iter().map(|group| group.start).min().unwrap_or_default();
+    let stop = scenario.clients.iter().map(|group| group.stop.unwrap_or(stop_at)).max().unwrap_or(stop_at);
+    Time::ZERO + start..Time::ZERO + stop.min(stop_at)
+}
+
+/// Evaluates all of a scenario's checks on a finished run.
+pub(crate) fn run_checks(scenario: &Scenario, record: &Record, metrics: &Metrics) -> Vec<CheckResult> {
+    let phases = phases(scenario);
+    let result = |check: &CheckSpec| {
+        let (verdict, detail) = if compares_values(check) && !scenario.model.get().constants().values {
+            unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
+        } else {
+            run_check(scenario, check, record, &phases, metrics)
+        };
+        CheckResult { name: check.name(), verdict, detail }
+    };
+    let unsupported = unsupported_calls::unsupported_in_run(scenario, &record.history).map(|reason| {
+        let (verdict, detail) = unknown(reason);
+        CheckResult { name: unsupported_calls::CHECK.into(), verdict, detail }
+    });
+    scenario.all_checks().map(result).chain(unsupported).collect()
+}
+
+/// Returns an `Unknown` result for every check, for a run that ended too early to evaluate.
+pub(crate) fn undecided(scenario: &Scenario, reason: &str) -> Vec<CheckResult> {
+    let result = |check: &CheckSpec| CheckResult {
+        name: check.name(),
+        verdict: Verdict::Unknown(reason.to_string()),
+        detail: reason.to_string(),
+    };
+    scenario.all_checks().map(result).collect()
+}
+
+fn run_check(
+    scenario: &Scenario,
+    check: &CheckSpec,
+    record: &Record,
+    phases: &Phases,
+    metrics: &Metrics,
+) -> DetailedVerdict {
+    if matches!(check, CheckSpec::Live(_) | CheckSpec::Recovers(_)) && record.violation.is_some() {
+        return unknown("the run stopped early because the model violated an invariant");
+    }
+    let (history, names) = (&record.history, KeyNames::of_run(record.clients.len()));
+    let named = NamedHistory::new(history, &names);
+    let session = |guarantee| {
+        let verdict = sessions::check(named, guarantee, &Value::Nil);
+        let verdict = vacuity::unless_vacuous(verdict, || vacuity::session_vacuity(history, guarantee));
+        verdict::with_detail(verdict, "no violation in any session")
+    };
+    match check {
+        CheckSpec::ReadYourWrites => session(Guarantee::ReadYourWrites),
+        CheckSpec::MonotonicReads => session(Guarantee::MonotonicReads),
+        CheckSpec::MonotonicWrites => session(Guarantee::MonotonicWrites),
+        CheckSpec::WritesFollowReads => session(Guarantee::WritesFollowReads),
+        CheckSpec::Fresh => fresh(named),
+        CheckSpec::Converges(after) => {
+            verdict::with_detail(convergence::check(named, *after), "reads agree once writes have settled")
+        }
+        CheckSpec::Agrees(within) => {
+            verdict::with_detail(agreement::check(record, *within), "all replicas converged")
+        }
+        CheckSpec::Durable(after) => {
+            verdict::with_detail(durability::check_run(record, *after), "no lost or resurrected writes")
+        }
+        CheckSpec::Updates(after) => {
+            verdict::with_detail(lost_update::check(named, *after, &Value::Nil), "no lost updates")
+        }
+        CheckSpec::Delivery { after, pipelined, retention, retention_records, compacted } => {
+            let age = retention.map(Retention::For);
+            let keeps = age.into_iter().chain(retention_records.map(Retention::Newest));
+            delivered(record, *after, *pipelined, keeps.chain(compacted.then_some(Retention::Latest)))
+        }
+        CheckSpec::Consumed { after, may_repeat, may_lose } => effect(record, *after, *may_repeat, *may_lose),
+        CheckSpec::Effects { after, repeats } => atomic_effects(record, *after, *repeats),
+        CheckSpec::Linearizable => linearizable(&scenario.clients, record),
+        CheckSpec::Invariants => invariants(scenario, record),
+        CheckSpec::Available(min) => properties::available(record, metrics, min.get()),
+        CheckSpec::Live(min) => properties::live(record, metrics, phases, min.get()),
+        CheckSpec::Recovers(within) => properties::recovers(record, phases, *within),
+        CheckSpec::Latency { share, below } => properties::latency(record, share.get(), *below),
+        CheckSpec::Objective { share, within, full, period } => {
+            let goal = Goal { share: share.get(), within: *within, full: *full };
+            bounds::objective_over(record, &goal, *period)
+        }
+        CheckSpec::Share { from, until, least: min, most: max } => {
+            bounds::share(record, *from, *until, (min.get(), max.get()))
+        }
+        CheckSpec::Metric(name, min, max) => {
+            let judged = bounds::metric_of_run(record, phases, metrics, name, (*min, *max));
+            if metrics.contains_key(name) { judged } else { with_nearest(judged, name, metrics) }
+        }
+        CheckSpec::Count(mark, min, max) => bounds::count(record, mark, (*min, *max)),
+        CheckSpec::Steady(max) => properties::steady(record, *max),
+        CheckSpec::Reaches(mark) => properties::reaches(record, mark),
+        CheckSpec::Sometimes(mark) => properties::sometimes(record, mark),
+        CheckSpec::Own(own) => own.judge(&Finished::new(record, metrics, *phases)),
+    }
+}
+
+fn fresh(named: NamedHistory<'_>) -> DetailedVerdict {
+    let none = staleness::Bound { versions: Some(0), time: None };
+    let verdict = staleness::check(named, none, &Value::Nil);
+    let verdict = vacuity::unless_vacuous(verdict, || vacuity::freshness_vacuity(named.history));
+    verdict::with_detail(verdict, "no read missed a completed write")
+}
+
+/// Returns whether a check compares the values that clients wrote and read.
+fn compares_values(check: &CheckSpec) -> bool {
+    matches!(
+        check,
+        CheckSpec::Linearizable
+            | CheckSpec::ReadYourWrites
+            | CheckSpec::MonotonicReads
+            | CheckSpec::MonotonicWrites
+            | CheckSpec::WritesFollowReads
+            | CheckSpec::Fresh
+            | CheckSpec::Converges(_)
+            | CheckSpec::Updates(_)
+    )
+}
+
+/// Checks that a log neither lost, duplicated nor reordered records, allowing for the retention rules in `keeps`.
+fn delivered(
+    record: &Record,
+    after: SimDuration,
+    pipelined: bool,
+    keeps: impl Iterator<Item = Retention>,
+) -> DetailedVerdict {
+    let clients = pipelined.then_some(record.clients.len() as u32);
+    let keeps: Vec<Retention> = keeps.collect();
+    let verdict = if keeps.is_empty() {
+        delivery::check_run(record, after, clients)
+    } else {
+        retained::check_run(record, after, clients, &keeps)
+    };
+    verdict::with_detail(verdict, "no record lost, duplicated or out of order")
+}
+
+/// Checks that consumers applied each record's effect as the delivery guarantee requires.
+fn effect(record: &Record, after: SimDuration, may_repeat: bool, may_lose: bool) -> DetailedVerdict {
+    let promise = DeliveryGuarantee { after, may_repeat, may_lose };
+    verdict::with_detail(consumed::check_run(record, &promise), "no effect lost, repeated or out of order")
+}
+
+fn atomic_effects(record: &Record, after: SimDuration, repeats: bool) -> DetailedVerdict {
+    let verdict = effects::check_run(record, after, repeats);
+    verdict::with_detail(verdict, "every effect is in all places or in none")
+}
+
+/// Adds a "did you mean" suggestion to the result for a metric that the run lacks.
+fn with_nearest(judged: DetailedVerdict, name: &str, metrics: &Metrics) -> DetailedVerdict {
+    match nearest(name, metrics.keys().map(String::as_str)) {
+        Some(near) => unknown(format!("{}; did you mean \"{near}\"?", judged.1)),
+        None => judged,
+    }
+}
+
+fn invariants(scenario: &Scenario, record: &Record) -> DetailedVerdict {
+    let Some(violation) = &record.violation else {
+        if scenario.model.get().constants().has_invariants {
+            return (Verdict::Pass, "all invariants held at every step".into());
+        }
+        return unknown(format!("nothing to check: {} states no invariants", scenario.model.name()));
+    };
+    let node = record
+        .nodes
+        .get(violation.node.index())
+        .map_or_else(|| violation.node.to_string(), |n| n.name.clone());
+    let headline = format!("{} (at {}, {node})", violation.detail, violation.at);
+    let line = format!("{}: {headline}", violation.property);
+    let witness = Witness { anomaly: violation.property.clone(), headline, ..Witness::default() };
+    (Verdict::Fail(Box::new(witness)), line)
+}
+
+fn search_options(record: &Record) -> linearizability::Options {
+    let names = KeyNames::of_run(record.clients.len());
+    linearizability::Options { configurations_max: CONFIGURATIONS_MAX, names, ..Default::default() }
+}
+
+/// Lists the keys whose operations are not linearizable, if there are several. The witness shows only one key.
+pub(crate) fn violated_keys(clients: &[ClientConfig], record: &Record) -> Option<String> {
+    let (object, options) = (object_model(clients).ok()?, search_options(record));
+    keys::violated(&record.history, &options.names, |part| {
+        linearizability::decide(part, object, &options).word() == "fail"
+    })
+}
+
+fn linearizable(clients: &[ClientConfig], record: &Record) -> DetailedVerdict {
+    let object = match object_model(clients) {
+        Ok(object) => object,
+        Err(reason) => return unknown(reason),
+    };
+    let options = search_options(record);
+    let history = &record.history;
+    let verdict = linearizability::check(history, object, &options);
+    let verdict = vacuity::unless_vacuous(verdict, || vacuity::linearizability_vacuity(history));
+    let detail = match &verdict {
+        Verdict::Pass => {
+            let (operations, keys) = (history.entries.len(), linearizability::objects(history));
+            let objects = if keys == 1 { "object" } else { "objects" };
+            let idle = |entry: &Entry| entry.operation.call.is_read_only() || entry.is_failed();
+            let weak = history.entries.iter().all(idle);
+            let reads =
+                history.entries.iter().any(|entry| entry.is_ok() && entry.operation.call.is_read_only());
+            let weak = match (weak, reads) {
+                (true, _) => "; no writes, so all reads show the initial state",
+                (_, false) => "; no reads, so only the replies to writes were checked",
+                _ => "",
+            };
+            format!("{operations} operations on {keys} {objects}{weak}")
+        }
+        Verdict::Fail(witness) => witness.headline.clone(),
+        Verdict::Unknown(reason) => reason.clone(),
+    };
+    (verdict, detail)
+}
+
+/// Infers the object type for the linearizability check from the clients' operations.
+pub(crate) fn object_model(clients: &[ClientConfig]) -> Result<linearizability::Model, String> {
+    use linearizability::Model;
+    let asks = || {
+        let lines = clients.iter().flat_map(|group| &group.mix.operations);
+        lines.filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask)
+    };
+    type Fits = fn(OperationKind) -> bool;
+    let kinds: [(Model, Fits); 6] = [
+        (Model::KeyValue, |ask| {
+            matches!(
+                ask,
+                OperationKind::Read
+                    | OperationKind::Write
+                    | OperationKind::Cas
+                    | OperationKind::Delete
+                    | OperationKind::Append
+            )
+        }),
+        (Model::Set, |ask| {
+            matches!(ask, OperationKind::Read | OperationKind::Insert | OperationKind::Remove)
+        }),
+        (Model::Counter, |ask| {
+            matches!(ask, OperationKind::Read | OperationKind::Increment | OperationKind::Decrement)
+        }),
+        (Model::Queue, |ask| matches!(ask, OperationKind::Enqueue | OperationKind::Dequeue)),
+        (Model::Mutex, |ask| {
+            matches!(ask, OperationKind::Acquire | OperationKind::Release | OperationKind::Lock)
+        }),
+        (Model::MultiRegister, |ask| matches!(ask, OperationKind::TxnWrite { .. })),
+    ];
+    kinds.iter().find(|(_, fits)| asks().all(fits)).map(|(model, _)| *model).ok_or_else(|| {
+        "linearizability applies to one kind of object; these clients mix operations of several kinds, or append in \
+         transactions. Remove the check or change the workload"
+            .to_string()
+    })
+}
+
+/// Returns the worst verdict of the checks: `fail`, then `unknown`, then `pass`.
+pub(crate) fn worst_verdict(checks: &[CheckResult]) -> &'static str {
+    let words = || checks.iter().map(|check| check.verdict.word());
+    ["fail", "unknown"].into_iter().find(|word| words().any(|own| own == *word)).unwrap_or("pass")
+}
+
+/// Returns whether a run's verdicts match the scenario's expectation.
+///
+/// A check that is expected to fail on only some seeds may pass or fail. If it is allowed to always pass and does pass,
+/// `Reaches` checks may fail, since the run need not reach the bug.
+pub(crate) fn as_expected<'s>(
+    specs: impl Iterator<Item = &'s CheckSpec>,
+    expect: &Expect,
+    checks: &[CheckResult],
+) -> bool {
+    if checks
+        .last()
+        .is_some_and(|check| check.name == unsupported_calls::CHECK && check.verdict.word() == "unknown")
+    {
+        return false;
+    }
+    let is_cured = matches!(expect, Expect::Violates { check, share } if share.0.get() == 0.0
+        && checks.iter().any(|own| own.name == *check && own.verdict == Verdict::Pass));
+    checks.iter().zip(specs).all(|(result, spec)| match (expect, &result.verdict) {
+        (Expect::Violates { check, share }, verdict) if *check == result.name => match verdict {
+            Verdict::Pass => share.0.get() < 1.0,
+            Verdict::Fail(_) => share.1.get() > 0.0,
+            Verdict::Unknown(_) => false,
+        },
+        (_, Verdict::Pass) => true,
+        (_, Verdict::Unknown(_)) => {
+            // A model without invariants does not make the run unexpected.
+            matches!(spec, CheckSpec::Sometimes(_) | CheckSpec::Invariants)
+                || stopped_by_expectation(expect, checks)
+        }
+        (_, Verdict::Fail(_)) => is_cured && matches!(spec, CheckSpec::Reaches(_)),
+    })
+}
+
+/// Returns whether an expected invariant violation ended the run, which leaves the other checks inconclusive.
+fn stopped_by_expectation(expect: &Expect, checks: &[CheckResult]) -> bool {
+    let expected = |name: &str| matches!(expect, Expect::Violates { check, .. } if check == name);
+    checks.iter().any(|check| check.name == "invariants" && check.verdict.is_fail() && expected(&check.name))
+}

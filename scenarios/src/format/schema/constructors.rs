@@ -1,0 +1,89 @@
+//! Constructors for building scenarios in code. They take the required settings and use the file format's defaults for
+//! the rest.
+
+use models::Model;
+use models::interface::prices::check_prices;
+use sim_core::env::network::LinkRngScope;
+use sim_core::{ClockConfig, DiskConfig, Distribution, LinkConfig, ProcessorConfig, SimDuration, Time};
+
+use super::{ClusterSpec, Expect, LimitsSpec, ModelSpec, NetworkSpec, Prices, RunSpec, Scenario};
+
+impl Scenario {
+    /// Creates a scenario that runs `model` on `nodes` nodes for `duration`, with no clients, faults or checks.
+    pub fn new<M: Model>(
+        about: &str,
+        model: M,
+        nodes: u32,
+        latency: Distribution,
+        duration: SimDuration,
+    ) -> Scenario {
+        Scenario {
+            about: about.into(),
+            tags: Vec::new(),
+            model: ModelSpec::new(model),
+            cluster: ClusterSpec::new(nodes),
+            network: NetworkSpec::new(latency),
+            clients: Vec::new(),
+            faults: Vec::new(),
+            changes: Vec::new(),
+            run: RunSpec::new(duration),
+            checks: Vec::new(),
+            shows: Vec::new(),
+            expect: Expect::Holds,
+            seed: None,
+            tie_break: None,
+        }
+    }
+}
+
+impl ClusterSpec {
+    /// Creates a cluster of `nodes` machines with no processing cost, instant disks and perfect clocks.
+    #[must_use]
+    pub fn new(nodes: u32) -> ClusterSpec {
+        ClusterSpec {
+            nodes,
+            processor: ProcessorConfig::default(),
+            disk: DiskConfig::INSTANT,
+            clock: ClockConfig::default(),
+            places: Vec::new(),
+            versions: Vec::new(),
+            prices: None,
+        }
+    }
+
+    /// Returns the cost of the nodes up to `until` plus the cost of cross-region traffic, or `None` if no prices are
+    /// set.
+    pub(crate) fn cost(&self, until: Time, bytes_between_regions: u64) -> Option<f64> {
+        let hours = until.as_secs_f64() / 3_600.0 * f64::from(self.nodes);
+        let gigabytes = bytes_between_regions as f64 / 1e9;
+        self.prices.map(|prices| hours * prices.node_hour + gigabytes * prices.region_gigabyte)
+    }
+}
+
+impl Prices {
+    /// Validates the prices.
+    pub(crate) fn check(&self) -> Result<(), (&'static str, String)> {
+        check_prices(&[("node_hour", self.node_hour), ("region_gigabyte", self.region_gigabyte)])
+    }
+}
+
+impl NetworkSpec {
+    /// Creates a network in which every link has the given latency and no other impairment.
+    #[must_use]
+    pub fn new(latency: Distribution) -> NetworkSpec {
+        NetworkSpec {
+            link: LinkConfig::with_latency(latency),
+            topology: None,
+            draws: LinkRngScope::default(),
+        }
+    }
+}
+
+impl RunSpec {
+    /// Creates a run of the given length with no recovery, quiet or drain phase.
+    #[must_use]
+    pub fn new(duration: SimDuration) -> RunSpec {
+        let none = SimDuration::ZERO;
+        RunSpec { duration, settle: none, calm: none, drain: none, stop: None, limits: LimitsSpec::default() }
+    }
+}

@@ -1,0 +1,296 @@
+//! Registry of models and checks, both built-in and from other crates. Scenario files name them in the same way:
+//! `model: Raft(…)`, `checks: [Linearizable]`.
+//!
+//! [`register`] accepts a model, a check or a metric set, and dispatches through [`Extension`]. Metrics are stored in
+//! [`checks::metric`].
+
+use std::any::type_name;
+use std::sync::{LazyLock, PoisonError, RwLock};
+
+use checks::{Check, MetricSet, metric};
+use models::Model;
+use sim_core::types::describe::{Member, Shape};
+use sim_core::{Terminology, Vocabulary, World};
+
+use super::CheckSpec;
+use super::check::CustomCheck;
+use super::model::{ENUM, ModelSpec};
+use crate::format::syntax::{Node, ParseError, read_variant, variant_name};
+
+/// Declares the built-in models in the order of listings, each with the feature that compiles it.
+macro_rules! built_in_models {
+    ($($model:ident: $feature:literal,)*) => {
+        static MODELS: GlobalRegistry<ModelSpec> = GlobalRegistry::new(|| {
+            Registry::of(vec![$(#[cfg(feature = $feature)] built_in::<models::$model>()),*])
+        });
+
+        const FEATURES: &[(&str, &str)] = &[$((stringify!($model), $feature)),*];
+    };
+}
+
+built_in_models! {
+    Contention: "coordination",
+    Crdt: "epidemic",
+    Service: "services",
+    Quorum: "stores",
+    Raft: "consensus",
+    AntiEntropy: "epidemic",
+    Detectors: "epidemic",
+    Plumtree: "epidemic",
+    PushSum: "epidemic",
+    Rumor: "epidemic",
+    Swim: "epidemic",
+    Memberlist: "epidemic",
+    Solo: "stores",
+    Replication: "stores",
+    LockService: "coordination",
+    Chain: "stores",
+    Paxos: "consensus",
+    PartitionedLog: "messaging",
+    Pbft: "consensus",
+    Zab: "consensus",
+    TaskQueue: "messaging",
+    Transactions: "coordination",
+}
+
+/// Checks registered by other crates. Built-in checks are variants of [`CheckSpec`].
+static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| Registry::of(Vec::new()));
+
+/// An immutable list of registered models or checks, in listing order.
+pub(crate) struct Registry<T> {
+    pub(crate) entries: Vec<Entry>,
+    /// The entries' names, stored separately for callers that need a slice.
+    names: Vec<&'static str>,
+    readers: Vec<Reader<T>>,
+}
+
+/// A function that parses a model's or check's settings from a syntax node.
+type Reader<T> = fn(&Node) -> Result<T, ParseError>;
+
+/// Metadata of a registered model or check.
+#[derive(Clone, Copy)]
+pub(crate) struct Entry {
+    /// Name used in scenario files.
+    pub(crate) name: &'static str,
+    pub(crate) summary: &'static str,
+    /// Schema of the settings.
+    pub(crate) shape: Shape,
+    /// Fully qualified name of the settings type.
+    pub(crate) settings: &'static str,
+    /// The model's vocabulary of roles, marks and message kinds, if it declares any.
+    pub(crate) words: Option<Vocabulary>,
+    /// See [`Model::terminology`].
+    pub(crate) terminology: fn() -> Terminology,
+}
+
+impl Entry {
+    /// Describes the entry as an enum variant that contains its settings, as scenario files write it.
+    pub(crate) fn variant(&self) -> Member {
+        Member { name: self.name, text: self.summary, shape: self.shape, has_default: false }
+    }
+}
+
+impl<T> Registry<T> {
+    fn of(all: Vec<(Entry, Reader<T>)>) -> Registry<T> {
+        let names: Vec<_> = all.iter().map(|(entry, _)| entry.name).collect();
+        let (entries, readers) = all.into_iter().unzip();
+        Registry { entries, names, readers }
+    }
+
+    fn with(&self, entry: Entry, reader: Reader<T>) -> Registry<T> {
+        let known = self.entries.iter().copied().zip(self.readers.iter().copied());
+        Registry::of(known.chain([(entry, reader)]).collect::<Vec<_>>())
+    }
+
+    /// Returns the entries' names, as used in scenario files.
+    pub(super) fn names(&self) -> &[&'static str] {
+        &self.names
+    }
+
+    /// Looks up an entry by name.
+    pub(crate) fn find(&self, name: &str) -> Option<&Entry> {
+        self.entries.iter().find(|entry| entry.name == name)
+    }
+
+    /// Parses `node` as the settings of the entry `name`. Returns `None` if there is no such entry.
+    fn read(&self, name: &str, node: &Node) -> Option<Result<T, ParseError>> {
+        self.names.iter().position(|own| *own == name).map(|index| self.readers[index](node))
+    }
+}
+
+/// A process-wide, extensible registry. Each addition leaks a new copy, so that existing `'static` references stay
+/// valid.
+struct GlobalRegistry<T: 'static> {
+    built_in: LazyLock<Registry<T>>,
+    extended: RwLock<Option<&'static Registry<T>>>,
+}
+
+impl<T> GlobalRegistry<T> {
+    const fn new(built_in: fn() -> Registry<T>) -> GlobalRegistry<T> {
+        GlobalRegistry { built_in: LazyLock::new(built_in), extended: RwLock::new(None) }
+    }
+
+    fn all(&'static self) -> &'static Registry<T> {
+        self.extended.read().unwrap_or_else(PoisonError::into_inner).unwrap_or(&self.built_in)
+    }
+
+    fn is_extended(&self) -> bool {
+        self.extended.read().unwrap_or_else(PoisonError::into_inner).is_some()
+    }
+
+    /// Adds an entry unless it is already present. Panics if another type has its name. `kind` is the plural noun for
+    /// that message.
+    fn add(&'static self, kind: &str, (entry, reader): (Entry, Reader<T>)) {
+        let mut extended = self.extended.write().unwrap_or_else(PoisonError::into_inner);
+        let known = extended.unwrap_or(&self.built_in);
+        if let Some(own) = known.find(entry.name) {
+            let (name, theirs, ours) = (entry.name, own.settings, entry.settings);
+            assert!(theirs == ours, "two {kind} are called {name}: {theirs} and {ours}");
+            return;
+        }
+        *extended = Some(Box::leak(Box::new(known.with(entry, reader))));
+    }
+}
+
+/// Returns the entry of a built-in model. The bound asserts that its running `World` can move between threads.
+fn built_in<M: Model>() -> (Entry, Reader<ModelSpec>)
+where
+    World<M::Node>: Send,
+{
+    model::<M>()
+}
+
+fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
+    let (settings, words) = (type_name::<M>(), M::WORDS);
+    let entry = Entry {
+        name: M::NAME,
+        summary: M::SUMMARY,
+        shape: M::SHAPE,
+        settings,
+        words,
+        terminology: M::terminology,
+    };
+    (entry, |text| read_variant::<M>(&text.with_brackets(), M::NAME).map(ModelSpec::new))
+}
+
+fn check<C: Check>() -> (Entry, Reader<CustomCheck>) {
+    let (settings, words) = (type_name::<C>(), None);
+    let entry = Entry {
+        name: C::NAME,
+        summary: C::SUMMARY,
+        shape: C::SHAPE,
+        settings,
+        words,
+        terminology: Terminology::new,
+    };
+    (entry, |text| read_variant::<C>(&text.with_brackets(), C::NAME).map(CustomCheck::new))
+}
+
+/// Returns all registered models.
+pub(crate) fn models() -> &'static Registry<ModelSpec> {
+    MODELS.all()
+}
+
+/// Returns the checks registered by other crates.
+pub(crate) fn custom_checks() -> &'static Registry<CustomCheck> {
+    CHECKS.all()
+}
+
+/// Returns whether any custom models, checks or metrics are registered.
+#[must_use]
+pub fn is_extended() -> bool {
+    MODELS.is_extended() || CHECKS.is_extended() || metric::is_extended()
+}
+
+/// Returns whether the model is built into Squall.
+#[must_use]
+pub fn is_built_in(model: &ModelSpec) -> bool {
+    MODELS.built_in.find(model.name()).is_some()
+}
+
+/// An extension that a crate can register: a [`Model`], a [`Check`] or a [`MetricSet`]. `Kind` is inferred from the
+/// type.
+pub trait Extension<Kind> {
+    /// Adds the type to the registry for its kind.
+    fn register();
+}
+
+/// Marker type for registering a [`Model`].
+#[derive(Debug)]
+pub struct OfModels;
+/// Marker type for registering a [`Check`].
+#[derive(Debug)]
+pub struct OfChecks;
+/// Marker type for registering a [`MetricSet`].
+#[derive(Debug)]
+pub struct OfMetrics;
+
+impl<M: Model> Extension<OfModels> for M {
+    fn register() {
+        MODELS.add("models", model::<M>());
+        M::extend();
+    }
+}
+
+impl<C: Check> Extension<OfChecks> for C {
+    fn register() {
+        let is_built_in = CheckSpec::variants().contains(&C::NAME);
+        assert!(!is_built_in, "two checks are called {}: a built-in one and {}", C::NAME, type_name::<C>());
+        CHECKS.add("checks", check::<C>());
+    }
+}
+
+impl<S: MetricSet> Extension<OfMetrics> for S {
+    fn register() {
+        metric::add::<S>();
+    }
+}
+
+/// Registers a custom model, check or metric set, so that it works like a built-in: `register::<MyModel, _>()`.
+/// Idempotent.
+///
+/// # Panics
+/// A different type of the same kind already has its name.
+pub fn register<P: Extension<Kind>, Kind>() {
+    P::register();
+}
+
+/// Registers a custom model.
+///
+/// # Panics
+/// A different model already has its name.
+pub fn add<M: Model>() {
+    register::<M, OfModels>();
+}
+
+/// Parses a model and its settings from a syntax node.
+pub(crate) fn read_model(model: &Node) -> Result<ModelSpec, ParseError> {
+    let all = models();
+    let is_missing = |name: &str| model.name() == Some(name) && all.find(name).is_none();
+    if let Some((name, feature)) = FEATURES.iter().find(|(name, _)| is_missing(name)) {
+        let help = format!("add the feature `{feature}` to `squall` in Cargo.toml");
+        return Err(ParseError::new(format!("this build lacks the model `{name}`"))
+            .help(help)
+            .at(model.span));
+    }
+    let own = "a model of your own crate is known to `cargo run --` in that crate";
+    let name = known_name(model, ENUM, all.names(), own)?;
+    all.read(name, model).unwrap_or_else(|| Err(ParseError::unknown("model", name, all.names())))
+}
+
+/// Returns the variant name at `node`, which must be in `known`. For an unknown name with no close match, the error
+/// uses `own` as a hint on registering custom types.
+pub(super) fn known_name<'a>(
+    node: &'a Node,
+    kind: &str,
+    known: &[&str],
+    own: &str,
+) -> Result<&'a str, ParseError> {
+    let is_other = node.name().is_some_and(|name| !known.contains(&name));
+    variant_name(node, kind, known).map_err(|problem| if is_other { problem.or_help(own) } else { problem })
+}
+
+/// Parses a custom check from a syntax node. Returns `None` if the node does not name a registered custom check.
+pub(super) fn read_custom_check(check: &Node) -> Option<Result<CustomCheck, ParseError>> {
+    custom_checks().read(check.name()?, check)
+}

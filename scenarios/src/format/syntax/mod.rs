@@ -1,0 +1,137 @@
+//! Parser for scenario files: RON with source positions.
+//!
+//! Text is parsed into a syntax tree in which every value has a span. Overrides are applied to the tree, and typed
+//! values are deserialized from it. An error at any stage can therefore point to its source.
+//!
+//! The language is RON 0.12 with three extensions. Quantities need no quotes (`150ms`, `10%`, `50/s`). `Some(…)` may be
+//! omitted. A bare quantity means `Fixed(quantity)` where that variant exists. Unlike RON, it rejects duplicate fields
+//! and keys, `NaN` and `inf`. `brief` serializes values back to text.
+
+mod aliases;
+mod de;
+mod diagnostic;
+mod error;
+mod hash_names;
+mod locate;
+mod overrides;
+mod parse;
+mod path;
+mod print;
+mod tree;
+mod typo;
+pub(crate) mod variants;
+pub(crate) mod write;
+
+pub(crate) use aliases::{standard_path, standard_text};
+pub(crate) use de::{raise, read_by, read_variant, tree_of, variant_name};
+pub use diagnostic::Diagnostic;
+pub(crate) use error::{ParseError, nearest};
+pub(crate) use hash_names::with_former_names;
+pub(crate) use print::brief;
+pub(crate) use tree::{Kind, Name, Node, Source, SourceSpan};
+pub(crate) use variants::variants;
+
+use serde::de::DeserializeOwned;
+use sim_core::types::describe::Shape;
+
+/// Deserializes a value from a syntax node. Returns `None` on any error.
+pub(crate) fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
+    de::read(node).ok()
+}
+
+/// A text with its overrides applied, ready to be read. Its tree has the standard names of fields and variants.
+#[derive(Debug)]
+pub(crate) struct Document {
+    sources: Vec<Source>,
+    root: Node,
+    shape: Shape,
+}
+
+impl Document {
+    /// Parses a text and puts overrides (`path=value`) into it. `origin` is the file as messages name it, and
+    /// `shape` describes its type.
+    pub(crate) fn parse(
+        text: &str,
+        origin: &str,
+        shape: Shape,
+        overrides: &[String],
+    ) -> Result<Document, Box<Diagnostic>> {
+        Document::parse_labeled(text, origin, shape, overrides.iter().map(|line| ("--set", line.as_str())))
+    }
+
+    /// Like `parse`, but each override comes with a label that names its source in error messages.
+    pub(crate) fn parse_labeled<'l>(
+        text: &str,
+        origin: &str,
+        shape: Shape,
+        lines: impl Iterator<Item = (&'l str, &'l str)>,
+    ) -> Result<Document, Box<Diagnostic>> {
+        let mut sources = vec![Source { label: origin.to_string(), text: text.to_string() }];
+        let show = |problem: ParseError, sources: &[Source]| Diagnostic::new(problem, sources);
+        let mut root = parse::document(text, 0).map_err(|problem| show(problem, &sources))?;
+        aliases::standardize_tree(&mut root, shape).map_err(|problem| show(problem, &sources))?;
+        for (label, line) in lines {
+            sources.push(Source { label: label.into(), text: line.into() });
+            let source = (sources.len() - 1) as u32;
+            overrides::apply(&mut root, shape, line, source).map_err(|problem| show(problem, &sources))?;
+        }
+        Ok(Document { sources, root, shape })
+    }
+
+    /// Expands preset names in the list `field`, such as `Swarm()` in `faults`. `find` returns the text of a preset's
+    /// items.
+    pub(crate) fn expand(
+        mut self,
+        field: &str,
+        find: impl Fn(&str) -> Option<&'static str>,
+    ) -> Result<Document, Box<Diagnostic>> {
+        let Kind::Record(_, fields) = &mut self.root.kind else { return Ok(self) };
+        let list = fields.iter_mut().find(|(name, _)| name.text == field).map(|(_, list)| list);
+        let Some(Node { kind: Kind::List(items), .. }) = list else { return Ok(self) };
+        let mut expanded = Vec::new();
+        for item in items.drain(..) {
+            let name = match &item.kind {
+                Kind::Word(name) => Some(name.as_str()),
+                Kind::Tuple(Some(name), fields) if fields.is_empty() => Some(name.text.as_str()),
+                _ => None,
+            };
+            let Some(text) = name.and_then(&find) else {
+                expanded.push(item);
+                continue;
+            };
+            let text = format!("[{text}]");
+            let found = parse::value_from(&text, self.sources.len() as u32, 0);
+            self.sources.push(Source { label: "a fault plan".into(), text });
+            match found.map_err(|problem| Diagnostic::new(problem, &self.sources))?.kind {
+                Kind::List(own) => expanded.extend(own),
+                _ => expanded.push(item),
+            }
+        }
+        *items = expanded;
+        Ok(self)
+    }
+
+    pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Diagnostic>> {
+        de::read(&self.root).map_err(|problem| {
+            let shape = aliases::standardize_segments(&mut problem.segments(), Some(&self.root), self.shape);
+            Diagnostic::new(problem.with_standard_names(shape), &self.sources)
+        })
+    }
+
+    /// Builds a diagnostic for the field at `path`, or for its nearest ancestor in the text. `names` supplies "did you
+    /// mean" suggestions.
+    pub(crate) fn error_at(&self, path: &str, message: &str, names: &[String]) -> Box<Diagnostic> {
+        Diagnostic::new(locate::problem(&self.root, self.shape, path, message, names), &self.sources)
+    }
+
+    pub(crate) fn root(&self) -> &Node {
+        &self.root
+    }
+
+    /// Returns a top-level field as a separate document.
+    pub(crate) fn field(&self, name: &str) -> Option<Document> {
+        let root = self.root.field(name)?.clone();
+        let shape = self.shape.member(name).map_or(Shape::NOTHING, |field| field.shape);
+        Some(Document { sources: self.sources.clone(), root, shape })
+    }
+}

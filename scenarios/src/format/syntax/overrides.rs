@@ -1,0 +1,228 @@
+//! Applies `path=value` overrides to the syntax tree before deserialization, so that errors can point into the
+//! override's text. `path+=value` appends to a list.
+
+use sim_core::types::describe::Shape;
+
+use crate::format::syntax::aliases::{standardize_segments, standardize_tree};
+use crate::format::syntax::error::{ParseError, nearest};
+use crate::format::syntax::parse;
+use crate::format::syntax::path::{self, Segment, Step};
+use crate::format::syntax::tree::{Kind, Name, Node, SourceSpan};
+
+/// Sentinel index that means "append to the list".
+const APPEND: usize = usize::MAX;
+
+/// Applies one override. A field that is not there is added; an index may be one past the end of a list. The tree
+/// has standard names before and after.
+pub(crate) fn apply(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), ParseError> {
+    insert(root, shape, line, source)?;
+    standardize_tree(root, shape)
+}
+
+fn insert(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), ParseError> {
+    let span = |start: usize, end: usize| SourceSpan { source, start, end };
+    let Some(equals) = line.find('=') else {
+        let problem = ParseError::new("expected `path=value`").at(span(0, line.len()));
+        return Err(problem.help(match line.contains(':') {
+            true => "an override takes `=`, not `:`, as in `cluster.nodes=7`",
+            false => "as in `cluster.nodes=7` or `faults[0].duration=5s`",
+        }));
+    };
+    let adds = line[..equals].ends_with('+');
+    let end = equals - usize::from(adds);
+    let mut segments =
+        path::parse(&line[..end]).map_err(|(at, why)| ParseError::new(why).at(span(at, end)))?;
+    standardize_segments(&mut segments, Some(root), shape);
+    let value = value(line, source, equals + 1).map_err(|problem| problem.within(line[..end].trim()))?;
+    if !adds {
+        return put(root, &segments, 0, value, source, line);
+    }
+    let start = segments.last().map_or(0, |segment| segment.start);
+    segments.push(Segment { step: Step::Index(APPEND), start, end });
+    let items = match value.kind {
+        Kind::List(items) => items,
+        _ => vec![value],
+    };
+    items.into_iter().try_for_each(|item| put(root, &segments, 0, item, source, line))
+}
+
+/// Parses an override's value as RON, falling back to an unquoted string (`raft/healthy`).
+fn value(line: &str, source: u32, start: usize) -> Result<Node, ParseError> {
+    let text = line[start..].trim();
+    let plain = !text.is_empty() && !text.contains(['(', ')', '[', ']', '{', '}', '"', ',', '\'']);
+    match parse::value_from(line, source, start) {
+        Err(_) if plain => Ok(Node {
+            span: SourceSpan { source, start, end: line.len() },
+            kind: Kind::Text(text.to_string()),
+        }),
+        parsed => parsed,
+    }
+}
+
+fn put(
+    node: &mut Node,
+    segments: &[Segment],
+    depth: usize,
+    value: Node,
+    source: u32,
+    line: &str,
+) -> Result<(), ParseError> {
+    let Some(segment) = segments.get(depth) else {
+        *node = value;
+        return Ok(());
+    };
+    match &segment.step {
+        Step::Index(index) => put_item(node, *index, segments, depth, value, source, line),
+        Step::Name(name) => put_field(node, name, segments, depth, value, source, line),
+    }
+}
+
+/// Applies the rest of the path to the list or tuple item at `index`.
+fn put_item(
+    node: &mut Node,
+    index: usize,
+    segments: &[Segment],
+    depth: usize,
+    value: Node,
+    source: u32,
+    line: &str,
+) -> Result<(), ParseError> {
+    let segment = &segments[depth];
+    let span = SourceSpan { source, start: segment.start, end: segment.end };
+    let refuse = |message: String| ParseError::new(message).at(span).within(line[..segment.end].to_string());
+    match &mut node.kind {
+        Kind::List(items) => {
+            let count = items.len();
+            let index = if index == APPEND { count } else { index };
+            if index > count || (index == count && depth + 1 < segments.len()) {
+                let range =
+                    if count == 0 { "it is empty".into() } else { format!("it has 0 to {}", count - 1) };
+                return Err(refuse(format!("there is no item {index} here; {range}")));
+            }
+            if index == count {
+                items.push(value);
+                return Ok(());
+            }
+            put(&mut items[index], segments, depth + 1, value, source, line)
+        }
+        Kind::Tuple(_, items) if index < items.len() && items.len() > 1 => {
+            put(&mut items[index], segments, depth + 1, value, source, line)
+        }
+        Kind::Tuple(Some(_), items) if items.len() == 1 => {
+            put(&mut items[0], segments, depth, value, source, line)
+        }
+        // This is the placeholder for a newly added field. Turn it into a list.
+        Kind::Tuple(None, items) if items.is_empty() => {
+            node.kind = Kind::List(Vec::new());
+            put_item(node, index, segments, depth, value, source, line)
+        }
+        _ => Err(refuse(format!("[{index}] requires a list, but this is {}", node.describe()))),
+    }
+}
+
+/// Applies the rest of the path to the field, map entry or variant called `name`.
+fn put_field(
+    node: &mut Node,
+    name: &str,
+    segments: &[Segment],
+    depth: usize,
+    value: Node,
+    source: u32,
+    line: &str,
+) -> Result<(), ParseError> {
+    let segment = &segments[depth];
+    let span = SourceSpan { source, start: segment.start, end: segment.end };
+    let refuse = |message: String| ParseError::new(message).at(span).within(line[..segment.end].to_string());
+    match &mut node.kind {
+        Kind::Record(own, fields) => {
+            if let Some((_, field)) = fields.iter_mut().find(|(field, _)| field.text == name) {
+                return put(field, segments, depth + 1, value, source, line);
+            }
+            if own.as_ref().is_some_and(|own| own.text == name) {
+                return put_in_variant(node, segments, depth, value, source, line);
+            }
+            if let Some(own) = own
+                && name.starts_with(char::is_uppercase)
+            {
+                return Err(refuse(format!("here is `{}(…)`, not `{name}`", own.text)));
+            }
+            let mut field = Node { span, kind: Kind::Tuple(None, Vec::new()) };
+            // The field did not exist, so a misspelled name is the likeliest cause of an error.
+            put(&mut field, segments, depth + 1, value, source, line)
+                .map_err(|problem| misnamed(name, fields, &refuse).unwrap_or(problem))?;
+            fields.push((Name { text: name.to_string(), span }, field));
+            Ok(())
+        }
+        Kind::Map(entries) => {
+            let is = |key: &Node| matches!(&key.kind, Kind::Text(text) | Kind::Word(text) if text == name);
+            if let Some((_, entry)) = entries.iter_mut().find(|(key, _)| is(key)) {
+                return put(entry, segments, depth + 1, value, source, line);
+            }
+            let mut entry = Node { span, kind: Kind::Tuple(None, Vec::new()) };
+            put(&mut entry, segments, depth + 1, value, source, line)?;
+            entries.push((Node { span, kind: Kind::Text(name.to_string()) }, entry));
+            Ok(())
+        }
+        Kind::Tuple(Some(own), items) if name == own.text || items.len() == 1 => {
+            let own_name = name == own.text;
+            match items.as_mut_slice() {
+                [only] => put(only, segments, depth + usize::from(own_name), value, source, line),
+                _ => put_in_variant(node, segments, depth, value, source, line),
+            }
+        }
+        Kind::Tuple(None, items) if items.is_empty() && name.starts_with(char::is_uppercase) => {
+            // The node is an empty placeholder, and only variant names are capitalized, so create a variant.
+            let own = Name { text: name.to_string(), span };
+            *node = Node { span, kind: Kind::Tuple(Some(own), Vec::new()) };
+            put_in_variant(node, segments, depth, value, source, line)
+        }
+        Kind::Tuple(own, items) if items.is_empty() => {
+            let mut field = Node { span, kind: Kind::Tuple(None, Vec::new()) };
+            put(&mut field, segments, depth + 1, value, source, line)?;
+            node.kind = Kind::Record(own.take(), vec![(Name { text: name.to_string(), span }, field)]);
+            Ok(())
+        }
+        Kind::Word(own) if name == own => {
+            let name = Name { text: own.clone(), span: node.span };
+            node.kind = Kind::Tuple(Some(name), Vec::new());
+            put_in_variant(node, segments, depth, value, source, line)
+        }
+        _ => Err(refuse(format!("there is no `{name}` here, but {}", node.describe()))),
+    }
+}
+
+/// Returns an unknown-field error if an existing field has a similar name.
+fn misnamed(
+    name: &str,
+    fields: &[(Name, Node)],
+    refuse: &dyn Fn(String) -> ParseError,
+) -> Option<ParseError> {
+    let near = nearest(name, fields.iter().map(|(own, _)| own.text.as_str()))?;
+    Some(refuse(format!("there is no `{name}` here")).help(format!("did you mean `{near}`?")))
+}
+
+/// Applies the rest of the path inside a variant. If the path ends here, replaces the variant's content.
+fn put_in_variant(
+    node: &mut Node,
+    segments: &[Segment],
+    depth: usize,
+    value: Node,
+    source: u32,
+    line: &str,
+) -> Result<(), ParseError> {
+    if depth + 1 < segments.len() {
+        return put(node, segments, depth + 1, value, source, line);
+    }
+    let name = match &mut node.kind {
+        Kind::Tuple(name, _) | Kind::Record(name, _) => name.take(),
+        _ => None,
+    };
+    *node = match value.kind {
+        Kind::Record(None, fields) => Node { span: value.span, kind: Kind::Record(name, fields) },
+        Kind::Tuple(None, items) if items.len() != 1 => {
+            Node { span: value.span, kind: Kind::Tuple(name, items) }
+        }
+        _ => Node { span: value.span, kind: Kind::Tuple(name, vec![value]) },
+    };
+    Ok(())
+}

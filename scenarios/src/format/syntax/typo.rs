@@ -1,0 +1,58 @@
+//! Hints for common typos: syntax from other formats, and look-alike Unicode characters.
+//!
+//! Used only to explain parse errors. A file that parses may contain any of these characters.
+
+/// Looks for a typo in the error span `text[start..end]`. Returns its offset in `text` and a suggested fix.
+pub(super) fn explain(text: &str, start: usize, end: usize) -> Option<(usize, String)> {
+    let (part, rest) = (&text[start..end], &text[start..]);
+    let first = rest.chars().next()?;
+    if let Some(help) = files::lookalike(first) {
+        return Some((start, help));
+    }
+    // If the error spans a whole list or record, the characters inside are not to blame.
+    if part.contains(['(', '[', '{']) {
+        return None;
+    }
+    let inside = part.char_indices().find_map(|(offset, c)| {
+        let help = match c {
+            _ if first == '"' || first == '\'' => None,
+            '#' if offset == 0 || part[..offset].ends_with(' ') => {
+                Some("`#` does not begin a comment; use `//`")
+            }
+            ';' => Some("`;` neither separates values nor begins a comment; use `,` or `//`"),
+            '`' => Some("backticks do not quote text; use double quotes, as in \"5s\""),
+            _ => None,
+        };
+        Some((start + offset, help.map(str::to_string).or_else(|| files::lookalike(c))?))
+    });
+    inside.or_else(|| foreign_letter(part).map(|(offset, help)| (start + offset, help)))
+}
+
+/// Returns a hint if `rest` starts with syntax from another format, such as `=` or a single quote.
+pub(super) fn foreign_syntax_hint(rest: &str) -> Option<&'static str> {
+    match rest.chars().next()? {
+        '=' => Some("a field takes `:`, not `=`, as in `nodes: 5`"),
+        '\'' => Some(SINGLE_QUOTES),
+        _ => None,
+    }
+}
+
+/// Hint for a string written in single quotes.
+pub(super) const SINGLE_QUOTES: &str = "single quotes do not quote text; use double quotes, as in \"5s\"";
+
+/// Returns the offset of a smart quote on the string's first line. The user probably meant it as the closing quote.
+pub(super) fn smart_quote(string: &str) -> Option<usize> {
+    let line = string.lines().next()?;
+    line.find(['”', '“', '″', '»', '＂']).or_else(|| line.rfind('’'))
+}
+
+/// Finds a Cyrillic or Greek letter in a mostly Latin name. Returns its offset and a hint.
+fn foreign_letter(name: &str) -> Option<(usize, String)> {
+    let is_foreign = |c: char| ('\u{370}'..='\u{4ff}').contains(&c) && c != 'μ';
+    let mut foreign = name.char_indices().filter(|(_, c)| is_foreign(*c));
+    let (offset, c) = foreign.next()?;
+    let latin = name.chars().filter(char::is_ascii_alphabetic).count();
+    (latin > foreign.count()).then(|| {
+        (offset, format!("`{c}` is a Cyrillic or Greek letter (U+{:04X}); retype the name", u32::from(c)))
+    })
+}

@@ -1,0 +1,27 @@
+//! Checks that the roles, marks and message kinds named in a scenario exist in its model. Otherwise a misspelled name
+//! would silently match no node or wait forever.
+//!
+//! The engine checks the names of nodes, zones and groups. Metric names are known only after a run.
+
+use sim_core::Vocabulary;
+use sim_core::faults::validate_names::UndefinedName;
+
+use crate::format::schema::{CheckSpec, Scenario, Stop};
+
+/// Checks the names used in faults, the stop condition and checks against the model's vocabulary.
+pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
+    words.check_fault_specs(&scenario.fault_specs())?;
+    match &scenario.run.stop {
+        Some(Stop::Mark(name) | Stop::Times(name, _) | Stop::All(name)) => {
+            words.check_mark("run.stop", name)?;
+        }
+        Some(Stop::Becomes(name)) => words.check_role("run.stop", name)?,
+        None => {}
+    }
+    for (path, check) in scenario.checks_with_paths() {
+        if let CheckSpec::Reaches(name) | CheckSpec::Sometimes(name) | CheckSpec::Count(name, ..) = check {
+            words.check_mark(&path, name)?;
+        }
+    }
+    Ok(())
+}

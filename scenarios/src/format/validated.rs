@@ -1,0 +1,502 @@
+//! Parses and validates scenario text. A scenario that loads successfully can always be run.
+
+use std::path::Path;
+
+use sim_core::records::fingerprint::content_hash;
+use sim_core::{Describe as _, Load, Ratio, SimDuration};
+
+use crate::format::error::ScenarioError;
+use crate::format::header_comment::Header;
+use crate::format::library::comment_of;
+use crate::format::schema::{CheckSpec, Expect, LimitsSpec, Scenario, plain_link};
+use crate::format::syntax::{
+    Diagnostic, Document, Source, brief, standard_path, standard_text, with_former_names,
+};
+use crate::format::{presets, world_config};
+
+/// A parsed and validated scenario, ready to run.
+#[derive(Clone, Debug)]
+pub struct ValidScenario {
+    /// The scenario's library name, or the path it was read from.
+    pub name: String,
+    /// The source text, without overrides.
+    pub text: String,
+    /// The overrides, `path=value` each.
+    pub overrides: Vec<String>,
+    /// The scenario with overrides applied.
+    pub scenario: Scenario,
+    /// Hash of the scenario's contents. Ignores comments, whitespace and whether defaults are written out.
+    pub hash: String,
+    /// One-line notes for the user: how referenced files were interpreted, and which settings have no effect.
+    pub notes: Vec<String>,
+    /// True if overrides change the scenario's behavior without setting `expect`. A violation that the file expects is
+    /// then optional.
+    pub changed: bool,
+    /// The capsule's seed, if the scenario was loaded from a capsule.
+    pub seed: Option<u64>,
+}
+
+/// Arrival times for one client group, read from a CSV file that the scenario references.
+struct Arrivals {
+    /// Path of the file, for messages.
+    file: String,
+    /// The override that inlines the arrivals: `clients[0].load=Replay([…])`.
+    override_line: String,
+    /// The arrival times.
+    instants: Vec<SimDuration>,
+    /// Header of the CSV column that contains the times.
+    heading: Option<String>,
+    /// The date that counts as second 0.
+    origin: Option<String>,
+}
+
+impl ValidScenario {
+    /// Returns the default seed: the capsule's, else the scenario's, else 1.
+    #[must_use]
+    pub fn seed(&self) -> u64 {
+        self.seed.or(self.scenario.seed).unwrap_or(1)
+    }
+
+    /// Parses `text`, applies `overrides` and validates the result. `name` identifies the scenario in results and
+    /// messages.
+    ///
+    /// # Errors
+    /// Describes the syntax or validation error and its location.
+    pub fn parse(name: &str, text: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+        let arrivals = arrivals(name, text)?;
+        let mut scenario = match read(name, text, &arrivals, overrides) {
+            Ok(scenario) => scenario,
+            Err(wrong) => read_with_defaults(name, text, &arrivals, overrides).ok_or(wrong)?,
+        };
+        let hash = scenario.hash();
+        let states = |line: &String| line.trim_start().starts_with("expect");
+        let differs = !overrides.is_empty()
+            && read(name, text, &arrivals, &[])
+                .map_or(true, |written| behaviour_hash(written) != behaviour_hash(scenario.clone()));
+        let changed = differs && !overrides.iter().any(states);
+        let skipped = if differs { drop_shows(&mut scenario) } else { None };
+        // Re-serialize only if arrival files must be inlined, since that loses comments and formatting.
+        let text = match arrivals.as_slice() {
+            [] => text.to_string(),
+            _ => read(name, text, &arrivals, &[])?.to_text(),
+        };
+        let end = scenario.run.duration;
+        let understood = arrivals.iter().map(|arrivals| arrivals.note(end));
+        Ok(ValidScenario {
+            name: name.to_string(),
+            text,
+            overrides: overrides.to_vec(),
+            hash,
+            notes: understood.chain(warnings(&scenario)).chain(skipped).collect(),
+            scenario,
+            changed,
+            seed: None,
+        })
+    }
+}
+
+impl ValidScenario {
+    /// Wraps a generated scenario, which must already be valid.
+    pub(crate) fn of(name: &str, scenario: Scenario) -> ValidScenario {
+        let (text, hash) = (scenario.to_brief_text(), scenario.hash());
+        ValidScenario { name: name.to_string(), text, hash, ..ValidScenario::bare(scenario) }
+    }
+
+    /// Wraps a valid scenario for an internal run, without computing a name, text or hash.
+    pub(crate) fn bare(scenario: Scenario) -> ValidScenario {
+        ValidScenario {
+            name: String::new(),
+            text: String::new(),
+            overrides: Vec::new(),
+            scenario,
+            hash: String::new(),
+            notes: Vec::new(),
+            changed: false,
+            seed: None,
+        }
+    }
+
+    /// Returns the expectation, adjusted for overrides. After an override, an expected violation may occur at any rate,
+    /// including never.
+    #[must_use]
+    pub fn expects(&self) -> Expect {
+        match &self.scenario.expect {
+            Expect::Violates { check, .. } if self.changed => {
+                Expect::Violates { check: check.clone(), share: (Ratio::ZERO, Ratio::ONE) }
+            }
+            written => written.clone(),
+        }
+    }
+
+    /// Parses the file's header comment.
+    #[must_use]
+    pub fn opening(&self) -> Header {
+        Header::of(&comment_of(&self.text))
+    }
+
+    /// Returns a short phrase, printed after the verdict, that says whether the results match the scenario's
+    /// expectation.
+    #[must_use]
+    pub fn expectation(&self, as_expected: bool) -> String {
+        match (&self.scenario.expect, as_expected) {
+            (Expect::Violates { check, share: (min, max) }, true) if self.changed => {
+                let share = format_range(*min, *max);
+                format!("as expected with the changes; without them, \"{check}\" fails on {share} of seeds")
+            }
+            (Expect::Violates { check, .. }, false) if self.changed => {
+                format!("as written, only \"{check}\" fails")
+            }
+            (Expect::Holds, false) if self.changed => "without the changes, every check should hold".into(),
+            (_, true) => "as expected".into(),
+            (_, false) => "not what the scenario expects".into(),
+        }
+    }
+}
+
+/// Formats a range of ratios as `99% to 100%`, or as `100%` if both ends are equal.
+pub(crate) fn format_range(min: Ratio, max: Ratio) -> String {
+    if min == max { min.to_string() } else { format!("{min} to {max}") }
+}
+
+/// Hashes the settings that affect a run's behavior. Excludes the expectation, and limits, which only cut a run short.
+fn behaviour_hash(mut scenario: Scenario) -> String {
+    (scenario.run.limits, scenario.expect) = (LimitsSpec::default(), Expect::default());
+    scenario.hash()
+}
+
+/// Removes the `shows` checks, which apply only to the unmodified scenario. Returns a note that lists them, if any.
+fn drop_shows(scenario: &mut Scenario) -> Option<String> {
+    let names: Vec<String> = std::mem::take(&mut scenario.shows).iter().map(CheckSpec::name).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "checks of the scenario as written are skipped, because its settings changed: {}",
+            names.join(", ")
+        )
+    })
+}
+
+/// Returns warnings for valid settings that are probably mistakes, because they have no effect or defeat the model's
+/// purpose.
+fn warnings(scenario: &Scenario) -> Vec<String> {
+    let mut found = Vec::new();
+    let network = &scenario.network;
+    if network.topology.is_some() && network.link != plain_link() {
+        found.push(
+            "network.link has no effect beside network.topology, whose links are within_zone, within_region and \
+             between_regions"
+                .into(),
+        );
+    }
+    for (i, line) in scenario.faults.iter().enumerate() {
+        let (keep_up, nodes) = (line.keep_up, scenario.cluster.nodes);
+        if keep_up >= nodes && keep_up > 0 {
+            found.push(format!(
+                "faults[{i}].min_running: {keep_up} of {nodes} nodes: the fault can never be injected"
+            ));
+        }
+    }
+    let (model, name) = (scenario.model.get(), scenario.model.name());
+    let path = |field| standard_path(&format!("model.{name}.{field}"), None, Scenario::SHAPE);
+    found.extend(model.doubtful().map(|(field, reason)| format!("{}: {reason}", path(field))));
+    found.extend(crate::format::unsupported_calls::unsupported(scenario));
+    found
+}
+
+impl Arrivals {
+    /// Returns a note that summarizes how the arrivals file was interpreted.
+    fn note(&self, end: SimDuration) -> String {
+        let (file, count) = (&self.file, self.instants.len());
+        let seconds = |instant: Option<&SimDuration>| instant.map_or(0.0, |instant| instant.as_secs_f64());
+        let (first, last) = (seconds(self.instants.first()), seconds(self.instants.last()));
+        let late = self.instants.iter().filter(|instant| **instant > end).count();
+        let arrivals = if count == 1 { "arrival" } else { "arrivals" };
+        let column = match &self.heading {
+            Some(name) if name != "time" => format!(" (column \"{name}\")"),
+            _ => String::new(),
+        };
+        let since = self.origin.as_ref().map_or(String::new(), |origin| format!(" after {origin}"));
+        match late {
+            0 => format!("{file}: {count} {arrivals}, {first} s to {last} s{since}{column}"),
+            _ => format!(
+                "{file}: {count} {arrivals}, {first} s to {last} s{since}{column}; {late} of them after the end of the run at {} s",
+                end.as_secs_f64()
+            ),
+        }
+    }
+}
+
+/// Reads the CSV files of arrival times that the scenario references.
+fn arrivals(name: &str, text: &str) -> Result<Vec<Arrivals>, Box<Diagnostic>> {
+    if !text.contains("ReplayCsv") {
+        return Ok(Vec::new());
+    }
+    let document = Document::parse(text, name, Scenario::SHAPE, &[])?;
+    let scenario = document.read::<Scenario>()?;
+    let mut all = Vec::new();
+    for (i, group) in scenario.clients.iter().enumerate() {
+        let Load::ReplayCsv(file) = &group.load else { continue };
+        let path = format!("clients[{i}].load");
+        let beside = Path::new(name).parent().unwrap_or(Path::new("")).join(file);
+        let read =
+            files::read(&beside).map_err(|reason| format!("cannot read {}: {reason}", beside.display()));
+        let found = read.as_ref().ok().and_then(|csv| files::parse_arrival_times(csv).ok());
+        let (heading, origin) = found.map_or((None, None), |found| (found.heading, found.origin));
+        let load = read
+            .and_then(|csv| {
+                Load::replay_csv(&csv).map_err(|reason| format!("{}, {reason}", beside.display()))
+            })
+            .map_err(|reason| document.error_at(&path, &reason, &[]))?;
+        let line = format!("{path}={}", ron::ser::to_string(erased(&load)).unwrap_or_default());
+        let Load::Replay(instants) = load else { continue };
+        all.push(Arrivals {
+            file: beside.display().to_string(),
+            override_line: line,
+            instants,
+            heading,
+            origin,
+        });
+    }
+    Ok(all)
+}
+
+fn read(
+    name: &str,
+    text: &str,
+    arrivals: &[Arrivals],
+    overrides: &[String],
+) -> Result<Scenario, Box<Diagnostic>> {
+    let recorded = arrivals.iter().map(|arrivals| (arrivals.file.as_str(), arrivals.override_line.as_str()));
+    if let Some((line, problem)) = overrides.iter().find_map(|line| Some((line, presets::unknown(line)?))) {
+        return Err(Diagnostic::new(problem, &[Source { label: "--set".into(), text: line.clone() }]));
+    }
+    let set: Vec<_> = overrides.iter().map(|line| presets::expanded(line)).collect();
+    let set = set.iter().map(|line| ("--set", line.as_ref()));
+    let document = Document::parse_labeled(text, name, Scenario::SHAPE, recorded.chain(set))?
+        .expand("faults", presets::lines)?;
+    let mut scenario = with_model_size(document.read::<Scenario>()?);
+    fit_cluster(&mut scenario, name, text, overrides);
+    if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
+        // An overriding check replaces a `shows` check with the same name.
+        let own: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
+        scenario.shows.retain(|check| !own.contains(&check.name()));
+    }
+    valid(&document, scenario)
+}
+
+/// Fills in the node count from the model if the scenario does not set it.
+pub(crate) fn with_model_size(mut scenario: Scenario) -> Scenario {
+    if scenario.cluster.nodes == 0 {
+        scenario.cluster.nodes = scenario.model.get().size().unwrap_or(0);
+    }
+    scenario
+}
+
+/// Resizes the cluster when overrides change the size of a service graph. Applies only if the sizes matched before and
+/// no override sets the node count. An oversized graph is left for validation to reject.
+fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[String]) {
+    let nodes = |scenario: &Scenario| scenario.model.get().size().unwrap_or(scenario.cluster.nodes);
+    let wanted = nodes(scenario);
+    let says = |own: &String| own.starts_with("cluster.nodes") || own.starts_with("cluster=");
+    let as_is = wanted == scenario.cluster.nodes || u64::from(wanted) > world_config::PEERS_MAX;
+    if as_is || overrides.is_empty() || overrides.iter().any(says) {
+        return;
+    }
+    let plain =
+        Document::parse(text, name, Scenario::SHAPE, &[]).and_then(|document| document.read::<Scenario>());
+    if plain.map(with_model_size).is_ok_and(|plain| nodes(&plain) == plain.cluster.nodes) {
+        scenario.cluster.nodes = wanted;
+    }
+}
+
+/// Applies the overrides to the scenario with all defaults written out. This lets an override address a field inside an
+/// omitted default, such as `cluster.disk.sync` when there is no `disk`. Returns `None` if that fails too.
+fn read_with_defaults(
+    name: &str,
+    text: &str,
+    arrivals: &[Arrivals],
+    overrides: &[String],
+) -> Option<Scenario> {
+    if overrides.is_empty() {
+        return None;
+    }
+    let plain = read(name, text, arrivals, &[]).ok()?;
+    read(name, &plain.to_text(), &[], overrides).ok()
+}
+
+/// Deserializes a document into a `Scenario` and validates it.
+pub(crate) fn check(document: &Document) -> Result<Scenario, Box<Diagnostic>> {
+    valid(document, with_model_size(document.read()?))
+}
+
+fn valid(document: &Document, scenario: Scenario) -> Result<Scenario, Box<Diagnostic>> {
+    match world_config::validate(&scenario) {
+        Ok(()) => Ok(scenario),
+        Err(wrong) => Err(document.error_at(&wrong.error.path, &wrong.error.message, &wrong.names)),
+    }
+}
+
+/// Erases a value's type, so that the RON serializer is compiled only once.
+pub(crate) fn erased<T: serde::Serialize>(value: &T) -> &dyn erased_serde::Serialize {
+    value
+}
+
+impl Scenario {
+    /// Parses and validates a scenario. `origin` names the file in error messages.
+    ///
+    /// # Errors
+    /// Describes the syntax or validation error and its location.
+    pub fn parse(text: &str, origin: &str) -> Result<Scenario, ScenarioError> {
+        ValidScenario::parse(origin, text, &[]).map(|loaded| loaded.scenario)
+    }
+
+    /// Serializes the scenario as RON, including fields with default values.
+    #[must_use]
+    pub fn to_text(&self) -> String {
+        standard_text(&self.serialized(), Scenario::SHAPE)
+    }
+
+    /// The scenario as RON, with the names that serde writes.
+    fn serialized(&self) -> String {
+        let style = ron::ser::PrettyConfig::new().indentor("    ");
+        // Serialization cannot fail: a scenario has no unusual map keys and no byte strings.
+        ron::ser::to_string_pretty(erased(self), style).unwrap_or_default()
+    }
+
+    /// Serializes the scenario as RON, omitting fields with default values.
+    #[must_use]
+    pub fn to_brief_text(&self) -> String {
+        standard_text(&brief(self, Scenario::serialized), Scenario::SHAPE)
+    }
+
+    /// Returns a hash of the scenario's contents. Ignores tags, which only affect listings, and whether a check is
+    /// under `checks` or `shows`.
+    #[must_use]
+    pub fn hash(&self) -> String {
+        let is_plain = self.tags.is_empty() && self.shows.is_empty();
+        let plain = (!is_plain).then(|| {
+            let mut plain = self.untagged();
+            let shows = std::mem::take(&mut plain.shows);
+            plain.checks.extend(shows);
+            plain
+        });
+        let hashed = plain.as_ref().unwrap_or(self);
+        format!(
+            "{:016x}",
+            content_hash(&with_former_names(&ron::ser::to_string(erased(hashed)).unwrap_or_default()))
+        )
+    }
+
+    /// Returns a copy without tags, for capsules, which are not part of the library.
+    #[must_use]
+    pub fn untagged(&self) -> Scenario {
+        Scenario { tags: Vec::new(), ..self.clone() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::{Load, SimDuration};
+
+    use super::ValidScenario;
+    use crate::resolve::load;
+
+    #[test]
+    fn what_a_scenario_shows_is_judged_as_written_alone() {
+        let judged = |overrides: &[String]| {
+            let loaded = load("service/hot-partition", overrides).expect("a scenario");
+            let names: Vec<String> = loaded.scenario.all_checks().map(|check| check.name()).collect();
+            (names.join(", "), loaded.notes.join("; "))
+        };
+        assert_eq!(judged(&[]), ("available, metric availability".into(), String::new()));
+        let (names, notes) = judged(&["clients[0].mix.keys=1000".into()]);
+        assert_eq!(names, "available");
+        assert!(notes.contains("skipped") && notes.contains("metric availability"), "{notes}");
+    }
+
+    #[test]
+    fn settings_that_are_hardly_meant_are_told() {
+        for (name, set, told) in [
+            ("raft/healthy", "model.Raft.heartbeat=1s", "model.Raft.heartbeat: 1s is not below"),
+            ("crdt/counter-under-partition", "model.Crdt.kind=OrSet", "does not support Increment"),
+            (
+                "quorum/strict",
+                "clients[0].mix.operations=[(Cas,1.0)]",
+                "does not support Cas; use Read, Write, Delete",
+            ),
+        ] {
+            let notes = load(name, &[set.into()]).expect(name).notes.join("; ");
+            assert!(notes.contains(told), "{name}: {notes}");
+        }
+        for name in crate::format::library::names() {
+            let notes = load(name, &[]).expect(name).notes;
+            assert!(notes.is_empty(), "{name}: {notes:?}");
+        }
+    }
+
+    #[test]
+    fn a_brief_text_is_the_same_scenario_in_fewer_words() {
+        for name in crate::format::library::names().into_iter().step_by(7) {
+            let scenario = load(name, &[]).expect(name).scenario;
+            let text = scenario.to_brief_text();
+            let read = ValidScenario::parse("brief", &text, &[])
+                .unwrap_or_else(|reason| panic!("{name}: {reason}\n{text}"));
+            assert_eq!(read.scenario, scenario, "{name}");
+            let is_brief = !text.contains("min_running: 0") && text.len() < scenario.to_text().len();
+            assert!(
+                is_brief || !["gossip/plumtree-repair", "quorum/pbs-ssd"].contains(&name),
+                "{name}:\n{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn tags_do_not_make_another_scenario() {
+        let plain = load("solo/restart", &[]).expect("a scenario");
+        let tagged = load("solo/restart", &["tags=[\"mine\"]".into()]).expect("a scenario");
+        assert_eq!(tagged.scenario.tags, ["mine"]);
+        assert_eq!((&tagged.hash, tagged.changed), (&plain.hash, false));
+        let other = load("solo/restart", &["tags=[\"mine\"]".into(), "cluster.nodes=4".into()]);
+        assert_ne!(other.expect("a scenario").hash, plain.hash);
+    }
+
+    #[test]
+    fn arrivals_come_from_a_file_beside_the_scenario() {
+        let folder = std::env::temp_dir().join(format!("squall-arrivals-{}", std::process::id()));
+        std::fs::create_dir_all(&folder).expect("a folder");
+        let text = |file: &str| {
+            let library = crate::format::library::text("service/m-m-1").expect("a scenario");
+            let (before, rest) = library.split_once("load: ").expect("a load");
+            let (_, after) = rest.split_once("),").expect("its end");
+            format!("{before}load: ReplayCsv(\"{file}\"),{after}")
+        };
+        let path = folder.join("mine.ron").display().to_string();
+        let write = |name: &str, what: &str| std::fs::write(folder.join(name), what).expect("a file");
+        write("mine.ron", &text("log.csv"));
+        write("log.csv", "time,url\n2.5,/a\n0.25,/b\n");
+        let loaded = load(&path, &["clients[0].count=2".into()]).expect("a scenario");
+        assert_eq!(
+            loaded.scenario.clients[0].load,
+            Load::Replay(vec![SimDuration::ms(250), SimDuration::ms(2500)])
+        );
+        assert_eq!(loaded.scenario.clients[0].count, 2);
+        assert!(loaded.notes[0].contains("log.csv: 2 arrivals, 0.25 s to 2.5 s"), "{:?}", loaded.notes);
+        // The loaded scenario embeds the data, so it does not need the file.
+        std::fs::remove_file(folder.join("log.csv")).expect("a file");
+        let again = ValidScenario::parse("elsewhere", &loaded.text, &loaded.overrides).expect("a scenario");
+        assert_eq!(again.hash, loaded.hash);
+        assert!(load(&path, &[]).expect_err("no file").to_string().contains("cannot read"));
+        write("log.csv", "0.25\nlater\n");
+        let reason = load(&path, &[]).expect_err("no number").to_string();
+        assert!(
+            reason.contains("line 2, column 1: expected seconds, 0 or more, found \"later\""),
+            "{reason}"
+        );
+        // Error positions refer to the original scenario text.
+        write("log.csv", "0.25\n");
+        write("mine.ron", &text("log.csv").replace("attempts: 1", "attempts: 0"));
+        let reason = load(&path, &[]).expect_err("no attempt").to_string();
+        let line = text("log.csv").lines().position(|line| line.contains("attempts: 1")).expect("a line") + 1;
+        assert!(reason.contains(&format!("mine.ron:{line}:")), "{reason}");
+        std::fs::remove_dir_all(&folder).expect("a folder");
+    }
+}

@@ -1,0 +1,412 @@
+//! Validates a whole scenario: the constraints between its model, cluster, network, clients, faults and checks.
+//!
+//! Errors use the field paths of the scenario file.
+
+use checks::metric;
+use models::Delays;
+use sim_core::clients::retry::Backoff;
+use sim_core::clients::workload::OperationKind;
+use sim_core::env::cpu::Overflow;
+use sim_core::faults::target::Names;
+use sim_core::faults::validate_names::UndefinedName;
+use sim_core::policy::{Guard, Layer};
+use sim_core::{
+    Bytes, ClientConfig, ConfigError, Distribution, Fault, LinkConfig, Load, SimDuration, Trigger,
+};
+
+use crate::format::schema::{AnyModel, CheckSpec, Expect, InvalidSetting, Scenario};
+use crate::format::{limits, mixed_versions, validate_names};
+
+/// Maximum number of nodes, and also of clients, in a scenario.
+pub(crate) const PEERS_MAX: u64 = 20_000_000;
+
+/// Checks that the parts of a scenario are consistent with each other.
+pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
+    let plain = |error| InvalidSetting { error, names: Vec::new() };
+    validate_sizes(scenario).map_err(plain)?;
+    validate_prices(scenario).map_err(plain)?;
+    let model = scenario.model.get();
+    validate_model(scenario, model)?;
+    mixed_versions::validate(scenario)?;
+    validate_clients(scenario).map_err(plain)?;
+    let calls = model.validate_clients(&scenario.cluster.machines(), &scenario.clients);
+    calls.map_err(|(path, message)| plain(ConfigError { path, message }))?;
+    validate_triggers(scenario).map_err(plain)?;
+    validate_run(scenario).map_err(plain)?;
+    validate_checks(scenario)
+}
+
+fn fail(path: impl Into<String>, message: impl Into<String>) -> Result<(), ConfigError> {
+    Err(ConfigError { path: path.into(), message: message.into() })
+}
+
+/// Checks the node and client counts. Runs first, before anything is allocated for them.
+fn validate_sizes(scenario: &Scenario) -> Result<(), ConfigError> {
+    let nodes = u64::from(scenario.cluster.nodes);
+    if nodes == 0 {
+        return fail("cluster.nodes", "a cluster requires at least one node: add `nodes: …`");
+    }
+    if nodes > PEERS_MAX {
+        return fail("cluster.nodes", format!("at most {PEERS_MAX} nodes, found {nodes}"));
+    }
+    let mut clients = 0;
+    for (i, group) in scenario.clients.iter().enumerate() {
+        clients += u64::from(group.count);
+        if clients > PEERS_MAX {
+            return fail(format!("clients[{i}].count"), format!("at most {PEERS_MAX} clients in total"));
+        }
+    }
+    Ok(())
+}
+
+fn validate_prices(scenario: &Scenario) -> Result<(), ConfigError> {
+    let checked = scenario.cluster.prices.unwrap_or_default().check();
+    checked.or_else(|(field, why)| fail(format!("cluster.prices.{field}"), why))
+}
+
+/// Checks the model's settings against the rest of the scenario.
+fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), InvalidSetting> {
+    let (machines, facts) = (scenario.cluster.machines(), model.constants());
+    let of_model = |(field, message): (String, String)| {
+        let dot = if field.is_empty() { "" } else { "." };
+        let is_of_cluster = field.starts_with("cluster.");
+        let path = if is_of_cluster { field } else { format!("model.{}{dot}{field}", facts.name) };
+        InvalidSetting { error: ConfigError { path, message }, names: Vec::new() }
+    };
+    model.validate(&machines).map_err(of_model)?;
+    validate_memory(scenario, model.memory(&machines))
+        .map_err(|error| InvalidSetting { error, names: Vec::new() })?;
+    model.validate_network(&scenario.network.config()).map_err(of_model)?;
+    let world = scenario.world_config(model.groups(&machines), 0);
+    world.validate_with_faults(&scenario.fault_specs()).map_err(|error| {
+        let path = file_path(&error.path);
+        let names = world.names();
+        let mut known = names.nodes;
+        known.extend(names.places);
+        known.extend(names.groups);
+        if let Some(topology) = &scenario.network.topology {
+            known.extend(topology.regions.keys().cloned());
+        }
+        InvalidSetting { error: ConfigError { path, ..error }, names: known }
+    })?;
+    validate_message_kinds(scenario, facts.message_kinds)?;
+    validate_changes(scenario, &world.names(), facts.message_kinds)?;
+    validate_levels(scenario, model)?;
+    let unknown = |UndefinedName { error, names }| InvalidSetting { error, names };
+    // Validate names against the vocabulary of the node type, which is what the engine uses.
+    let mut known = facts.words.into_iter().flatten();
+    known.try_for_each(|known| validate_names::validate(scenario, &known)).map_err(unknown)
+}
+
+/// Checks that the nodes' estimated memory, `needed`, fits the run's memory limit.
+fn validate_memory(scenario: &Scenario, needed: u64) -> Result<(), ConfigError> {
+    let limit = limits::of(scenario).memory;
+    if needed <= limit {
+        return Ok(());
+    }
+    let message = format!(
+        "{} nodes of this model take about {}, more than the limit of {}; use fewer nodes, or raise run.limits.memory",
+        scenario.cluster.nodes,
+        rounded(needed),
+        rounded(limit),
+    );
+    fail("cluster.nodes", message)
+}
+
+/// Rounds a size down to a whole number of its largest decimal unit.
+fn rounded(bytes: u64) -> Bytes {
+    let unit = 1000_u64.pow(bytes.max(1).ilog10() / 3);
+    Bytes(bytes / unit * unit)
+}
+
+/// Checks that the message kinds named in links and partitions are kinds that the model sends.
+fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), InvalidSetting> {
+    let known = || ["request", "reply"].iter().chain(sent).map(|kind| (*kind).to_string());
+    let mut links = vec![("network.link".to_string(), &scenario.network.link)];
+    if let Some(topology) = &scenario.network.topology {
+        let own = [
+            ("within_zone", Some(&topology.within_zone)),
+            ("within_region", topology.within_region.as_ref()),
+            ("between_regions", Some(&topology.between_regions)),
+        ];
+        let own =
+            own.into_iter().filter_map(|(name, link)| Some((format!("network.topology.{name}"), link?)));
+        links.extend(own);
+    }
+    let of_links = links.into_iter().flat_map(|(path, link)| {
+        let kinds = link.kinds.iter().enumerate();
+        kinds.map(move |(i, (kind, _))| (format!("{path}.kinds[{i}]"), kind))
+    });
+    let of_partitions = scenario.faults.iter().enumerate().filter_map(|(i, line)| match &line.fault {
+        Fault::Partition { only, .. } => Some((format!("faults[{i}].fault.Partition.only"), only.as_ref()?)),
+        _ => None,
+    });
+    for (path, kind) in of_links.chain(of_partitions) {
+        if !known().any(|own| own == *kind) {
+            let error = ConfigError { path, message: format!("this model sends no \"{kind}\" messages") };
+            return Err(InvalidSetting { error, names: known().collect() });
+        }
+    }
+    Ok(())
+}
+
+/// Checks that fault IDs are unique and that `changes` refer to things that exist.
+fn validate_changes(scenario: &Scenario, names: &Names, sent: &[&str]) -> Result<(), InvalidSetting> {
+    let ids = scenario.fault_ids();
+    for (index, id) in ids.iter().enumerate() {
+        if let Some(other) = ids[..index].iter().position(|own| own == id) {
+            let message = format!("faults[{other}] also has the id {id}; use another number");
+            let error = ConfigError { path: format!("faults[{index}].id"), message };
+            return Err(InvalidSetting { error, names: Vec::new() });
+        }
+    }
+    for (index, change) in scenario.changes.iter().enumerate() {
+        change.validate(names, sent, &ids).map_err(|(field, message, names)| {
+            let path = format!("changes[{index}].{field}");
+            InvalidSetting { error: ConfigError { path, message }, names }
+        })?;
+    }
+    Ok(())
+}
+
+/// Checks that the model supports the consistency levels that clients request.
+fn validate_levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), InvalidSetting> {
+    let machines = scenario.cluster.machines();
+    for (i, group) in scenario.clients.iter().enumerate().filter(|(_, group)| !group.levels.is_empty()) {
+        let known = if model.constants().levels {
+            group.levels.all().try_for_each(|level| model.validate_level(&machines, level))
+        } else {
+            Err("this model does not support consistency levels; remove `consistency`".to_string())
+        };
+        known.map_err(|message| {
+            let error = ConfigError { path: format!("clients[{i}].levels"), message };
+            InvalidSetting { error, names: Vec::new() }
+        })?;
+    }
+    Ok(())
+}
+
+/// Translates a field path in the engine's configuration to its path in the scenario file.
+fn file_path(path: &str) -> String {
+    match path.split_once('.') {
+        _ if path == "groups" => "cluster".into(),
+        _ if path.starts_with("schedule") => "run".into(),
+        Some((group, field)) if group.starts_with("groups[") => {
+            format!("cluster.{}", field.replace("places", "zones"))
+        }
+        _ => path.to_string(),
+    }
+}
+
+/// Maximum arrival rate of one client, per second.
+const RATE_MAX: f64 = 1e8;
+
+/// Returns true if `gap` is below the minimum interval of 10 ns.
+fn too_often(gap: SimDuration) -> bool {
+    gap < SimDuration::ns(10)
+}
+
+fn validate_clients(scenario: &Scenario) -> Result<(), ConfigError> {
+    for (i, group) in scenario.clients.iter().enumerate() {
+        let is_too_fast = match &group.load {
+            Load::Open { rate, .. } => too_often(rate.interval()),
+            Load::Curve { points, .. } => points.iter().any(|(_, rate)| *rate > RATE_MAX),
+            _ => false,
+        };
+        if is_too_fast {
+            return fail(format!("clients[{i}].load"), "rate: at most 100000000/s per client");
+        }
+        if loops_in_zero_time(scenario, group) {
+            let message = "think: no step takes any time (no latency, no service time), so simulated time would not advance; \
+                           use a think time or a latency above 0";
+            return fail(format!("clients[{i}].load"), message);
+        }
+        if rejects_in_zero_time(group) {
+            let message = "think: a rejected operation takes no time, so the client would start the next one at the same \
+                           instant, forever; use a think time above 0";
+            return fail(format!("clients[{i}].load"), message);
+        }
+        if let Some(stop) = group.stop
+            && stop < group.start
+        {
+            return fail(format!("clients[{i}].stop"), format!("`stop` is before `start` ({})", group.start));
+        }
+    }
+    Ok(())
+}
+
+/// Returns true if a closed-loop client would certainly loop without simulated time advancing. Other such loops are
+/// caught by the run's limits.
+fn loops_in_zero_time(scenario: &Scenario, group: &ClientConfig) -> bool {
+    let zero = |distribution: &Distribution| distribution.mean() == Some(SimDuration::ZERO);
+    if group.count == 0 || !matches!(&group.load, Load::Closed { think } if zero(think)) {
+        return false;
+    }
+    // Time still advances if any message kind has latency, or any link has a bandwidth limit.
+    let is_instant = |link: &LinkConfig| {
+        zero(&link.latency)
+            && link.kinds.iter().all(|(kind, _)| zero(link.latency_of(kind)))
+            && link.bandwidth.is_none()
+    };
+    let is_network_instant = match &scenario.network.topology {
+        Some(topology) => {
+            [&topology.within_zone, &topology.between_regions]
+                .into_iter()
+                .chain(&topology.within_region)
+                .all(is_instant)
+                && topology.rtt.is_empty()
+                && topology.one_way.is_empty()
+        }
+        None => is_instant(&scenario.network.link),
+    };
+    if !is_network_instant {
+        return false;
+    }
+    let waits = group.retry.attempts > 1 && group.retry.backoff != Backoff::None
+        || group.policies.iter().any(|layer| matches!(layer, Layer::Retry(_)));
+    let processor = &scenario.cluster.processor;
+    if !zero(&processor.request) {
+        // Processing takes time, so only immediate rejections by a full inbox can cause a loop.
+        let capacity =
+            |inbox| (u64::from(inbox) + u64::from(processor.workers)) * u64::from(scenario.cluster.nodes);
+        let is_full = processor.inbox.is_some_and(|inbox: u32| u64::from(group.count) > capacity(inbox));
+        return is_full && processor.overflow == Overflow::Reject && !waits;
+    }
+    let writes = |group: &ClientConfig| {
+        group.mix.operations.iter().any(|(ask, weight)| *ask == OperationKind::Write && *weight > 0.0)
+    };
+    !scenario.model.get().time_passes(&Delays {
+        syncs: scenario.cluster.disk.sync.mean() != Some(SimDuration::ZERO),
+        waits,
+        writes: scenario.clients.iter().all(writes),
+    })
+}
+
+/// Returns true if a closed-loop client has no think time and a policy that can reject operations instantly.
+fn rejects_in_zero_time(group: &ClientConfig) -> bool {
+    let zero = |think: &Distribution| think.mean() == Some(SimDuration::ZERO);
+    let layer = |layer: &Layer| {
+        matches!(
+            layer,
+            Layer::Breaker(_)
+                | Layer::Throttle(_)
+                | Layer::Concurrency(_)
+                | Layer::TokenBucket(_)
+                | Layer::LeakyBucket(_)
+        )
+    };
+    let guard = |guard: &Guard| matches!(guard, Guard::Breaker(_) | Guard::Throttle(_) | Guard::RateLimit(_));
+    matches!(&group.load, Load::Closed { think } if zero(think))
+        && (group.policies.iter().any(layer) || group.retry.guards.iter().any(guard))
+}
+
+fn validate_triggers(scenario: &Scenario) -> Result<(), ConfigError> {
+    for (i, line) in scenario.faults.iter().enumerate() {
+        let path = format!("faults[{i}].when");
+        match &line.when {
+            Trigger::Randomly { rate, .. } if too_often(rate.interval()) => {
+                return fail(path, "rate: at most 100000000/s");
+            }
+            Trigger::Every { gap, .. } if gap.mean().is_some_and(too_often) => {
+                return fail(path, "gap: at least 10ns on average");
+            }
+            Trigger::Chance { step, .. } if too_often(*step) => return fail(path, "step: at least 10ns"),
+            Trigger::At(at) if *at > scenario.run.duration => {
+                let message = format!(
+                    "At: {at} is after run.duration ({}); faults must begin before it",
+                    scenario.run.duration
+                );
+                return fail(path, message);
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn validate_run(scenario: &Scenario) -> Result<(), ConfigError> {
+    if scenario.run.schedule().end_at == SimDuration::ZERO {
+        return fail("run.duration", "the run has no duration; use a length above 0");
+    }
+    Ok(())
+}
+
+/// Validates a check's bounds and metric name. The error has a message and the names to suggest.
+fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
+    let plain = |message: &str| Err((message.to_string(), Vec::new()));
+    match check {
+        CheckSpec::Metric(_, least, most) if !(least.is_finite() && most.is_finite() && least <= most) => {
+            plain("Metric: use two finite numbers, the minimum first")
+        }
+        CheckSpec::Metric(name, ..) if !metric::is_known(name) => {
+            let names: Vec<_> = metric::all().map(|metric| metric.name.to_string()).collect();
+            Err((format!("unknown metric \"{name}\"; run `squall list metrics` for all names"), names))
+        }
+        CheckSpec::Count(_, least, most) if least > most => {
+            plain("Count: the minimum is greater than the maximum")
+        }
+        CheckSpec::Share { from, until, least, most } if from >= until || least > most => {
+            plain("Share: `from` must be before `until`, and `min` must not exceed `max`")
+        }
+        CheckSpec::Own(own) => own.validate().map_err(|why| (why, Vec::new())),
+        _ => Ok(()),
+    }
+}
+
+fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
+    let plain = |path: String, message: &str| {
+        let error = ConfigError { path, message: message.to_string() };
+        Err(InvalidSetting { error, names: Vec::new() })
+    };
+    let has_clients = scenario.clients.iter().any(|group| group.count > 0);
+    let mut names: Vec<String> = Vec::new();
+    for (path, check) in scenario.checks_with_paths() {
+        let about_clients = !matches!(
+            check,
+            CheckSpec::Invariants
+                | CheckSpec::Reaches(_)
+                | CheckSpec::Sometimes(_)
+                | CheckSpec::Metric(..)
+                | CheckSpec::Count(..)
+                | CheckSpec::Agrees(_)
+                | CheckSpec::Steady(_)
+                | CheckSpec::Own(_)
+        );
+        if about_clients && !has_clients {
+            return plain(path, "this check requires clients; add `clients`");
+        }
+        validate_bounds(check).map_err(|(message, names)| InvalidSetting {
+            error: ConfigError { path: path.clone(), message },
+            names,
+        })?;
+        if matches!(check, CheckSpec::Live(_)) && scenario.run.calm == SimDuration::ZERO {
+            return plain(path, "this check requires a quiet period; add `quiet_period: …` to `run`");
+        }
+        if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.settle + scenario.run.calm) {
+            return plain(
+                path,
+                "the run ends sooner than this after the last fault; lengthen `recovery` or `quiet_period`",
+            );
+        }
+        if *check == CheckSpec::Linearizable
+            && let Err(why) = crate::format::run_checks::object_model(&scenario.clients)
+        {
+            return plain(path, &why);
+        }
+        if names.contains(&check.name()) {
+            return plain(path, "this check is listed twice");
+        }
+        names.push(check.name());
+    }
+    if let Expect::Violates { check, share } = &scenario.expect {
+        if !names.contains(check) {
+            let message =
+                format!("check: this scenario has no check \"{check}\"; use one of {}", names.join(", "));
+            return Err(InvalidSetting { error: ConfigError { path: "expect".into(), message }, names });
+        }
+        if share.0 > share.1 {
+            return plain("expect".into(), "share: the minimum is greater than the maximum");
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,117 @@
+//! Resolves a name or path to a scenario from the library, a file or a capsule.
+
+use std::path::Path;
+
+use sim_core::types::describe::Shape;
+
+use crate::campaigns::manifest::RUN_MANIFEST;
+use crate::format::build_id::program;
+use crate::format::capsule::{CAPSULE, Capsule};
+use crate::format::error::ScenarioError;
+use crate::format::escape::file_argument;
+use crate::format::library;
+use crate::format::syntax::{Document, Kind};
+use crate::format::validated::ValidScenario;
+
+/// Returns the scenario names in a comparison file, or `None` if `text` is not a comparison. Unparsable text also gives
+/// `None`, so that the scenario loader reports the error.
+pub(crate) fn compared_scenarios(text: &str, origin: &str) -> Option<Vec<String>> {
+    let document = Document::parse(text, origin, Shape::NOTHING, &[]).ok()?;
+    let mut names: Vec<String> = Vec::new();
+    if let Kind::List(policies) = &document.root().field("candidates")?.kind {
+        for policy in policies {
+            if let Some(Kind::Text(name)) = policy.field("scenario").map(|own| &own.kind)
+                && !names.contains(name)
+            {
+                names.push(name.clone());
+            }
+        }
+    }
+    Some(names)
+}
+
+/// Builds the error for a comparison given where a scenario is required.
+fn not_a_scenario(name: &str, scenarios: &[String]) -> ScenarioError {
+    ScenarioError::Comparison(format!(
+        "{name} is a comparison, not a scenario: `squall compare {name}`; it compares {}",
+        scenarios.join(", ")
+    ))
+}
+
+/// Loads a capsule's scenario with overrides, keeping the capsule's seed.
+fn from_capsule(name: &str, capsule: &Capsule, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+    let scenario = ValidScenario::parse(name, &capsule.loaded.text, overrides)?;
+    Ok(ValidScenario { seed: Some(capsule.seed), ..scenario })
+}
+
+/// Returns the error message for a directory given in place of a scenario.
+fn directory_message(name: &str) -> String {
+    let has_run = [CAPSULE, RUN_MANIFEST].iter().any(|file| Path::new(name).join(file).exists());
+    let hint = if has_run {
+        format!("it has finished runs: {} replay {}", program(), file_argument(name))
+    } else {
+        "name a scenario file in it".into()
+    };
+    format!("{name} is a directory; {hint}")
+}
+
+/// Returns an error message if the file looks like a history or a CSV table and not a scenario.
+fn wrong_type_message(name: &str, text: &str) -> Option<String> {
+    let file = file_argument(name);
+    let start = text.trim_start();
+    if ["{:", "[{:", ";; squall-history", "{\"squall-history", "{\"process", "{\"type"]
+        .iter()
+        .any(|mark| start.starts_with(mark))
+    {
+        return Some(format!("{name} is a history, not a scenario: {} check {file}", program()));
+    }
+    let is_table = Path::new(name).extension().is_some_and(|ending| ending == "csv" || ending == "tsv");
+    is_table.then(|| format!("{name} is a table, not a scenario; a scenario reads arrivals from it with load: ReplayCsv({name:?})"))
+}
+
+/// Loads one run from a multi-run file: `failover.capsules:2` is the second. Returns `None` if `name` does not refer to
+/// such a file.
+fn nth_capsule(name: &str) -> Option<Result<Capsule, ScenarioError>> {
+    let (path, number) = name.rsplit_once(':')?;
+    let number = number.parse().ok()?;
+    let is_capsules_file = path.ends_with(".capsules");
+    let text =
+        files::read(Path::new(path)).ok().filter(|text| is_capsules_file || Capsule::is_capsule(text))?;
+    Some(Capsule::nth(&text, path, number))
+}
+
+/// Loads and validates a scenario, given its library name or the path of a scenario or capsule file. Applies
+/// `path=value` overrides.
+///
+/// # Errors
+/// The scenario is missing, unreadable or invalid.
+pub fn load(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+    if let Some(text) = library::text(name_or_path) {
+        return ValidScenario::parse(name_or_path, text, overrides);
+    }
+    if let Some(text) = library::comparison(name_or_path) {
+        return Err(not_a_scenario(
+            name_or_path,
+            &compared_scenarios(text, name_or_path).unwrap_or_default(),
+        ));
+    }
+    if Path::new(name_or_path).is_dir() {
+        return Err(ScenarioError::Folder(directory_message(name_or_path)));
+    }
+    match files::read(Path::new(name_or_path)) {
+        Ok(text) => match compared_scenarios(&text, name_or_path) {
+            Some(scenarios) => Err(not_a_scenario(name_or_path, &scenarios)),
+            None if Capsule::is_capsule(&text) => {
+                from_capsule(name_or_path, &Capsule::parse(&text, name_or_path)?, overrides)
+            }
+            None => ValidScenario::parse(name_or_path, &text, overrides).map_err(|wrong| {
+                wrong_type_message(name_or_path, &text).map_or(wrong, ScenarioError::Comparison)
+            }),
+        },
+        Err(why) if why.kind() == std::io::ErrorKind::NotFound => match nth_capsule(name_or_path) {
+            Some(capsule) => from_capsule(name_or_path, &capsule?, overrides),
+            None => Err(ScenarioError::not_in_library(name_or_path)),
+        },
+        Err(why) => Err(ScenarioError::Unreadable { path: name_or_path.to_string(), why }),
+    }
+}

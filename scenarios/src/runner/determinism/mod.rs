@@ -1,0 +1,218 @@
+//! Detects nondeterministic models by repeating a run.
+//!
+//! `events` compares the events delivered to the nodes, and `handlers` compares the effects that they produce. The
+//! first run records a small summary of each event. A repetition stops at the first event that differs.
+
+mod events;
+mod handlers;
+
+use std::fmt;
+use std::ops::Range;
+
+use models::Model;
+use sim_core::{Record, Time};
+
+use crate::format::capsule::Capsule;
+use crate::format::limits;
+use crate::format::schema::{AnyModel, Scenario, registry};
+use crate::format::validated::ValidScenario;
+use crate::runner::attempt;
+use crate::runner::driver::drive_until_panic;
+use crate::runner::panics::catch;
+pub use events::Difference;
+use events::{Comparer, Recorder};
+use handlers::{DivergentCall, HandlerLog};
+
+/// Maximum number of events that [`sample`] compares. Bounds the time and memory that the check adds to a campaign.
+const SAMPLE_EVENTS: u64 = 1_000_000;
+/// Short runs are repeated until they total this many events. One repetition is not enough: a two-key `HashMap`
+/// iterates in the same order half the time.
+const REPEAT_EVENTS: u64 = 100_000;
+/// Minimum and maximum number of repetitions.
+const REPEATS: (u64, u64) = (2, 12);
+/// Number of handler calls that a run logs as text.
+const WINDOW: usize = 2_000;
+/// Stack size of the repetition thread, equal to that of a main thread on Linux.
+const STACK_BYTES: usize = 8 << 20;
+
+const CAUSES: &str = "\
+usual causes, in a handler or in state that an earlier handler stored:
+  the iteration order of a HashMap or HashSet: use BTreeMap, BTreeSet or IndexMap
+  the wall clock (Instant::now, SystemTime::now): use ctx.now()
+  system randomness (thread_rng, rand::rng, random UUIDs): use ctx.rng()
+  statics, thread-locals and global counters: keep the state in the node
+  addresses, thread IDs and process IDs, also as sort keys: use ctx.me() or a counter";
+
+/// Evidence that runs of one scenario and seed differ. It prints as a report with the usual causes.
+#[derive(Clone, Debug)]
+pub struct Nondeterminism {
+    scenario: String,
+    seed: u64,
+    evidence: Box<Evidence>,
+}
+
+#[derive(Clone, Debug)]
+enum Evidence {
+    /// A handler produced different effects from the same input.
+    Handler(DivergentCall),
+    /// An event differs, although all handlers before it agreed.
+    Event(Difference),
+    /// A failure did not reproduce, but further repetitions agree with each other.
+    Finding(String),
+}
+
+impl fmt::Display for Nondeterminism {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "nondeterminism: two runs of {} with seed {} differ", self.scenario, self.seed)?;
+        match &*self.evidence {
+            Evidence::Handler(culprit) => write!(f, "{culprit}")?,
+            Evidence::Event(difference) => writeln!(
+                f,
+                "{difference}\nall handlers had equal effects until then: check `Model::groups`, `Node::message_bytes` and \
+                 `Node::resets`"
+            )?,
+            Evidence::Finding(difference) => writeln!(
+                f,
+                "{difference}\nfurther runs agree in every handler: look for state that outlives a run, a value that differs \
+                 between processes, or a check that is not deterministic"
+            )?,
+        }
+        f.write_str(CAUSES)
+    }
+}
+
+impl std::error::Error for Nondeterminism {}
+
+/// Runs a scenario twice with the same seed and compares the events.
+///
+/// # Errors
+/// Returns the first event that differs.
+pub fn check(loaded: &ValidScenario, seed: u64) -> Result<(), Difference> {
+    run_twice(&loaded.scenario, loaded.scenario.model.get(), seed)
+}
+
+/// Like [`check`], but runs `model` in place of the scenario's model.
+///
+/// # Errors
+/// Returns the first event that differs.
+pub fn check_model<M: Model>(loaded: &ValidScenario, model: &M, seed: u64) -> Result<(), Difference> {
+    run_twice(&loaded.scenario, model, seed)
+}
+
+fn run_twice(scenario: &Scenario, model: &dyn AnyModel, seed: u64) -> Result<(), Difference> {
+    Baseline::new(scenario, model, seed, 0..0).repeat().1.map_or(Ok(()), Err)
+}
+
+/// Repeats a run, on this thread and on another, and compares every event and the effects of every handler.
+///
+/// # Errors
+/// The runs differ.
+pub fn verify(loaded: &ValidScenario, seed: u64) -> Result<(), Nondeterminism> {
+    conclude(loaded, seed, evidence(&loaded.scenario, seed))
+}
+
+/// Like [`verify`], but checks only the first million events. Skips built-in models, which Squall's tests cover.
+///
+/// # Errors
+/// The runs differ.
+pub fn sample(loaded: &ValidScenario, seed: u64) -> Result<(), Nondeterminism> {
+    if registry::is_built_in(&loaded.scenario.model) {
+        return Ok(());
+    }
+    let mut scenario = loaded.scenario.clone();
+    let events = &mut scenario.run.limits.events;
+    *events = Some(events.map_or(SAMPLE_EVENTS, |limit| limit.min(SAMPLE_EVENTS)));
+    conclude(loaded, seed, evidence(&scenario, seed))
+}
+
+/// Replays a capsule once to confirm that it has the same fingerprint and fails the same check.
+///
+/// # Errors
+/// The failure did not reproduce. Further runs try to identify the nondeterministic handler for the error.
+pub fn confirm(capsule: &Capsule) -> Result<(), Nondeterminism> {
+    let Capsule { loaded, seed, .. } = capsule;
+    let outcome = attempt(loaded, *seed);
+    // A run that this machine cannot finish says nothing about the model.
+    if outcome.checks.iter().any(|check| check.name == limits::CHECK) {
+        return Ok(());
+    }
+    let fails =
+        |name: &String| outcome.checks.iter().any(|check| check.name == *name && check.verdict.is_fail());
+    let again = outcome.record.fingerprint;
+    let difference = match (&capsule.check, capsule.fingerprint) {
+        (Some(check), _) if !fails(check) => {
+            format!("\"{check}\" failed in the first run, but not in the second")
+        }
+        (_, Some(first)) if first != again => format!("the fingerprint was {first}, and then {again}"),
+        _ => return Ok(()),
+    };
+    conclude(loaded, *seed, evidence(&loaded.scenario, *seed).or(Some(Evidence::Finding(difference))))
+}
+
+fn conclude(loaded: &ValidScenario, seed: u64, evidence: Option<Evidence>) -> Result<(), Nondeterminism> {
+    let Some(evidence) = evidence else { return Ok(()) };
+    Err(Nondeterminism { scenario: loaded.name.clone(), seed, evidence: Box::new(evidence) })
+}
+
+/// Returns the first difference between a run and its repetitions, with the effects as text if possible.
+fn evidence(scenario: &Scenario, seed: u64) -> Option<Evidence> {
+    let search = |window| {
+        // Ignore a panic before the first event: the normal run reports it.
+        catch(|| Baseline::new(scenario, scenario.model.get(), seed, window).search()).ok().flatten()
+    };
+    let found = search(0..WINDOW)?;
+    match &found {
+        Evidence::Handler(culprit) if !culprit.has_text() => {
+            search(culprit.position - WINDOW / 2..culprit.position + WINDOW / 2).or(Some(found))
+        }
+        _ => Some(found),
+    }
+}
+
+/// The first run, against which repetitions are compared.
+struct Baseline<'a> {
+    scenario: &'a Scenario,
+    model: &'a dyn AnyModel,
+    seed: u64,
+    window: Range<usize>,
+    events: Recorder,
+    handlers: HandlerLog,
+    record: Record,
+}
+
+impl<'a> Baseline<'a> {
+    fn new(scenario: &'a Scenario, model: &'a dyn AnyModel, seed: u64, window: Range<usize>) -> Baseline<'a> {
+        let mut both = (Recorder::default(), HandlerLog::new(window.clone()));
+        let record = drive_until_panic(scenario, model, seed, Time::NEVER, Some(&mut both));
+        let (events, mut handlers) = both;
+        handlers.finish(&record);
+        Baseline { scenario, model, seed, window, events, handlers, record }
+    }
+
+    /// Runs once more, and returns the first handler and the first event that differ.
+    fn repeat(&self) -> (Option<DivergentCall>, Option<Difference>) {
+        let mut both = (Comparer::new(&self.events), HandlerLog::new(self.window.clone()));
+        let record = drive_until_panic(self.scenario, self.model, self.seed, Time::NEVER, Some(&mut both));
+        let (events, mut handlers) = both;
+        handlers.finish(&record);
+        (self.handlers.first_divergence(&handlers, &self.record), events.difference())
+    }
+
+    /// Repeats the run until it diverges or the repetitions are used up. Every other repetition uses a new thread, to
+    /// vary stack addresses and thread-locals.
+    fn search(&self) -> Option<Evidence> {
+        let repeats = (REPEAT_EVENTS / self.record.events.max(1)).clamp(REPEATS.0, REPEATS.1);
+        (0..repeats).find_map(|number| {
+            let elsewhere = if number % 2 == 1 { self.repeat_on_new_thread() } else { None };
+            let (culprit, difference) = elsewhere.unwrap_or_else(|| self.repeat());
+            culprit.map(Evidence::Handler).or(difference.map(Evidence::Event))
+        })
+    }
+
+    fn repeat_on_new_thread(&self) -> Option<(Option<DivergentCall>, Option<Difference>)> {
+        std::thread::scope(|scope| {
+            let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
+            thread.spawn_scoped(scope, || self.repeat()).ok()?.join().ok()
+        })
+    }
+}

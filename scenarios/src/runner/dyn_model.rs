@@ -1,0 +1,103 @@
+//! Implements the type-erased `AnyModel` trait for every `Model`, so that a scenario can hold any model.
+
+use std::any::TypeId;
+use std::sync::Arc;
+
+use models::interface::spans::SpanKind;
+use models::{Cluster, Delays, Model, NodeState, StateView, SurvivingWrites};
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::engine::observer::DynObserver;
+use sim_core::nodes::erased::{AnyConfig, AnyNode, TypedObserver};
+use sim_core::{
+    Call, ClientConfig, ConsistencyLevel, Disk, NetworkConfig, Node, NodeGroup, Record, SimDuration, States,
+    Terminology, Time, TraceSpan,
+};
+
+use crate::format::schema::{AnyModel, ClusterSample, ModelConstants, SampleKind, Scenario};
+use crate::runner::convergence_sampler::holdings;
+use crate::runner::driver::fast;
+
+impl<M: Model> AnyModel for M {
+    fn constants(&self) -> ModelConstants {
+        ModelConstants {
+            name: M::NAME,
+            levels: M::LEVELS,
+            values: M::VALUES,
+            replicated: M::REPLICATED,
+            has_invariants: TypeId::of::<M::Invariants>() != TypeId::of::<()>(),
+            message_kinds: M::Node::MESSAGE_KINDS,
+            words: [M::WORDS, M::Node::WORDS],
+        }
+    }
+    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+        Model::validate(self, cluster)
+    }
+    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
+        Model::validate_network(self, network)
+    }
+    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        Model::validate_clients(self, cluster, clients)
+    }
+    fn validate_versions(&self) -> Result<(), (String, String)> {
+        Model::validate_versions(self)
+    }
+    fn validate_level(&self, cluster: &Cluster, level: ConsistencyLevel) -> Result<(), String> {
+        Model::validate_level(self, cluster, level)
+    }
+    fn offers(&self, call: &Call) -> bool {
+        Model::offers(self, call)
+    }
+    fn doubtful(&self) -> Option<(&'static str, String)> {
+        Model::doubtful(self)
+    }
+    fn size(&self) -> Option<u32> {
+        Model::size(self)
+    }
+    fn time_passes(&self, delays: &Delays) -> bool {
+        Model::time_passes(self, delays)
+    }
+    fn memory(&self, cluster: &Cluster) -> u64 {
+        Model::memory(self, cluster)
+    }
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
+        AnyConfig::groups::<M::Node>(Model::groups(self, cluster))
+    }
+    fn invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>> {
+        Box::new(TypedObserver::<M::Node, _>::new(Model::invariants(self, cluster)))
+    }
+    fn holdings(&self, states: States<'_, AnyNode>, at: Time, look: SampleKind) -> ClusterSample {
+        holdings::<M>(states.typed(AnyNode::get), at, look)
+    }
+    fn planned(&self) -> Vec<(String, SimDuration, SimDuration)> {
+        Model::planned(self)
+    }
+    fn span_kinds(&self, cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
+        Model::span_kinds(self, cluster, spans)
+    }
+    fn cost(&self, states: States<'_, AnyNode>, at: Time) -> Option<f64> {
+        M::cost(states.typed(AnyNode::get::<M::Node>).live(), at)
+    }
+    fn survivors(&self, states: States<'_, AnyNode>, at: Time) -> Option<SurvivingWrites> {
+        M::survivors(states.typed(AnyNode::get::<M::Node>).live(), at)
+    }
+    fn terminology(&self) -> Terminology {
+        M::terminology()
+    }
+    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>) {
+        if let Some(node) = node.get() {
+            M::inspect(NodeState::Up(node), view);
+        }
+    }
+    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>) {
+        M::inspect(NodeState::Down(self, disk), view);
+    }
+    fn run_fast(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        pulse: Option<&Arc<ProgressHandle>>,
+    ) -> Option<Record> {
+        // The condition is constant, so `fast` is not instantiated for other models.
+        if const { M::FAST.is_some() } { fast(scenario, self, seed, pulse) } else { None }
+    }
+}

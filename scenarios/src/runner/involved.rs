@@ -1,0 +1,22 @@
+//! The nodes and log entries that the violation of a model's invariant is about.
+
+use sim_core::Involved;
+
+use crate::format::schema::CheckSpec;
+use crate::format::validated::ValidScenario;
+use crate::runner::Outcome;
+use crate::runner::driver::drive_until_panic;
+
+/// Repeats a run until its violation and asks the invariants. The result is empty if no invariant failed.
+pub(crate) fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
+    let (scenario, record) = (&loaded.scenario, &outcome.record);
+    let name = CheckSpec::Invariants.name();
+    let has_failed = outcome.checks.iter().any(|check| check.name == name && check.verdict.is_fail());
+    let Some(violation) = record.violation.as_ref().filter(|_| has_failed) else {
+        return Involved::default();
+    };
+    let model = scenario.model.get();
+    let mut invariants = model.invariants(&scenario.cluster.machines());
+    drive_until_panic(scenario, model, record.seed, violation.at, Some(&mut *invariants));
+    invariants.see_involved().unwrap_or_else(|| Involved::named_in(record))
+}

@@ -1,0 +1,374 @@
+//! Runs one scenario with one seed and evaluates its checks and metrics.
+
+pub(crate) mod convergence_sampler;
+pub mod determinism;
+pub(crate) mod driver;
+mod dyn_model;
+pub(crate) mod failure_predicate;
+pub(crate) mod involved;
+#[cfg(test)]
+mod laws;
+pub mod malloc_warmup;
+pub mod objectives;
+pub mod panics;
+pub mod parallel;
+pub mod probe;
+pub mod recording;
+pub mod replay;
+mod truncated_run;
+
+use std::sync::Arc;
+
+use checks::stats::warm_up::{SteadyState, steady_state};
+use checks::verdict::Verdict;
+use checks::{Metrics, metric};
+use serde_json::{Value, json};
+use sim_core::engine::observer::DynObserver;
+use sim_core::faults::intervention::Change;
+use sim_core::nodes::erased::AnyNode;
+use sim_core::records::terminology::Roles;
+use sim_core::{Peer, Time};
+
+use crate::format::limits::{self, ProgressHandle};
+use crate::format::run_checks;
+use crate::format::schema::{CheckSpec, Expect, Scenario};
+use crate::format::validated::{ValidScenario, format_range};
+use convergence_sampler::ReplicaSampler;
+use panics::{Panic, catch};
+
+pub use sim_core::faults::WITHOUT_TARGET;
+pub use sim_core::{History, Injection, Record};
+
+pub use crate::format::run_checks::CheckResult;
+
+/// Options for a single run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RunOptions {
+    /// Skips the checks, to benchmark the engine alone.
+    pub unchecked: bool,
+}
+
+/// The result of a run: its record, check results and metrics.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    /// Everything recorded during the run.
+    pub record: Record,
+    /// Result of each check, in scenario order.
+    pub checks: Vec<CheckResult>,
+    /// The metrics, by name.
+    pub metrics: Metrics,
+    /// True if the verdicts match what the scenario expects of a single run.
+    pub as_expected: bool,
+}
+
+impl Outcome {
+    /// Returns a note if this run passed a check that the scenario expects most seeds to fail.
+    #[must_use]
+    pub fn rare_pass_note(&self, loaded: &ValidScenario) -> Option<String> {
+        let Expect::Violates { check, share: (min, max) } = &loaded.scenario.expect else { return None };
+        let passed = |own: &CheckResult| own.name == *check && own.verdict == Verdict::Pass;
+        let is_rare = min.get() > 0.5 && !loaded.changed && self.checks.iter().any(passed);
+        is_rare
+            .then(|| format!("but \"{check}\" is expected to fail on {} of seeds", format_range(*min, *max)))
+    }
+
+    pub(crate) fn of(loaded: &ValidScenario, mut record: Record, options: &RunOptions) -> Outcome {
+        let scenario = &loaded.scenario;
+        Roles::store(&scenario.model.get().terminology(), &mut record);
+        if let Some(panic) = Panic::of(&record) {
+            return Outcome::of_panic(loaded, record, &panic);
+        }
+        if let Some(limit) = limits::reached(scenario, &record) {
+            // A partial run proves nothing, and its metrics are not comparable with those of full runs.
+            record = limits::reproducible_record(record);
+            let mut checks = run_checks::undecided(scenario, "the run ended early, at a limit");
+            checks.push(limit);
+            return Outcome { record, checks, metrics: Metrics::default(), as_expected: false };
+        }
+        let metrics = metric::compute_for_load(
+            &record,
+            &run_checks::phases(scenario),
+            run_checks::load_interval(scenario),
+        );
+        let checks =
+            if options.unchecked { Vec::new() } else { run_checks::run_checks(scenario, &record, &metrics) };
+        let as_expected = run_checks::as_expected(scenario.all_checks(), &loaded.expects(), &checks);
+        Outcome { record, checks, metrics, as_expected }
+    }
+
+    fn of_panic(loaded: &ValidScenario, record: Record, panic: &Panic) -> Outcome {
+        let mut checks = run_checks::undecided(&loaded.scenario, "the run ended early, in a panic");
+        checks.push(panic.result(&record));
+        Outcome { record, checks, metrics: Metrics::default(), as_expected: false }
+    }
+
+    /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
+    #[must_use]
+    pub fn verdict(&self) -> &'static str {
+        run_checks::worst_verdict(&self.checks)
+    }
+
+    /// Returns the `invoked_index` of the last operation in a failed check's witness.
+    #[must_use]
+    pub fn blamed(&self) -> Option<u64> {
+        self.witness_operations().last()
+    }
+
+    /// Returns the `invoked_index` of each operation in the first non-empty witness of a failed check. The offending
+    /// operation is last.
+    pub(crate) fn witness_operations(&self) -> impl Iterator<Item = u64> {
+        let mut stories = self.checks.iter().filter_map(|check| match &check.verdict {
+            checks::verdict::Verdict::Fail(witness) => Some(witness.entries.as_slice()),
+            _ => None,
+        });
+        let entries = &self.record.history.entries;
+        let story = stories.find(|story| !story.is_empty()).unwrap_or_default();
+        story.iter().filter_map(|index| Some(entries.get(*index)?.invoked_index))
+    }
+
+    /// Lists all keys that violate linearizability, if there are several. The witness shows only one key.
+    #[must_use]
+    pub fn violated_keys(&self, loaded: &ValidScenario) -> Option<String> {
+        let failed =
+            |check: &&CheckResult| check.name == CheckSpec::Linearizable.name() && check.verdict.is_fail();
+        self.checks.iter().find(failed)?;
+        run_checks::violated_keys(&loaded.scenario.clients, &self.record)
+    }
+
+    /// Returns a message for each of the scenario's `changes` that never took effect, usually because the scenario was
+    /// edited after the change was recorded.
+    #[must_use]
+    pub fn unapplied(&self, loaded: &ValidScenario) -> Vec<String> {
+        let Scenario { faults, changes, .. } = &loaded.scenario;
+        let has = |is: &dyn Fn(&Injection) -> bool| self.record.faults.iter().any(is);
+        let ids = loaded.scenario.fault_ids();
+        let applied = |(index, change): &(usize, &Change)| match change {
+            Change::End { fault, at } => {
+                has(&|own| ids.get(own.line) == Some(fault) && own.until == Some(Time::ZERO + *at))
+            }
+            _ => has(&|own| own.line == faults.len() + index),
+        };
+        let missing = changes.iter().enumerate().filter(|change| !applied(change));
+        let line = |(index, change): (usize, &Change)| match change {
+            Change::Reseed { from, .. } => {
+                format!("changes[{index}] did not apply: the run ended before {from}")
+            }
+            Change::End { fault, at } => {
+                format!("changes[{index}] did not apply: no fault of line {fault} was in force at {at}")
+            }
+            Change::Timeout { node, at } => {
+                format!("changes[{index}] did not apply: {node} had no timer at {at}")
+            }
+            Change::Drop { from, to, kind, number }
+            | Change::Deliver { from, to, kind, number, .. }
+            | Change::Delay { from, to, kind, number, .. }
+            | Change::Duplicate { from, to, kind, number, .. } => {
+                format!(
+                    "changes[{index}] did not apply: {from} sent {to} fewer than {number} \"{kind}\" messages"
+                )
+            }
+        };
+        missing.map(line).collect()
+    }
+
+    /// Returns a message for each fault that was never injected.
+    #[must_use]
+    pub fn idle_faults(&self, loaded: &ValidScenario) -> Vec<String> {
+        let was_injected = |index: usize| self.record.faults.iter().any(|fault| fault.line == index);
+        let idle = (0..loaded.scenario.faults.len()).filter(|index| !was_injected(*index));
+        idle.map(|index| format!("faults[{index}] was never injected")).collect()
+    }
+
+    /// Returns the marks named by `Sometimes` checks that did not occur in this run.
+    #[must_use]
+    pub fn never_fired(&self) -> Vec<&str> {
+        let unseen = self.checks.iter().filter(|check| check.verdict.word() == "unknown");
+        unseen.filter_map(|check| check.name.strip_prefix("sometimes ")).collect()
+    }
+
+    /// Returns the JSON document that `run --json` prints.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let record = &self.record;
+        let name = |peer: &Peer| record.name_of(*peer);
+        let faults: Vec<Value> = record
+            .faults
+            .iter()
+            .map(|fault| {
+                json!({
+                    "fault": fault.fault,
+                    "at_ns": fault.at.0,
+                    "until_ns": fault.until.map(|until| until.0),
+                    "targets": fault.targets.iter().map(name).collect::<Vec<_>>(),
+                    "detail": fault.detail,
+                    "line": fault.line,
+                    "no_effect": fault.no_effect(),
+                })
+            })
+            .collect();
+        json!({
+            "schema": 1,
+            "scenario": record.scenario,
+            "scenario_hash": record.scenario_hash,
+            "seed": record.seed,
+            "version": crate::format::build_id::VERSION,
+            "fingerprint": record.fingerprint.to_string(),
+            "events": record.events,
+            "simulated_ns": record.ended.0,
+            "verdict": self.verdict(),
+            "as_expected": self.as_expected,
+            "checks": self.checks.iter().map(check_json).collect::<Vec<_>>(),
+            "metrics": self.metrics,
+            "marks": sorted(&record.marks),
+            "faults": faults,
+            "steady": steady_state(record).map(|course| match course {
+                SteadyState::Steady { from, mean_ms, half_width_ms } => {
+                    json!({ "from_ns": from.0, "latency_ms_mean": mean_ms, "half_width_ms": half_width_ms })
+                }
+                SteadyState::Drifting => Value::Bool(false),
+            }),
+        })
+    }
+}
+
+/// Encodes a check result as JSON, including the witness of a failure.
+pub(crate) fn check_json(check: &CheckResult) -> Value {
+    let mut value = json!({ "name": check.name, "verdict": check.verdict.word(), "detail": check.detail });
+    if let checks::verdict::Verdict::Fail(witness) = &check.verdict {
+        value["witness"] = json!({
+            "anomaly": witness.anomaly,
+            "headline": witness.headline,
+            "story": witness.story,
+            "entries": witness.entries,
+            "edges": witness.edges.iter().map(|e| json!({"from": e.from, "to": e.to, "why": e.why})).collect::<Vec<_>>(),
+        });
+    }
+    value
+}
+
+/// Sorts marks by name, so that output does not depend on the order of their first occurrence.
+pub(crate) fn sorted(marks: &indexmap::IndexMap<String, u64>) -> indexmap::IndexMap<String, u64> {
+    let mut marks = marks.clone();
+    marks.sort_unstable_keys();
+    marks
+}
+
+/// Runs a scenario once. A panic in the model propagates, unless the scenario came from a capsule. Use [`attempt`] to
+/// catch panics.
+#[must_use]
+pub fn run(loaded: &ValidScenario, seed: u64, options: &RunOptions) -> Outcome {
+    Outcome::of(loaded, record(loaded, seed, None), options)
+}
+
+/// Runs a scenario once. A panic ends the run and fails the check [`panics::CHECK`](panics::CHECK).
+#[must_use]
+pub fn attempt(loaded: &ValidScenario, seed: u64) -> Outcome {
+    or_panic(loaded, seed, || run(loaded, seed, &RunOptions::default()))
+}
+
+/// Calls `run` and converts a panic into a failed outcome.
+///
+/// A second run finds the panic's node and time, so runs without a panic pay nothing. The panic counts even if it
+/// occurred in a check or the second run does not reproduce it.
+fn or_panic(loaded: &ValidScenario, seed: u64, run: impl FnOnce() -> Outcome) -> Outcome {
+    catch(run).unwrap_or_else(|panic| {
+        let record = catch(|| until_panic(loaded, seed)).unwrap_or_default();
+        Outcome::of_panic(loaded, with_scenario_id(loaded, record), &panic)
+    })
+}
+
+fn until_panic(loaded: &ValidScenario, seed: u64) -> Record {
+    driver::drive_until_panic(&loaded.scenario, loaded.scenario.model.get(), seed, Time::NEVER, None)
+}
+
+/// Returns whether to report panics as results. True for capsules, which may have been saved to reproduce a panic.
+pub(crate) fn reports_panics(loaded: &ValidScenario) -> bool {
+    loaded.seed.is_some()
+}
+
+/// Runs a scenario once, reporting progress to other threads through `pulse`.
+#[must_use]
+pub fn run_with_pulse(
+    loaded: &ValidScenario,
+    seed: u64,
+    options: &RunOptions,
+    pulse: &Arc<ProgressHandle>,
+) -> Outcome {
+    Outcome::of(loaded, record(loaded, seed, Some(pulse)), options)
+}
+
+/// The completed portion of a run that was interrupted through its progress handle.
+#[derive(Clone, Debug)]
+pub struct PartialRun {
+    /// The scenario with an event limit that stops at the same event on any machine.
+    pub loaded: ValidScenario,
+    /// Outcome of the run up to the interruption.
+    pub outcome: Outcome,
+}
+
+/// Like [`run_with_pulse`], but also returns the partial run if it was interrupted. The main outcome omits the partial
+/// data, which would differ between machines.
+#[must_use]
+pub fn run_interruptible(
+    loaded: &ValidScenario,
+    seed: u64,
+    options: &RunOptions,
+    pulse: &Arc<ProgressHandle>,
+) -> (Outcome, Option<PartialRun>) {
+    let record = record(loaded, seed, Some(pulse));
+    let (events, ..) = pulse.read();
+    let Some(part) = truncated_run::truncated(loaded, &record, events) else {
+        return (Outcome::of(loaded, record, options), None);
+    };
+    let bare = Record { violation: record.violation.clone(), ..limits::header_only(&record) };
+    let outcome = Outcome::of(loaded, bare, options);
+    let reason = limits::interruption_note(&part.scenario, &record, events);
+    let mut ended = Outcome::of(&part, with_scenario_id(&part, limits::as_event_limit(record)), options);
+    for check in ended.checks.iter_mut().filter(|check| check.name == limits::CHECK) {
+        (check.verdict, check.detail) = (Verdict::Unknown(reason.clone()), reason.clone());
+    }
+    (outcome, Some(PartialRun { loaded: part, outcome: ended }))
+}
+
+fn record(loaded: &ValidScenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
+    let whole = || driver::run_to_end(&loaded.scenario, seed, pulse);
+    if !reports_panics(loaded) {
+        return with_scenario_id(loaded, whole());
+    }
+    let record = catch(whole).unwrap_or_else(|panic| {
+        let record = until_panic(loaded, seed);
+        // The panic counts even if the second run does not repeat it.
+        let repeated = Panic::of(&record).and(record.violation.clone());
+        let violation = repeated.unwrap_or_else(|| panic.violation(record.ended, Peer::node(0)));
+        Record { violation: Some(violation), ..record }
+    });
+    with_scenario_id(loaded, record)
+}
+
+/// Sets the scenario's name and hash in a record.
+pub(crate) fn with_scenario_id(loaded: &ValidScenario, record: Record) -> Record {
+    Record { scenario: loaded.name.clone(), scenario_hash: loaded.hash.clone(), ..record }
+}
+
+/// Like [`attempt`], but with an observer.
+pub(crate) fn run_observed(
+    loaded: &ValidScenario,
+    seed: u64,
+    observer: &mut dyn DynObserver<AnyNode>,
+) -> Outcome {
+    let scenario = &loaded.scenario;
+    or_panic(loaded, seed, || {
+        let record = driver::drive(scenario, scenario.model.get(), seed, Time::NEVER, Some(observer));
+        Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())
+    })
+}
+
+/// Runs a scenario without evaluating its checks. Returns the record and the messages that the network dropped or
+/// duplicated.
+pub(crate) fn run_with_message_log(loaded: &ValidScenario, seed: u64) -> (Record, Vec<Change>) {
+    let (scenario, mut looks) = (&loaded.scenario, ReplicaSampler::of(&loaded.scenario).with_message_log());
+    let (world, _) =
+        driver::drive_to_panic(scenario, scenario.model.get(), seed, Time::NEVER, (None, &mut looks));
+    let noted = world.noted_messages();
+    (world.finish(), noted)
+}

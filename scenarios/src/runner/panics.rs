@@ -1,0 +1,112 @@
+//! Converts panics into results. A caught panic fails the check [`CHECK`] and records its source line.
+//!
+//! The source line is only available to a panic hook. The first catch installs a hook, which forwards all other panics
+//! to the previous hook.
+
+use std::cell::Cell;
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::Once;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use checks::verdict::{Verdict, Witness};
+use sim_core::{Peer, Record, Time, Violation};
+
+use crate::format::escape::{panic_message, shortened};
+use crate::format::run_checks::CheckResult;
+
+/// The name of the check that a panic fails. Its anomaly is the source line: `src/main.rs:14`.
+pub const CHECK: &str = "panic";
+
+/// Prefix of the violation's property name when a panic ends a run. The source line follows it.
+const PROPERTY: &str = "panic at ";
+/// Maximum length of a panic message, in characters. A failed `assert_eq!` can print a whole log.
+const MESSAGE_MAX: usize = 400;
+
+/// A caught panic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Panic {
+    /// Source location, as `file:line`.
+    line: String,
+    /// The message, on one line.
+    message: String,
+}
+
+thread_local! {
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    /// Source line of the latest panic inside [`catch`].
+    static LINE: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Number of [`quietly`] calls in progress.
+static QUIET: AtomicUsize = AtomicUsize::new(0);
+
+/// Runs `work` with panic messages suppressed on all threads.
+pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
+    install_hook();
+    QUIET.fetch_add(1, Ordering::Relaxed);
+    let result = panic::catch_unwind(AssertUnwindSafe(work));
+    QUIET.fetch_sub(1, Ordering::Relaxed);
+    result.unwrap_or_else(|payload| panic::resume_unwind(payload))
+}
+
+/// Runs `work`, and returns its panic instead of printing it.
+pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
+    install_hook();
+    let was_catching = IS_CATCHING.replace(true);
+    let result = panic::catch_unwind(AssertUnwindSafe(work));
+    IS_CATCHING.set(was_catching);
+    let line = LINE.take();
+    result.map_err(|payload| {
+        let message = panic_message(&*payload).split_whitespace().collect::<Vec<_>>().join(" ");
+        Panic {
+            // The location is unknown if the program replaced the hook or resumed a panic from elsewhere.
+            line: line.unwrap_or_else(|| "unknown line".into()),
+            message: shortened(&message, MESSAGE_MAX).into_owned(),
+        }
+    })
+}
+
+fn install_hook() {
+    static INSTALLED: Once = Once::new();
+    // If panics abort, as in the player, the message must still reach the previous hook.
+    if !cfg!(panic = "unwind") {
+        return;
+    }
+    INSTALLED.call_once(|| {
+        let previous = panic::take_hook();
+        panic::set_hook(Box::new(move |info| {
+            if IS_CATCHING.get() {
+                LINE.set(info.location().map(|at| format!("{}:{}", at.file(), at.line())));
+            } else if QUIET.load(Ordering::Relaxed) == 0 {
+                previous(info);
+            }
+        }));
+    });
+}
+
+impl Panic {
+    /// Returns the panic that ended the recorded run, if any.
+    pub(crate) fn of(record: &Record) -> Option<Panic> {
+        let violation = record.violation.as_ref()?;
+        let line = violation.property.strip_prefix(PROPERTY)?;
+        Some(Panic { line: line.into(), message: violation.detail.clone() })
+    }
+
+    /// Converts the panic to a violation for the run's record.
+    pub(crate) fn violation(self, at: Time, node: Peer) -> Violation {
+        Violation { at, node, property: format!("{PROPERTY}{}", self.line), detail: self.message }
+    }
+
+    /// Converts the panic to a failed check result. Includes the time and node if the panic ended the recorded run. A
+    /// panic inside a check has neither.
+    pub(crate) fn result(&self, record: &Record) -> CheckResult {
+        let ended =
+            record.violation.as_ref().filter(|_| Panic::of(record).is_some_and(|own| own.line == self.line));
+        let context =
+            ended.map(|violation| format!(" (at {}, {})", violation.at, record.name_of(violation.node)));
+        let headline = format!("{}{}", self.message, context.unwrap_or_default());
+        let detail = format!("{}: {headline}", self.line);
+        let witness = Witness { anomaly: self.line.clone(), headline, ..Witness::default() };
+        CheckResult { name: CHECK.into(), verdict: Verdict::Fail(Box::new(witness)), detail }
+    }
+}

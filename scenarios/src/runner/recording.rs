@@ -1,0 +1,120 @@
+//! Records a run for the player, choosing the most relevant time window and keys.
+//!
+//! A run is deterministic, so it is recorded by rerunning it once its outcome is known. Runs that are never viewed pay
+//! no recording cost.
+
+use std::collections::BTreeMap;
+
+use checks::metric::availability::outage;
+use checks::verdict::Verdict;
+use models::StateView;
+use sim_core::engine::observer::DynObserver;
+use sim_core::nodes::erased::AnyNode;
+use sim_core::records::recording::{NODES_MAX, Recorder, RecordingRange, StateSnapshot};
+use sim_core::{Key, SimDuration, Time};
+
+use crate::format::run_checks::CheckResult;
+use crate::format::schema::CheckSpec;
+use crate::format::validated::ValidScenario;
+use crate::runner::Outcome;
+use crate::runner::convergence_sampler::ReplicaSampler;
+use crate::runner::driver::drive_to_panic;
+use crate::runner::involved::involved;
+
+pub use sim_core::records::recording::{Annotations, Recording};
+
+/// Maximum number of events in a recording.
+const EVENTS_MAX: usize = 120_000;
+/// Maximum number of keys whose values are recorded.
+const KEYS_MAX: usize = 6;
+
+/// Records the run that produced `outcome`: all of it if short, otherwise a window around its violation or first fault.
+/// `from` overrides the window's start. Returns `None` if the run has more than 1,000 nodes or no events.
+#[must_use]
+pub fn record(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>) -> Option<Recording> {
+    record_annotated(loaded, outcome, from).map(|(recording, _)| recording)
+}
+
+/// The same as [`record`], with the meaning of the recorded texts.
+#[must_use]
+pub fn record_annotated(
+    loaded: &ValidScenario,
+    outcome: &Outcome,
+    from: Option<Time>,
+) -> Option<(Recording, Annotations)> {
+    let record = &outcome.record;
+    if record.events == 0 || record.node_count > NODES_MAX {
+        return None;
+    }
+    let from = from.unwrap_or_else(|| window_start(loaded, outcome)).min(record.ended);
+    let part = RecordingRange { from, until: record.ended, events: EVENTS_MAX };
+    let glance = StateSnapshot::new(keys(outcome));
+    let model = loaded.scenario.model.get();
+    let look =
+        |node: &AnyNode, glance: &mut StateSnapshot| model.inspect_node(node, &mut StateView::brief(glance));
+    let mut recorder = Recorder::new(part, glance, look);
+    let watching = (Some(&mut recorder as &mut dyn DynObserver<AnyNode>), &mut ReplicaSampler::default());
+    let (world, _) = drive_to_panic(&loaded.scenario, model, record.seed, record.ended, watching);
+    Some(recorder.finish_annotated(world.now(), &model.terminology(), &involved(loaded, outcome)))
+}
+
+/// Returns the history indexes of the operations in all failed checks' witnesses.
+fn witness_entries(outcome: &Outcome) -> impl Iterator<Item = usize> {
+    outcome
+        .checks
+        .iter()
+        .flat_map(|check| match &check.verdict {
+            Verdict::Fail(witness) => witness.entries.as_slice(),
+            _ => &[],
+        })
+        .copied()
+}
+
+/// Chooses the start of the window to record.
+fn window_start(loaded: &ValidScenario, outcome: &Outcome) -> Time {
+    let record = &outcome.record;
+    // Each event produces about two trace lines.
+    let share = EVENTS_MAX as f64 / (2.0 * record.events as f64);
+    if share >= 1.0 {
+        return Time::ZERO;
+    }
+    let entries = &record.history.entries;
+    let operation =
+        witness_entries(outcome).filter_map(|index| entries.get(index)).map(|entry| entry.invoked).min();
+    // A failure to recover is detected long after the outage began, so record the start of the outage.
+    let is_down = |spec: &CheckSpec, result: &CheckResult| {
+        result.verdict.is_fail()
+            && matches!(spec, CheckSpec::Live(_) | CheckSpec::Recovers(_) | CheckSpec::Available(_))
+    };
+    let is_down =
+        loaded.scenario.all_checks().zip(&outcome.checks).any(|(spec, result)| is_down(spec, result));
+    let collapse = outage::longest(record).map(|outage| outage.from);
+    let violation = record.violation.as_ref().map(|violation| violation.at);
+    let fault = record.effective_faults().next().map(|fault| fault.at);
+    let focus = violation.or(collapse.filter(|_| is_down)).or(operation).or(fault).or(collapse);
+    let Some(focus) = focus else { return Time::ZERO };
+    let before = SimDuration((record.ended.0 as f64 * share * 0.2) as u64);
+    Time::ZERO + focus.since(Time::ZERO + before)
+}
+
+/// Chooses the keys to record: those involved in violations first, then the most requested.
+fn keys(outcome: &Outcome) -> Vec<Option<Key>> {
+    let entries = &outcome.record.history.entries;
+    let mut keys: Vec<Option<Key>> = Vec::new();
+    let mut add = |key: Option<Key>| {
+        if keys.len() < KEYS_MAX && !keys.contains(&key) {
+            keys.push(key);
+        }
+    };
+    witness_entries(outcome)
+        .filter_map(|index| entries.get(index))
+        .for_each(|entry| add(entry.operation.key));
+    let mut request_counts: BTreeMap<Option<Key>, usize> = BTreeMap::new();
+    entries.iter().for_each(|entry| *request_counts.entry(entry.operation.key).or_default() += 1);
+    let mut request_counts: Vec<(usize, Option<Key>)> =
+        request_counts.into_iter().map(|(key, count)| (count, key)).collect();
+    request_counts.sort_by_key(|(count, key)| (std::cmp::Reverse(*count), *key));
+    request_counts.into_iter().for_each(|(_, key)| add(key));
+    keys.sort();
+    keys
+}

@@ -1,0 +1,74 @@
+//! The result of evaluating one regression gate for one candidate.
+
+use checks::stats::paired::Difference;
+use serde_json::{Value, json};
+
+/// The result of evaluating one gate for one candidate.
+#[derive(Clone, Debug, PartialEq)]
+pub struct GateResult {
+    /// The gate as the user wrote it.
+    pub gate: String,
+    /// The candidate's label.
+    pub candidate: String,
+    /// True if the candidate passes the gate.
+    pub passes: bool,
+    /// True if the result is conclusive: the 95% confidence interval of the difference excludes the bound.
+    pub is_sure: bool,
+    /// Number of seeds for which the baseline has the metric but the candidate does not.
+    pub lacks: u64,
+    /// Number of seeds for which only the candidate has the metric. These do not count as regressions.
+    pub gains: u64,
+    /// Candidate − baseline, over the seeds for which both have the metric.
+    pub difference: Difference,
+    /// The baseline's mean over the seeds for which both have the metric.
+    pub baseline: f64,
+}
+
+impl GateResult {
+    /// Formats the result as a sentence.
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let verdict = if self.passes { "passes" } else { "FAILS" };
+        let GateResult { gate, candidate, lacks, gains, difference, baseline, .. } = self;
+        if *lacks > 0 {
+            return format!(
+                "gate {gate}: {candidate} {verdict}: {lacks} runs lack the metric or were cut short, and the baseline's did not"
+            );
+        }
+        if difference.worlds == 0 {
+            let reason = match gains {
+                0 => "nothing to compare, because no whole run has the metric".to_string(),
+                _ => format!("{gains} runs have the metric, and none of the baseline's"),
+            };
+            return format!("gate {gate}: {candidate} {verdict}: {reason}");
+        }
+        let share = match baseline {
+            0.0 => String::new(),
+            _ => format!("{:+.2}%, ", 100.0 * difference.mean / baseline),
+        };
+        let interval = if difference.worlds > 1 { format!("{:.4}", difference.ci95) } else { "?".into() };
+        let doubt = if self.is_sure { "" } else { "; the interval includes the bound: add seeds to be sure" };
+        format!(
+            "gate {gate}: {candidate} {verdict}: {share}{:+.4} ± {interval} against {baseline:.4} ({} runs{doubt})",
+            difference.mean, difference.worlds
+        )
+    }
+
+    /// Encodes the result as JSON.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let told = (self.difference.worlds > 0).then_some(self.difference);
+        json!({
+            "gate": self.gate,
+            "candidate": self.candidate,
+            "passes": self.passes,
+            "sure": self.is_sure,
+            "difference": told.map(|diff| diff.mean),
+            "relative": told.filter(|_| self.baseline != 0.0).map(|diff| diff.mean / self.baseline),
+            "ci95": told.filter(|diff| diff.worlds > 1).map(|diff| diff.ci95),
+            "worlds": self.difference.worlds,
+            "lacks": self.lacks,
+            "gains": self.gains,
+        })
+    }
+}

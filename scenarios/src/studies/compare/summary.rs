@@ -1,0 +1,431 @@
+//! Summarizes a comparison in sentences: the result for each metric, any caveats, and a recommendation.
+
+use checks::metric::direction::Better;
+use checks::stats::paired::LEVEL;
+use checks::stats::permutation_test::sign_test;
+use sim_core::types::number::{mean_with_interval, ungrouped};
+
+use super::Plan;
+use super::comparison::{Bound, Comparison, MetricComparison, pairs};
+
+/// Returns the minimum number of seeds for a significant result. With fewer, even winning on every seed could be
+/// chance, given the number of pairs tested.
+fn min_seeds(found: &Comparison) -> u64 {
+    let pairs = found.metrics.values().flat_map(|metric| &metric.differences);
+    seeds_for_pairs(pairs.filter(|own| own.smaller + own.greater > 0).count())
+}
+
+/// Returns the number of seeds that a sign test needs across `pairs` tests, assuming one side always wins.
+fn seeds_for_pairs(pairs: usize) -> u64 {
+    let mut chance = pairs.max(1) as f64 * 2.0;
+    let mut seed_count = 0;
+    while chance >= LEVEL {
+        chance /= 2.0;
+        seed_count += 1;
+    }
+    seed_count
+}
+
+/// Returns the summary sentences. The last one is the recommendation.
+pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
+    let has_selection = !plan.metrics.is_empty();
+    let missing = plan.metrics.iter().filter(|metric| !found.metrics.contains_key(&metric.name));
+    let mut sentences: Vec<String> =
+        (0..found.labels.len()).filter_map(|c| unexpected_note(found, c)).collect();
+    sentences.extend((0..found.labels.len()).filter_map(|c| failed_check_note(found, c)));
+    sentences.extend((0..found.labels.len()).filter_map(|c| found.outage_summary(c)));
+    sentences.extend(
+        missing.map(|metric| format!("{}: no seed has this metric for every candidate", metric.name)),
+    );
+    if found.is_outage() {
+        let metrics = found.metrics.iter().filter(|_| has_selection);
+        sentences.extend(metrics.filter_map(|(name, metric)| differences(found, name, metric)));
+        sentences.push(
+            "Every candidate has an outage in most runs: none is recommended. Add capacity, or lower the load"
+                .into(),
+        );
+        return sentences;
+    }
+    if !has_selection {
+        sentences.extend(all_metrics_summary(found));
+        return sentences;
+    }
+    for (name, metric) in &found.metrics {
+        sentences.extend(missing_metric_note(found, name, metric));
+        sentences.extend(precision_note(plan, name, metric));
+    }
+    // Name the smallest candidate that passes its checks first, then the recommendations.
+    sentences
+        .extend(found.smallest_passing(&plan.candidates.iter().map(|own| &own.loaded).collect::<Vec<_>>()));
+    sentences.extend(found.metrics.iter().map(|(name, metric)| conclude(found, name, metric)));
+    sentences.extend(found.bounds.iter().map(|bound| bound_summary(found, bound)));
+    sentences.extend(if found.bounds.is_empty() { overall(found) } else { best_within_bounds(plan, found) });
+    // Even the best candidate may be bad. Put the warning in the last sentence, which may be all the user reads.
+    let is_seldom_right = |unexpected: &u64| unexpected * 2 > found.seeds.len() as u64;
+    if let Some(last) = sentences.last_mut().filter(|_| found.unexpected.iter().all(is_seldom_right)) {
+        last.push_str("; but every candidate had an unexpected result in most runs");
+    }
+    sentences
+}
+
+/// Reports a candidate's runs with unexpected verdicts, with a command to replay the first.
+fn unexpected_note(found: &Comparison, candidate: usize) -> Option<String> {
+    let (count, seed) = (found.unexpected[candidate], found.unexpected_first[candidate]?);
+    let (scenario, overrides, _) = &found.scenarios[candidate];
+    let but = match (0..found.labels.len()).min_by_key(|c| found.unexpected[*c]) {
+        Some(soundest) if !found.is_sound(candidate) && found.unexpected[soundest] < count => {
+            format!(", more than {}; not recommended", found.labels[soundest])
+        }
+        _ => String::new(),
+    };
+    Some(format!(
+        "{}: {count} of {} runs had an unexpected result{but}; the first: {}",
+        found.labels[candidate],
+        found.seeds.len(),
+        crate::runner::replay::command("run", scenario, overrides, seed)
+    ))
+}
+
+/// Reports a candidate that fails a check, as its scenario expects, while another candidate never fails.
+fn failed_check_note(found: &Comparison, candidate: usize) -> Option<String> {
+    if found.unexpected[candidate] > 0 || found.failed[candidate] == 0 || found.is_sound(candidate) {
+        return None;
+    }
+    let other = (0..found.labels.len()).find(|c| found.failed[*c] == 0 && found.is_sound(*c))?;
+    Some(format!(
+        "{}: a check fails in {} of {} runs, but in none of {}; not recommended",
+        found.labels[candidate],
+        found.failed[candidate],
+        found.seeds.len(),
+        found.labels[other]
+    ))
+}
+
+/// Summarizes a comparison with no selected metrics: one sentence per metric with a significant difference, and one for
+/// the rest.
+fn all_metrics_summary(found: &Comparison) -> Vec<String> {
+    let (required, seed_count) = (min_seeds(found), found.seeds.len() as u64);
+    if seed_count < required {
+        return vec![format!(
+            "{seed_count} seeds are too few for a significant difference; this comparison requires {required}. Add seeds, or select \
+             metrics with --metric"
+        )];
+    }
+    let is_significant = |metric: &MetricComparison| (0..found.labels.len()).any(|c| metric.is_different(c));
+    let (clear, other): (Vec<_>, Vec<_>) =
+        found.metrics.iter().partition(|(_, metric)| is_significant(metric));
+    let mut sentences: Vec<String> =
+        clear.into_iter().map(|(name, metric)| conclude(found, name, metric)).collect();
+    if !other.is_empty() {
+        sentences.push(format!("no significant difference in the other {} metrics", other.len()));
+    }
+    sentences.push("For a recommendation, select metrics: --metric NAME,NAME".into());
+    sentences
+}
+
+/// Warns if only some seeds have the metric for every candidate.
+fn missing_metric_note(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<String> {
+    let (runs, seed_count) = (metric.candidates[found.baseline].runs, found.seeds.len() as u64);
+    (runs < seed_count).then(|| {
+        let lack = found.labels.iter().zip(&metric.missing).filter(|(_, missing)| **missing > 0);
+        let lack: Vec<String> = lack.map(|(label, missing)| format!("{label} lacks it in {missing}")).collect();
+        format!(
+            "{name}: only {runs} of {seed_count} seeds have this metric for every candidate ({}); the result ignores the others, \
+             which may be the hard cases",
+            lack.join(", ")
+        )
+    })
+}
+
+/// Returns whether the number of seeds has reached `seeds_max`.
+fn is_at_seed_limit(plan: &Plan, seed_count: u64) -> bool {
+    seed_count >= plan.seeds_max
+}
+
+/// Warns if the requested precision was not reached.
+fn precision_note(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<String> {
+    let wanted = plan.precision?;
+    let base = &metric.candidates[plan.baseline];
+    let widest = metric.differences.iter().map(|difference| difference.ci95).fold(0.0, f64::max);
+    if base.mean == 0.0 && widest > 0.0 {
+        return Some(format!("{name}: the baseline's mean is 0, so --precision does not apply"));
+    }
+    // The target was relative to the first stage's mean, which differs slightly from the overall mean, so allow some
+    // slack below.
+    let reached = widest / base.mean.abs();
+    let reason = if is_at_seed_limit(plan, base.runs) {
+        format!("--seeds-max {}", plan.seeds_max)
+    } else {
+        "later runs vary more than those of the first stage; start with more --seeds".into()
+    };
+    (reached > wanted * 1.05).then(|| {
+        format!(
+            "{name}: {:.2}% precision not reached: ± {:.2}% after {} seeds ({reason})",
+            100.0 * wanted,
+            100.0 * reached,
+            base.runs
+        )
+    })
+}
+
+/// Formats a candidate's difference from the baseline, with its confidence interval and as a percentage of the
+/// baseline's mean.
+fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -> String {
+    let own = &metric.differences[candidate];
+    let base = metric.candidates[found.baseline].mean;
+    let sign = if own.mean > 0.0 { "+" } else { "" };
+    let share = if base == 0.0 { String::new() } else { format!(", {:+.1}%", 100.0 * own.mean / base) };
+    // The sign test can establish a winner even when the interval of the mean includes zero.
+    let always = match (own.smaller, own.greater) {
+        _ if own.mean.abs() > own.ci95 || !metric.is_different(candidate) => String::new(),
+        (0, greater) => format!(", greater for all {greater} seeds that differ, by widely varying amounts"),
+        (smaller, _) => format!(", less for all {smaller} seeds that differ, by widely varying amounts"),
+    };
+    format!("{sign}{}{share}{always}", mean_with_interval(own.mean, own.ci95, own.worlds, ungrouped))
+}
+
+/// Returns the recommendation for one metric, or says that the data is inconclusive.
+fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
+    let (labels, base) = (&found.labels, &found.labels[found.baseline]);
+    let seed_count = metric.candidates[found.baseline].runs;
+    let required = min_seeds(found);
+    if seed_count < required {
+        return format!(
+            "{name}: {seed_count} seeds are too few for a significant difference; this comparison requires {required}"
+        );
+    }
+    let different: Vec<usize> = (0..labels.len()).filter(|c| metric.is_different(*c)).collect();
+    if different.is_empty() {
+        return no_difference(found, name, metric);
+    }
+    let Some(best) = metric.best else {
+        return differences(found, name, metric).unwrap_or_default();
+    };
+    let frugal = found.cheapest_near_best(metric, best, |c| found.is_sound(c));
+    if frugal != best {
+        let gain = (metric.candidates[best].mean - metric.candidates[frugal].mean).abs();
+        let more = if found.costs.is_some() { "costs more" } else { "is larger" };
+        let share = 100.0 * gain / metric.candidates[frugal].mean.abs();
+        let gains = match share.is_finite() {
+            true => format!("but gains only {} ({share:.1}%)", ungrouped(gain)),
+            false => format!("but gains only {}", ungrouped(gain)),
+        };
+        let gains = if gain == 0.0 { "and gains nothing".to_string() } else { gains };
+        return format!("{name}: choose {}; {} {more} {gains}", labels[frugal], labels[best]);
+    }
+    // Omit the baseline if the best already beat it in the more powerful direct test.
+    let is_open = |c: &usize| *c != found.baseline || !metric.is_different(best);
+    let alike = names(found, &metric.alike.iter().copied().filter(is_open).collect::<Vec<_>>());
+    let but =
+        if alike.is_empty() { String::new() } else { format!("; no significant difference from {alike}") };
+    if best == found.baseline {
+        let gain = |c: &usize| metric.gain(*c);
+        let worse = different.iter().copied().filter(|c| metric.gain(*c) < 0.0);
+        let Some(next) = worse.max_by(|a, b| gain(a).total_cmp(&gain(b))) else {
+            return format!("{name}: stay with {base}; better candidates fail their checks{but}");
+        };
+        return format!(
+            "{name}: stay with {base}; {} is worse by {}{but}",
+            labels[next],
+            difference(found, metric, next)
+        );
+    }
+    let words = difference(found, metric, best);
+    let though = match () {
+        () if found.is_sound(found.baseline) || metric.gain(best) >= 0.0 => "",
+        () => "; better candidates fail their checks",
+    };
+    format!("{name}: choose {} ({words} against {base}, {seed_count} seeds){but}{though}", labels[best])
+}
+
+/// Lists the candidates that differ significantly from the baseline, and by how much.
+fn differences(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<String> {
+    let different = (0..found.labels.len()).filter(|c| metric.is_different(*c));
+    let each: Vec<String> =
+        different.map(|c| format!("{} by {}", found.labels[c], difference(found, metric, c))).collect();
+    let base = &found.labels[found.baseline];
+    (!each.is_empty()).then(|| format!("{name}: differences from {base}: {}", each.join("; ")))
+}
+
+/// Reports that no difference is significant, and how large a difference the data still allows.
+fn no_difference(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
+    let (base, seed_count) = (&found.labels[found.baseline], metric.candidates[found.baseline].runs);
+    if !metric.differences.iter().any(|own| own.smaller + own.greater > 0) {
+        // Rule of three: n runs all miss an event of probability p with probability (1 − p)ⁿ, which is 5% at p = 3/n.
+        return format!(
+            "{name}: no difference in {seed_count} seeds; up to {:.1}% of all seeds may still differ",
+            300.0 / seed_count as f64
+        );
+    }
+    let widest = metric.differences.iter().map(|own| own.ci95).fold(0.0, f64::max);
+    let mostly = (0..found.labels.len()).find_map(|c| sign_test_note(found, metric, c));
+    let but = mostly.or_else(|| multiple_tests_note(found, metric)).unwrap_or_default();
+    format!(
+        "{name}: no significant difference from {base} ({seed_count} seeds, ± {}){but}",
+        ungrouped(widest)
+    )
+}
+
+/// Explains that a confidence interval that excludes 0 is not evidence when many pairs are tested.
+fn multiple_tests_note(found: &Comparison, metric: &MetricComparison) -> Option<String> {
+    let compared = metric.differences.len().saturating_sub(1) * found.metrics.len();
+    let candidate = metric.differences.iter().position(|own| own.worlds > 1 && own.mean.abs() > own.ci95)?;
+    Some(format!(
+        "; the interval of {} excludes 0, but 1 in 20 does so by chance, and this comparison has {compared}: add seeds, or \
+         select fewer metrics",
+        found.labels[candidate]
+    ))
+}
+
+/// Reports a candidate that wins on most seeds (sign test) but whose few large losses cancel the gain in the mean.
+fn sign_test_note(found: &Comparison, metric: &MetricComparison, candidate: usize) -> Option<String> {
+    let own = &metric.differences[candidate];
+    let pairs = metric.differences.len().saturating_sub(1) * found.metrics.len();
+    let (often, way, other) = match own.greater > own.smaller {
+        true => (own.greater, "greater", "less"),
+        false => (own.smaller, "less", "greater"),
+    };
+    let rare = own.smaller + own.greater - often;
+    if sign_test(own.greater, own.smaller) * pairs as f64 >= LEVEL {
+        return None;
+    }
+    let change = |(a, b): (&f64, &f64)| if way == "less" { a - b } else { b - a };
+    let values = metric.values[candidate].iter().zip(&metric.values[found.baseline]).map(change);
+    let worst = values.enumerate().max_by(|a, b| a.1.total_cmp(&b.1)).map(|(index, _)| index);
+    // If some runs lack the metric, value indexes do not match seed indexes.
+    let seed = worst.filter(|_| own.worlds == found.seeds.len() as u64).map(|index| found.seeds[index]);
+    let seed = seed.map_or(String::new(), |seed| format!(", most with seed {seed}"));
+    Some(format!(
+        "; {} is {way} for {often} seeds (sign test), but {other} for {rare} that offset them in the mean{seed}",
+        found.labels[candidate]
+    ))
+}
+
+/// Joins candidate labels as "a, b or c".
+fn names(found: &Comparison, indexes: &[usize]) -> String {
+    let labels: Vec<&str> = indexes.iter().map(|index| found.labels[*index].as_str()).collect();
+    match labels.as_slice() {
+        [] => String::new(),
+        [one] => (*one).to_string(),
+        [front @ .., last] => format!("{} or {last}", front.join(", ")),
+    }
+}
+
+/// Reports that there are too few seeds for an overall recommendation, which tests all pairs of candidates and not just
+/// each against the baseline.
+fn too_few_seeds(found: &Comparison, metric: &MetricComparison) -> Option<String> {
+    let required = min_seeds(found).max(seeds_for_pairs(pairs(found.labels.len(), found.metrics.len())));
+    (metric.candidates[found.baseline].runs < required).then(|| {
+        format!("Overall: too few seeds for a recommendation; comparing all candidates with each other requires {required}")
+    })
+}
+
+/// Recommends a candidate that is best, or not significantly worse, on every metric with a known direction. Returns
+/// `None` with fewer than two such metrics.
+fn overall(found: &Comparison) -> Option<String> {
+    let known: Vec<(&String, &MetricComparison)> =
+        found.metrics.iter().filter(|(_, metric)| metric.better != Better::Unknown).collect();
+    if known.len() < 2 {
+        return None;
+    }
+    if let Some(sentence) = known.iter().find_map(|(_, metric)| too_few_seeds(found, metric)) {
+        return Some(sentence);
+    }
+    if known.iter().all(|(_, metric)| metric.best.is_none()) {
+        return Some("Overall: no significant difference between the candidates".into());
+    }
+    let good = |c: usize, metric: &MetricComparison| match metric.best {
+        _ if !found.is_sound(c) => false,
+        None => true,
+        Some(best) => {
+            best == c
+                || metric.alike.contains(&c)
+                || found.cheapest_near_best(metric, best, |c| found.is_sound(c)) == c
+        }
+    };
+    let in_all: Vec<usize> =
+        (0..found.labels.len()).filter(|c| known.iter().all(|(_, metric)| good(*c, metric))).collect();
+    Some(match in_all.as_slice() {
+        [] => {
+            let by = known
+                .iter()
+                .filter_map(|(name, metric)| Some(format!("{} in {name}", found.labels[metric.best?])));
+            format!(
+                "Overall: no candidate is best in every metric: {}; decide which metric matters most",
+                by.collect::<Vec<_>>().join(", ")
+            )
+        }
+        several => format!(
+            "Overall: choose {}; in every metric it is the best, or not significantly worse",
+            names(found, &found.smallest(several))
+        ),
+    })
+}
+
+/// Lists the candidates whose mean meets a bound, noting individual runs that violate it.
+fn bound_summary(found: &Comparison, bound: &Bound) -> String {
+    let label = |c: usize| match bound.broken_worlds[c] {
+        broken if broken > 0 && bound.kept[c] == Some(true) => {
+            format!("{} (but not in {broken} of {} runs)", found.labels[c], found.seeds.len())
+        }
+        _ => found.labels[c].clone(),
+    };
+    let of = |wanted: Option<bool>| {
+        (0..found.labels.len()).filter(|c| bound.kept[*c] == wanted).map(label).collect::<Vec<_>>()
+    };
+    let parts = [("met by", Some(true)), ("not met by", Some(false)), ("unclear for", None)];
+    let words = parts.into_iter().filter_map(|(words, wanted)| {
+        let labels: Vec<String> = of(wanted);
+        (!labels.is_empty()).then(|| format!("{words} {}", labels.join(", ")))
+    });
+    format!("{}: {}", bound.text, words.collect::<Vec<_>>().join("; "))
+}
+
+/// Recommends the best candidate by the first metric among those that meet all bounds. If that metric has a bound
+/// itself, meeting it is enough, so the smallest candidate wins.
+fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
+    let keeps =
+        |c: &usize| found.is_sound(*c) && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));
+    let among: Vec<usize> = (0..found.labels.len()).filter(keeps).collect();
+    let name = &plan.metrics.first()?.name;
+    let metric = found.metrics.get(name).filter(|metric| metric.better != Better::Unknown)?;
+    let gain = |c: &usize| metric.gain(*c);
+    let Some(best) = among.iter().rev().copied().max_by(|a, b| gain(a).total_cmp(&gain(b))) else {
+        return Some("Overall: no candidate certainly meets all bounds".into());
+    };
+    let smallest = found.smallest(&among);
+    if smallest.len() < among.len() && plan.bounds.iter().any(|bound| bound.metric == *name) {
+        let own =
+            |c: &usize| format!("{} ({name} {})", found.labels[*c], ungrouped(metric.candidates[*c].mean));
+        let smallest: Vec<String> = smallest.iter().map(own).collect();
+        return Some(format!(
+            "Overall: choose {}, the {} candidate that meets the bounds; the best in {name} is {}",
+            smallest.join(" or "),
+            found.smallest_word(),
+            own(&best)
+        ));
+    }
+    if let Some(sentence) = too_few_seeds(found, metric).filter(|_| among.len() > 1) {
+        return Some(sentence);
+    }
+    let best = found.cheapest_near_best(metric, best, |c| among.contains(&c));
+    let pairs = pairs(found.labels.len(), found.metrics.len());
+    let is_apart =
+        |c| metric.differ_significantly(c, best, pairs) || c == found.baseline && metric.is_different(best);
+    let alike: Vec<usize> = among.into_iter().filter(|c| *c != best && !is_apart(*c)).collect();
+    let but = match names(found, &alike) {
+        none if none.is_empty() => String::new(),
+        alike => format!("; no significant difference from {alike}"),
+    };
+    let own = &metric.candidates[best];
+    let against = if best == found.baseline {
+        String::new()
+    } else {
+        format!(", {} against {}", difference(found, metric, best), found.labels[found.baseline])
+    };
+    Some(format!(
+        "Overall: choose {}, which meets the bounds: {name} {}{against}{but}",
+        found.labels[best],
+        mean_with_interval(own.mean, own.ci95, own.runs, ungrouped)
+    ))
+}

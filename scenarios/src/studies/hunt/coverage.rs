@@ -1,0 +1,110 @@
+//! Coverage features of a run: how often each mark occurred, and which sequences of status changes occurred.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+use sim_core::Record;
+use sim_core::records::fingerprint::content_hash;
+
+/// Hash of one coverage feature of a run.
+pub(super) type Feature = u64;
+
+/// Returns a feature for each mark, with its count bucketed by power of two.
+fn mark_features(marks: &IndexMap<String, u64>) -> BTreeSet<Feature> {
+    marks.iter().map(|(name, count)| content_hash(&("mark", name, count.checked_ilog2()))).collect()
+}
+
+/// Returns the number of distinct mark features in `runs`, and the estimated probability that the next run shows a new
+/// feature.
+pub fn mark_coverage<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) -> (usize, f64) {
+    let mut seen = Coverage::default();
+    for marks in runs {
+        seen.add(mark_features(marks));
+    }
+    (seen.count(), seen.chance_of_new())
+}
+
+/// Returns a run's features: its marks and each three consecutive status changes. Node ids are abstracted to "same node
+/// or not".
+pub(super) fn features(record: &Record) -> BTreeSet<Feature> {
+    let mut run_features = mark_features(&record.marks);
+    let changes: Vec<_> = record.statuses.iter().filter(|change| change.at.0 > 0).collect();
+    for three in changes.windows(3) {
+        let [a, b, c] = three else { continue };
+        let same = (a.node == b.node, b.node == c.node, a.node == c.node);
+        let steps = (a.epoch.cmp(&b.epoch) as i8, b.epoch.cmp(&c.epoch) as i8);
+        run_features.insert(content_hash(&("status", &a.role, &b.role, &c.role, same, steps)));
+    }
+    run_features
+}
+
+/// The coverage features seen so far, each with the number of runs that showed it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Coverage {
+    counts: BTreeMap<Feature, u64>,
+    runs: u64,
+    /// For each run that found new features, the features that it found first.
+    new: Vec<Vec<Feature>>,
+}
+
+impl Coverage {
+    /// Adds a run's features. Returns true if any feature is new.
+    pub(super) fn add(&mut self, run_features: BTreeSet<Feature>) -> bool {
+        self.runs += 1;
+        let mut first = Vec::new();
+        for feature in run_features {
+            let count = self.counts.entry(feature).or_insert(0);
+            *count += 1;
+            if *count == 1 {
+                first.push(feature);
+            }
+        }
+        let is_new = !first.is_empty();
+        if is_new {
+            self.new.push(first);
+        }
+        is_new
+    }
+
+    /// Merges in the coverage of another hunt.
+    pub(super) fn merge(&mut self, other: Coverage) {
+        self.runs += other.runs;
+        self.new.extend(other.new);
+        for (feature, count) in other.counts {
+            *self.counts.entry(feature).or_insert(0) += count;
+        }
+    }
+
+    /// Returns the number of distinct features seen.
+    pub(super) fn count(&self) -> usize {
+        self.counts.len()
+    }
+
+    /// Returns the Good-Turing estimate of the probability that the next run shows a new feature: the fraction of runs
+    /// with a feature unique to them.
+    pub(super) fn chance_of_new(&self) -> f64 {
+        let is_single = |feature: &Feature| self.counts.get(feature) == Some(&1);
+        let alone = self.new.iter().filter(|first| first.iter().any(is_single)).count();
+        alone as f64 / self.runs.max(1) as f64
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::Coverage;
+
+    #[test]
+    fn the_chance_of_something_new_falls_as_runs_repeat_each_other() {
+        let mut seen = Coverage::default();
+        assert!(seen.add(BTreeSet::from([1, 2])));
+        assert_eq!(seen.chance_of_new(), 1.0);
+        assert!(!seen.add(BTreeSet::from([1, 2])));
+        assert_eq!(seen.chance_of_new(), 0.0);
+        assert!(seen.add(BTreeSet::from([1, 3])));
+        assert!((seen.chance_of_new() - 1.0 / 3.0).abs() < 1e-12);
+        assert_eq!(seen.count(), 3);
+    }
+}

@@ -1,0 +1,268 @@
+//! Bounded exhaustive search over all runs that differ from a base run by a few message faults or restarts.
+//!
+//! A perturbation drops, delays or duplicates one message, or restarts one node after an event. Like a bounded model
+//! checker, the search tries each perturbation, then each pair, and so on. It does not extend a run in which every node
+//! handles the same events in the same order as in an earlier run.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use sim_core::faults::PlannedFault;
+use sim_core::faults::intervention::Change;
+use sim_core::records::fingerprint::content_hash;
+use sim_core::records::recording::Recording;
+use sim_core::{Crash, Fault, SimDuration, Target, Time, Trigger};
+
+use super::{Hunt, Trial, with_safety_checks};
+use crate::format::schema::Scenario;
+use crate::format::validated::ValidScenario;
+use crate::runner::Outcome;
+use crate::runner::parallel::par_map;
+use crate::runner::recording::record;
+
+/// Maximum number of runs held in memory at once.
+const BATCH_SIZE: usize = 256;
+/// Downtime of a restarted node.
+const DOWNTIME: SimDuration = SimDuration::ms(1);
+
+/// The result of an exhaustive search.
+#[derive(Clone, Debug, Default)]
+pub struct Search {
+    /// Run counts and failures found.
+    pub found: Hunt,
+    /// Number of distinct event orders among the runs that were below the depth limit.
+    pub orders: usize,
+    /// True if the search tried every run within the depth limit.
+    pub is_complete: bool,
+}
+
+/// A single deviation from a run. The first field is the index of the affected event. The run is unchanged before that
+/// event.
+#[derive(Clone, Debug)]
+enum Perturbation {
+    Message(usize, Change),
+    Restart(usize, Time, String),
+}
+
+/// Tries every run that differs from the run of `seed` by at most `lines` message faults or restarts. Stops early if
+/// `keep_going` returns false.
+pub fn search(
+    loaded: &ValidScenario,
+    seed: u64,
+    lines: u32,
+    stop: &AtomicBool,
+    keep_going: &mut dyn FnMut(&Hunt) -> bool,
+) -> Result<Search, String> {
+    let base = with_safety_checks(loaded)?;
+    let mut search = Search { found: Hunt { seed, ..Hunt::default() }, ..Search::default() };
+    let mut seen = BTreeSet::new();
+    let trial = |lines: &[Perturbation]| Trial { scenario: perturbed(&base, lines), seed };
+    let own = trial(&[]);
+    let outcome = own.run()?;
+    search.found.record_run(loaded, &own, Ok(&outcome));
+    let mut level: Vec<Vec<Perturbation>> = vec![Vec::new()];
+    for depth in 1..=lines {
+        let mut next = Vec::new();
+        for parent in &level {
+            if stop.load(Ordering::Relaxed) || !keep_going(&search.found) {
+                search.orders = seen.len();
+                return Ok(search);
+            }
+            let Some(run) = recorded(trial(parent)) else { continue };
+            if !seen.insert(event_order_hash(&run)) {
+                continue;
+            }
+            let children: Vec<Vec<Perturbation>> = perturbations(&run, &names(&outcome))
+                .into_iter()
+                .filter(|line| parent.last().is_none_or(|last| last.sort_key() < line.sort_key()))
+                .map(|line| parent.iter().cloned().chain([line]).collect::<Vec<_>>())
+                .collect();
+            for children in children.chunks(BATCH_SIZE) {
+                let run =
+                    |lines: &Vec<Perturbation>| (!stop.load(Ordering::Relaxed)).then(|| trial(lines).run());
+                let results = par_map(children, run);
+                if stop.load(Ordering::Relaxed) {
+                    search.orders = seen.len();
+                    return Ok(search);
+                }
+                for (lines, result) in children.iter().zip(results.iter().flatten()) {
+                    search.found.record_run(loaded, &trial(lines), result.as_ref());
+                }
+            }
+            if depth < lines {
+                next.extend(children);
+            }
+        }
+        level = next;
+    }
+    (search.orders, search.is_complete) = (seen.len(), true);
+    Ok(search)
+}
+
+impl Perturbation {
+    /// Returns the sort key. Perturbations are added in key order, so each set is tried once. A restart sorts after the
+    /// messages of its event.
+    fn sort_key(&self) -> (usize, bool) {
+        match self {
+            Perturbation::Message(index, _) => (*index, false),
+            Perturbation::Restart(index, ..) => (*index, true),
+        }
+    }
+}
+
+/// Returns `base` with the given perturbations applied.
+fn perturbed(base: &Scenario, lines: &[Perturbation]) -> Scenario {
+    let mut scenario = base.clone();
+    for line in lines {
+        match line {
+            Perturbation::Message(_, change) => scenario.changes.push(change.clone()),
+            Perturbation::Restart(_, at, node) => {
+                let (when, target) = (Trigger::At(SimDuration(at.0)), Target::Nodes(vec![node.clone()]));
+                let restart =
+                    PlannedFault::new(when, target, Fault::Crash(Crash::LoseUnsynced)).lasting(DOWNTIME);
+                scenario.faults.push(restart);
+            }
+        }
+    }
+    scenario
+}
+
+fn names(outcome: &Outcome) -> Vec<String> {
+    outcome.record.nodes.iter().map(|node| node.name.clone()).collect()
+}
+
+fn recorded(trial: Trial) -> Option<Recording> {
+    let outcome = trial.run().ok()?;
+    record(&ValidScenario::bare(trial.scenario), &outcome, Some(Time::ZERO))
+}
+
+/// An event of a recording.
+struct Event<'a> {
+    at: Time,
+    what: &'a str,
+    who: i64,
+    peer: i64,
+    word: &'a str,
+    text: &'a str,
+    number: u64,
+    /// Index of the event that caused this event.
+    cause: Option<usize>,
+    /// For a send, the delay until the message arrived. `None` if it never did.
+    arrived: Option<SimDuration>,
+}
+
+fn events(run: &Recording) -> Vec<Event<'_>> {
+    let (columns, mut at) = (&run.events, Time::ZERO);
+    let text = |index: u32| run.texts.get_index(index as usize).map_or("", String::as_str);
+    let event = |index: usize| {
+        at += SimDuration(columns.at[index]);
+        Event {
+            at,
+            what: text(columns.what[index]),
+            who: columns.who[index],
+            peer: columns.peer[index],
+            word: text(columns.word[index]),
+            text: text(columns.text[index]),
+            number: columns.number[index],
+            cause: (columns.cause[index] > 0).then(|| index - columns.cause[index] as usize),
+            arrived: columns.arrived[index].checked_sub(1).map(SimDuration),
+        }
+    };
+    (0..columns.len()).map(event).collect()
+}
+
+/// Returns whether the event invokes a node's handler.
+fn is_work(event: &Event<'_>) -> bool {
+    matches!(event.what, "message" | "timer" | "request" | "synced" | "boot")
+}
+
+/// Hashes the sequence of events that each node handled. Runs that differ only in timing hash equal.
+fn event_order_hash(run: &Recording) -> u64 {
+    let events = events(run);
+    let mut nodes: Vec<u64> = vec![0; run.nodes.len()];
+    for event in events.iter().filter(|event| is_work(event)) {
+        // A message's content is recorded on its send event.
+        let text =
+            event.cause.filter(|_| event.what == "message").map_or(event.text, |cause| events[cause].text);
+        let own = nodes.get_mut(event.who.unsigned_abs() as usize - 1);
+        own.into_iter()
+            .for_each(|own| *own = content_hash(&(*own, event.what, event.peer, event.word, text)));
+    }
+    content_hash(&nodes)
+}
+
+/// Returns every possible perturbation of a run.
+fn perturbations(run: &Recording, names: &[String]) -> Vec<Perturbation> {
+    let events = events(run);
+    let name = |who: i64| match who {
+        0.. => names.get(who as usize - 1).cloned(),
+        _ => Some(format!("c{}", -who - 1)),
+    };
+    let mut lines = Vec::new();
+    for (index, event) in events.iter().enumerate() {
+        if event.what == "send" && event.who != event.peer {
+            let (Some(arrived), Some(from), Some(to)) = (event.arrived, name(event.who), name(event.peer))
+            else {
+                continue;
+            };
+            let (kind, number) = (event.word.to_string(), event.number);
+            let mut add = |change| lines.push(Perturbation::Message(index, change));
+            add(Change::Drop { from: from.clone(), to: to.clone(), kind: kind.clone(), number });
+            add(Change::Duplicate {
+                from: from.clone(),
+                to: to.clone(),
+                kind: kind.clone(),
+                number,
+                after: SimDuration::ZERO,
+            });
+            // Try two delays: past the receiver's next event, and past its next role change or mark.
+            let arrival = event.at + arrived;
+            let later = |is_it: fn(&Event<'_>) -> bool| {
+                let next = |other: &&Event<'_>| {
+                    other.who == event.peer
+                        && other.at > arrival
+                        && other.cause != Some(index)
+                        && is_it(other)
+                };
+                events[index..].iter().find(next).map(|other| other.at.since(arrival) + SimDuration(1))
+            };
+            let mut delays = vec![later(is_work), later(|event| matches!(event.what, "status" | "mark"))];
+            delays.dedup();
+            for by in delays.into_iter().flatten() {
+                add(Change::Delay { from: from.clone(), to: to.clone(), kind: kind.clone(), number, by });
+            }
+        }
+        // Only try a restart right after a node has sent a message or reply.
+        let is_output = matches!(event.what, "send" | "reply") && event.cause.is_some();
+        if is_output && let Some(node) = name(event.who) {
+            let is_known = |line: &Perturbation| matches!(line, Perturbation::Restart(_, at, own) if *own == node && *at == event.at + SimDuration(1));
+            if !lines.iter().rev().take(8).any(is_known) {
+                lines.push(Perturbation::Restart(index, event.at + SimDuration(1), node));
+            }
+        }
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Perturbation, Trial, events, names, perturbations, recorded};
+
+    #[test]
+    fn two_messages_of_one_instant_may_both_be_lost() {
+        let loaded = crate::load("raft/two-operations", &[]).expect("a scenario");
+        let trial = Trial { scenario: loaded.scenario, seed: 1 };
+        let outcome = trial.run().expect("a run");
+        let run = recorded(trial).expect("a recording");
+        let (events, lines) = (events(&run), perturbations(&run, &names(&outcome)));
+        let at = |line: &Perturbation| events[line.sort_key().0].at;
+        // A leader sends to both followers at once; the second loss is added to the first.
+        let is_pair =
+            |pair: &[Perturbation]| at(&pair[0]) == at(&pair[1]) && pair[0].sort_key() < pair[1].sort_key();
+        assert!(lines.windows(2).any(is_pair));
+        assert!(
+            lines.windows(2).all(|pair| at(&pair[0]) <= at(&pair[1])),
+            "lines are in the order of the run"
+        );
+    }
+}

@@ -1,0 +1,13 @@
+//! Studies that run many seeds: `explore`, `compare`, `sweep`, `metastable`, `advise` and `hunt`.
+
+pub mod advise;
+pub mod compare;
+pub mod explore;
+pub mod findings;
+pub mod hunt;
+pub mod metastable;
+pub mod options;
+pub mod regressions;
+pub mod shard;
+pub mod sweep;
+pub mod verify;

@@ -1,0 +1,111 @@
+//! Tests of chain replication, Multi-Paxos, PBFT and Zab against published results and expected check verdicts.
+
+use scenarios::load;
+use scenarios::runner::run;
+use scenarios::{Outcome, RunOptions};
+use sim_core::SimDuration;
+
+fn outcome(name: &str, set: &[&str], seed: u64) -> Outcome {
+    let set: Vec<String> = set.iter().map(ToString::to_string).collect();
+    let loaded = load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"));
+    run(&loaded, seed, &RunOptions::default())
+}
+
+/// Van Renesse and Schneider, OSDI'04, section 5: t = 3, without contention.
+#[test]
+fn a_chain_takes_94_ms_for_an_update_and_7_ms_for_a_query() {
+    for seed in 1..=3 {
+        let record = outcome("chain/healthy", &[], seed).record;
+        let entries = &record.history.entries;
+        assert!(entries.len() > 100, "{} operations", entries.len());
+        for entry in entries {
+            let expected =
+                if entry.operation.call.is_read_only() { SimDuration::ms(7) } else { SimDuration::ms(94) };
+            assert_eq!(entry.completed.since(entry.invoked), expected, "seed {seed}: {entry:?}");
+        }
+    }
+}
+
+/// Reproduces the paper's comparison with 25 closed-loop clients. The slowest server limits each system's throughput.
+#[test]
+fn a_chain_completes_more_than_a_primary_whatever_the_share_of_updates() {
+    let throughput = |name: &str, operations: String| {
+        let set = format!("clients[0].mix.operations=[{operations}]");
+        outcome(name, &[&set], 1).metrics["throughput_per_s"]
+    };
+    for updates in [0.05_f64, 0.1, 0.25, 0.5] {
+        let queries = 1.0 - updates;
+        let chain = throughput("chain/throughput", format!("(Read,{queries}),(Write,{updates})"));
+        let primary =
+            throughput("chain/primary-backup", format!("(Invoke(0),{queries}),(Invoke(1),{updates})"));
+        let (head, tail) = (1000.0 / (50.0 * updates), 1000.0 / (20.0 * updates + 5.0 * queries));
+        let both = 1000.0 / (50.0 * updates + 5.0 * queries);
+        assert!((chain / head.min(tail) - 1.0).abs() < 0.05, "{updates}: {chain} of {head} and {tail}");
+        assert!((primary / both - 1.0).abs() < 0.05, "{updates}: {primary} of {both}");
+        assert!(chain > primary, "{updates}: {chain} and {primary}");
+    }
+}
+
+#[test]
+fn a_chain_survives_the_crash_of_any_server() {
+    for role in ["head", "middle", "tail"] {
+        let target = format!("faults[0].target=Role(\"{role}\")");
+        for seed in 1..=5 {
+            let found = outcome("chain/tail-crash", &[&target], seed);
+            assert!(found.as_expected, "{role}, seed {seed}: {:?}", found.checks);
+        }
+    }
+}
+
+#[test]
+fn a_leader_that_ignores_accepted_proposals_overwrites_chosen_commands() {
+    let disagrees = |bug: &str, seed| {
+        let found = outcome("paxos/ignored-proposals", &[&format!("model.Paxos.bug={bug}")], seed);
+        found.checks.iter().any(|check| check.name == "invariants" && check.verdict.is_fail())
+    };
+    for seed in 1..=20 {
+        assert!(disagrees("Some(IgnoresAccepted)", seed) && !disagrees("None", seed), "seed {seed}");
+    }
+}
+
+/// Runs PBFT with the given Byzantine replicas. Returns the `linearizable` and `invariants` verdicts and the
+/// availability.
+fn with_liars(liars: &[(u32, &str)], seed: u64) -> (&'static str, &'static str, f64) {
+    let liars: Vec<String> =
+        liars.iter().map(|(replica, lie)| format!("(replica: {replica}, lie: {lie})")).collect();
+    let found = outcome("pbft/two-liars", &[&format!("model.Pbft.liars=[{}]", liars.join(", "))], seed);
+    let verdict =
+        |name| found.checks.iter().find(|check| check.name == name).expect("a check").verdict.word();
+    (verdict("linearizable"), verdict("invariants"), found.metrics["availability"])
+}
+
+#[test]
+fn four_replicas_withstand_any_liar_and_no_two() {
+    for seed in 1..=5 {
+        for lie in ["Silence", "WrongAnswers", "Equivocation"] {
+            for replica in 0..4 {
+                assert_eq!(
+                    with_liars(&[(replica, lie)], seed),
+                    ("pass", "pass", 1.0),
+                    "{lie} of {replica}, {seed}"
+                );
+            }
+        }
+        let both = |lie| with_liars(&[(0, lie), (3, lie)], seed);
+        assert_eq!(both("Silence").2, 0.0, "seed {seed}");
+        assert_eq!(both("WrongAnswers").0, "fail", "seed {seed}");
+        assert_eq!(both("Equivocation").1, "fail", "seed {seed}");
+    }
+}
+
+#[test]
+fn a_sync_or_the_log_makes_reads_of_zab_fresh() {
+    let stale = |reads: &str, seed| {
+        let found = outcome("zab/local-reads", &[&format!("model.Zab.reads={reads}")], seed);
+        found.metrics["stale_share"]
+    };
+    for seed in 1..=5 {
+        assert!(stale("Local", seed) > 0.03, "seed {seed}");
+        assert_eq!([stale("Sync", seed), stale("Log", seed)], [0.0, 0.0], "seed {seed}");
+    }
+}

@@ -1,0 +1,17 @@
+//! Tests of each model's library scenarios.
+
+mod consensus;
+mod cores;
+mod databases;
+mod detection;
+mod failover;
+mod gossip;
+mod leaderless;
+mod logs;
+mod quorum_figures;
+mod raft_figures;
+mod raft_mistakes;
+mod raft_recovers;
+mod replicas;
+mod tasks;
+mod theory;

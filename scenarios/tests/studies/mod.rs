@@ -1,0 +1,8 @@
+//! Tests of the tools that run a scenario many times.
+
+mod advise;
+mod hunting;
+mod museum;
+mod pairing;
+mod shrinking;
+mod sound;

@@ -1,0 +1,159 @@
+//! Tests that scenarios which demonstrate a mistake pass once it is fixed: bugs from real systems (the "museum"),
+//! public incidents and anti-patterns. The library tests check that each one fails without its fix.
+
+#[path = "../../examples/scoreboard/cure.rs"]
+mod cure;
+
+use rayon::iter::{IntoParallelIterator, ParallelIterator};
+use scenarios::debug::explanation::{STEPS_MAX, story};
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
+use scenarios::load;
+use scenarios::runner::run;
+use scenarios::{Capsule, CheckResult, RunOptions, ValidScenario};
+
+use self::cure::{Rejection, Search, cures, fixed, search};
+
+/// Number of seeds to test besides the scenario's default.
+const SEEDS: u64 = 2;
+
+/// The tags of scenarios that demonstrate a mistake, each with its minimum number of scenarios.
+const TAGS: [(&str, usize); 3] = [("bug", 40), ("incident", 20), ("anti-pattern", 10)];
+
+fn tagged(tag: &str) -> Vec<&'static str> {
+    library::names().into_iter().filter(|name| library::tags(name).iter().any(|own| own == tag)).collect()
+}
+
+/// Returns the checks that still fail after applying the scenario's fix.
+fn complaints(name: &str) -> Vec<String> {
+    let own = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let cured = fixed(name, &own).unwrap_or_else(|why| panic!("{name}: {why}"));
+    let mut complaints = Vec::new();
+    for seed in (1..=SEEDS).chain([own.seed()]) {
+        let outcome = run(&cured, seed, &RunOptions::default());
+        // With the fix, the events that led to the bug need not occur, so ignore `reaches` checks.
+        let counts = |check: &&CheckResult| check.verdict.is_fail() && !check.name.starts_with("reaches ");
+        let failed = outcome.checks.iter().filter(counts);
+        complaints
+            .extend(failed.map(|check| format!("{name}, seed {seed}: {}: {}", check.name, check.detail)));
+    }
+    complaints
+}
+
+#[test]
+fn every_fix_passes_on_the_seeds_of_its_mistake() {
+    let mut names: Vec<&str> = TAGS.iter().flat_map(|(tag, _)| tagged(tag)).collect();
+    names.sort_unstable();
+    names.dedup();
+    let complaints: Vec<String> = names.into_par_iter().flat_map_iter(complaints).collect();
+    assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
+}
+
+/// Number of runs per hunt in the test below. `cargo run --release --example scoreboard` runs the full hunts.
+const RUNS: u64 = 6;
+
+/// Bugs whose hunts also find failures that the fix does not address. The book's scoreboard explains each.
+const OTHER_FAILURES: [&str; 2] = ["log/min-isr", "log/retries-out-of-order"];
+
+/// Every bug must have a failing capsule that passes with its fix. A fixed model may fail under random faults only for
+/// a known reason.
+#[test]
+fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
+    let searches: Vec<(&str, Search)> =
+        tagged("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
+    let mut complaints = Vec::new();
+    for (name, Search { find, rejected }) in &searches {
+        let failures = rejected.iter().filter(|(_, why)| matches!(why, Rejection::Fails(_)));
+        let unexplained = failures.filter(|_| !OTHER_FAILURES.contains(name));
+        complaints.extend(unexplained.map(|(bug, why)| format!("{name}, run {}: {why}", bug.first)));
+        let Some(find) = find else {
+            complaints.push(format!("{name}: the fix cures no failing run"));
+            continue;
+        };
+        // Replay from the capsule's text, as a user would.
+        let capsule = Capsule::parse(&find.capsule.to_text(), name).unwrap_or_else(|why| panic!("{why}"));
+        let cured = Capsule { loaded: fixed(name, &find.capsule.loaded).expect("a fix"), ..capsule.clone() };
+        if capsule.failure().is_none() || cured.failure().is_some() {
+            complaints
+                .push(format!("{name}: the capsule of run {} does not show the bug and its cure", find.run));
+        }
+    }
+    assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
+    let hunted = searches.iter().filter_map(|(_, search)| search.find.as_ref()?.strategy).count();
+    assert!(hunted >= 15, "hunts of {RUNS} runs find only {hunted} bugs");
+}
+
+fn capsule(name: &str, check: &str, set: &[&str]) -> Capsule {
+    let set: Vec<String> = set.iter().map(ToString::to_string).collect();
+    let scenario = load(name, &set).unwrap_or_else(|why| panic!("{why}")).scenario;
+    let loaded = ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|why| panic!("{why}"));
+    Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: Some(check.into()), build: None }
+}
+
+/// All replicas lose power before they flush. That loses records whatever `min_insync_replicas` is.
+#[test]
+fn a_failure_that_stays_with_the_fix_is_no_find() {
+    let power_loss =
+        r#"faults=[(when: At("7s"), target: All, fault: Crash(LoseUnsynced), lasts: Fixed("1s"))]"#;
+    let other = capsule("log/min-isr", "delivery", &[power_loss]);
+    assert!(other.failure().is_some());
+    assert!(
+        matches!(cures("log/min-isr", &other), Err(Rejection::Fails(why)) if why.contains("lost record"))
+    );
+}
+
+#[test]
+fn a_run_that_stops_at_a_limit_is_no_cure() {
+    let name = "raft/small-quorums";
+    assert!(cures(name, &capsule(name, "invariants", &[])).is_ok());
+    let cut = cures(name, &capsule(name, "invariants", &["run.limits.events=50"]));
+    assert!(matches!(&cut, Err(Rejection::NoVerdict(why)) if why.contains("limit of 50 events")), "{cut:?}");
+}
+
+/// Text that each bug's explanation must contain: the key step, such as a node forgetting state or a message being
+/// lost.
+const CAUSES: [(&str, &str); 14] = [
+    ("lock/paused-client", "worker0 pauses"),
+    ("log/committed-before-work", "sends \"commit"),
+    ("log/truncation-before-epochs", "log truncated"),
+    ("paxos/kept-promise", "n4: accepted 1 = 5"),
+    ("queue/mirrored-loses", "tasks discarded"),
+    ("quorum/lww-skew-loses-writes", "no node ever shows"),
+    ("raft/acknowledged-before-sync", "no longer knows: x4 = 684"),
+    ("raft/forgotten-vote", "no longer knows: voted for n3"),
+    ("raft/late-heartbeat", "deletes log 596"),
+    ("raft/learner-without-vote", "learners {n2} for n2"),
+    ("raft/removed-server", "{n0 n1 n2 n3 n4} for n4"),
+    ("raft/stale-membership", "membership {n0 n1} for n0"),
+    ("replication/failover-loses-writes", "n2 deletes x66411"),
+    ("tx/dual-write", "and it is lost: receiver down"),
+];
+
+/// Every bug must have a short explanation that includes the step that caused it.
+#[test]
+fn every_bug_has_a_short_story_with_its_cause() {
+    let complaints = tagged("bug").into_par_iter().filter_map(|name| {
+        let loaded = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
+        let outcome = run(&loaded, loaded.seed(), &RunOptions::default());
+        let failed = outcome.checks.iter().find(|check| check.verdict.is_fail())?;
+        let steps = story(&loaded, loaded.seed(), &outcome, failed).steps;
+        let text: Vec<String> = steps.into_iter().map(|step| step.text).collect();
+        let lacks = CAUSES.iter().find(|(own, cause)| *own == name && !text.join("\n").contains(cause));
+        let is_short = (2..=STEPS_MAX).contains(&text.len());
+        (!is_short || lacks.is_some()).then(|| format!("{name}: {lacks:?}\n  {}", text.join("\n  ")))
+    });
+    let complaints: Vec<String> = complaints.collect();
+    assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
+}
+
+#[test]
+fn the_collections_are_complete_and_name_their_sources() {
+    for (tag, least) in TAGS {
+        let pieces = tagged(tag);
+        assert!(pieces.len() >= least, "{tag}: {pieces:?}");
+        // Anti-patterns need not cite a source.
+        for name in pieces.iter().filter(|_| tag != "anti-pattern") {
+            assert!(Header::of_library(name).source.contains("https://"), "{name}");
+        }
+    }
+}

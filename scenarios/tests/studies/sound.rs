@@ -1,0 +1,44 @@
+//! Runs a sample of random scenarios that must pass. `examples/sound` runs any number of them.
+
+#[path = "../../examples/sound/judge.rs"]
+mod judge;
+#[path = "../../examples/sound/world.rs"]
+mod world;
+
+use rayon::iter::{IntoParallelIterator, ParallelIterator};
+use scenarios::catalog;
+
+#[test]
+fn sound_worlds_are_safe_live_and_within_their_limits() {
+    for family in world::FAMILIES {
+        let wrong: Vec<String> = (1..=60u64)
+            .into_par_iter()
+            .filter_map(|seed| {
+                let text = world::world(family, seed);
+                judge::judge(family, seed, &text).err().map(|why| format!("{family} {seed}: {why}\n{text}"))
+            })
+            .collect();
+        assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+        let model = world::model(family);
+        assert!(catalog::words().any(|(name, _)| name == model), "{model} lists no marks for the coverage");
+    }
+}
+
+/// Regression seeds that exposed a bug in a model or in the generator's limits.
+#[test]
+fn worlds_that_were_violated_once_are_sound() {
+    for (family, seed, fault) in [
+        (
+            "groups",
+            268,
+            "a static member restarted before it gave up a partition, which then belonged to nobody",
+        ),
+        ("groups", 4023, "a commit of a static member's earlier life arrived after its restart"),
+        ("queue", 4006, "tasks waited at a worker for longer than their visibility timeout"),
+    ] {
+        let text = world::world(family, seed);
+        if let Err(why) = judge::judge(family, seed, &text) {
+            panic!("{family} {seed}, {fault}: {why}");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! Simulated clients, which invoke operations, retry them and record the history. Models only reply to requests, so all
+//! models are tested with the same clients.
+//!
+//! If an attempt may have taken effect without a reply, the operation's outcome is unknown, and it stays concurrent
+//! with everything until the run ends. As in Jepsen, a new process then replaces the old one. A late reply to an
+//! earlier attempt still completes the operation.
+//!
+//! [`workload`] defines the operations, [`load`] their arrival times, [`script`] hand-written sequences, and [`retry`]
+//! timeouts and retries. `session` has the state of a client, `operation` the state of an operation, `route` chooses
+//! nodes, and `patience` tracks timeouts.
+
+pub(crate) mod consistency_level;
+mod hot_key;
+pub mod load;
+pub(crate) mod middleware;
+pub(crate) mod operation;
+mod rate_curve;
+pub mod retry;
+mod route;
+pub mod script;
+pub(crate) mod session;
+pub(crate) mod timeouts;
+pub mod workload;
+
+use serde::{Deserialize, Serialize};
+
+use crate::policy::Layer;
+use crate::policy::layer::validate_for_clients;
+use crate::types::describe::Describe;
+use crate::types::time::SimDuration;
+use consistency_level::ConsistencyLevels;
+use load::Load;
+use retry::RetryConfig;
+use workload::WorkloadConfig;
+
+/// A group of identically configured clients.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct ClientConfig {
+    /// Number of clients.
+    pub count: u32,
+    /// Arrival pattern of operations.
+    pub load: Load,
+    /// Workload: kinds of operations, keys and values.
+    #[serde(rename = "workload", alias = "mix")]
+    pub mix: WorkloadConfig,
+    /// Policy that picks the node for each request. Default: `Sticky`.
+    #[serde(default)]
+    pub routing: Routing,
+    /// Consistency levels of operations, for models with replicas. Default: the levels in the model's settings.
+    #[serde(default, skip_serializing_if = "ConsistencyLevels::is_empty", alias = "consistency")]
+    #[describe(prefer_alias)]
+    pub levels: ConsistencyLevels,
+    /// Timeout, retries and backoff. Required unless `policies` is set.
+    #[serde(default = "RetryConfig::absent", skip_serializing_if = "RetryConfig::is_absent")]
+    pub retry: RetryConfig,
+    /// Resilience policies such as timeouts and retries, outermost first. Replaces `retry`. Calls between services use
+    /// the same syntax. Each client has its own policy state. Without a `Timeout`, a client waits for a lost request
+    /// until the run ends.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub policies: Vec<Layer>,
+    /// Topology zone of the clients. Default: spread over all zones, round-robin.
+    #[serde(default, rename = "zone", alias = "place")]
+    pub place: Option<String>,
+    /// Time at which the clients start. Default: 0.
+    #[serde(default)]
+    pub start: SimDuration,
+    /// Time from which the clients issue no new operations. Default: the start of `run.drain`.
+    #[serde(default)]
+    pub stop: Option<SimDuration>,
+}
+
+impl ClientConfig {
+    /// Creates a client group with sticky routing, a 1 s timeout and no retries.
+    #[must_use]
+    pub fn new(count: u32, load: Load, mix: WorkloadConfig) -> ClientConfig {
+        ClientConfig {
+            count,
+            load,
+            mix,
+            routing: Routing::Sticky,
+            levels: ConsistencyLevels::default(),
+            retry: RetryConfig::new(SimDuration::secs(1), 1),
+            policies: Vec::new(),
+            place: None,
+            start: SimDuration::ZERO,
+            stop: None,
+        }
+    }
+
+    /// Estimates how many operations the group issues by `stop_at`. See [`Load::expected_operations`] for the loads that count as 0.
+    pub(crate) fn expected_operations(&self, stop_at: SimDuration) -> f64 {
+        let active_ns = self.stop.map_or(stop_at, |stop| stop.min(stop_at)).0.saturating_sub(self.start.0);
+        f64::from(self.count) * self.load.expected_operations(SimDuration(active_ns))
+    }
+
+    /// Checks that exactly one of `retry` and `policies` is set, and that it is valid.
+    ///
+    /// # Errors
+    /// Returns the first invalid field and the reason.
+    pub fn validate_retry(&self) -> Result<(), (String, String)> {
+        match (self.retry.is_absent(), self.policies.is_empty()) {
+            (true, true) => {
+                let reason = "missing: clients need a timeout; add `retry: (timeout: \"1s\", attempts: 3)`, or `policies: [Timeout(\"1s\"), …]`";
+                Err(("retry".into(), reason.into()))
+            }
+            (false, false) => {
+                let reason = "`policies` replaces `retry`; set only one of them";
+                Err(("policies".into(), reason.into()))
+            }
+            (false, true) => self.retry.validate().map_err(|reason| ("retry".into(), reason)),
+            (true, false) => {
+                let one_at_a_time = matches!(self.load, Load::Closed { .. });
+                validate_for_clients(&self.policies, one_at_a_time)
+                    .map_err(|(place, reason)| (format!("policies[{place}]"), reason))
+            }
+        }
+    }
+}
+
+/// Policy that picks the node for each of a client's requests.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Routing {
+    /// Stay with the node that last replied or that a redirect named. After a timeout, rejection or connection reset,
+    /// switch to another random node when retrying or giving up. Concurrent operations share this choice, so one
+    /// operation's retry can switch back to a failed node.
+    #[default]
+    Sticky,
+    /// A random node for each attempt. A redirect applies only to its own operation.
+    Random,
+    /// Rotate through all nodes, advancing with each attempt and each hedged request. A redirect applies only to its
+    /// own operation.
+    RoundRobin,
+    /// Always the node with this index. A redirect counts as a rejection.
+    Node(u32),
+    /// A local replica: client i uses node i modulo the number of nodes. A redirect counts as a rejection.
+    #[serde(alias = "Local")]
+    #[describe(prefer_alias)]
+    Own,
+    /// Like `Local`, but only among the nodes from this index on. Use it when those nodes model a client library that
+    /// runs on the client's machine.
+    #[serde(alias = "LocalFrom")]
+    #[describe(prefer_alias)]
+    OwnFrom(u32),
+    /// Like `Sticky`, but client i starts at its local replica, node i modulo the number of nodes. Reads and updates
+    /// track their nodes separately, so reads stay local while updates go to a leader.
+    #[serde(alias = "StickyLocal")]
+    #[describe(prefer_alias)]
+    Near,
+    /// Like `Sticky`, but all clients start at the node with this index.
+    StickyFrom(u32),
+}

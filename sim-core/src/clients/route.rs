@@ -1,0 +1,139 @@
+//! Client-side routing: picks the node for each request according to [`Routing`].
+
+use crate::clients::Routing;
+use crate::clients::operation::Op;
+use crate::env::random::Rng;
+use crate::types::peer::Peer;
+
+/// Routing state of one client.
+pub(crate) struct Router {
+    routing: Routing,
+    nodes: u32,
+    /// The current node of a sticky or pinned client. With `RoundRobin`, the node used last.
+    target: Peer,
+    /// The current node for reads. Used only by `Near`.
+    reads_from: Peer,
+}
+
+/// The two random draws of a routing decision. Both are always drawn, so the routing mode does not shift later draws.
+#[derive(Clone, Copy)]
+pub(crate) struct RouteDraws {
+    any: u32,
+    other: u32,
+}
+
+impl Router {
+    /// Creates the router for the client with index `client`.
+    pub(crate) fn new(routing: Routing, client: u32, nodes: u32, rng: &mut Rng) -> Router {
+        let target = Peer::node(match routing {
+            Routing::Own | Routing::Near => client % nodes,
+            Routing::OwnFrom(first) => first + client % (nodes - first),
+            Routing::Node(node) | Routing::StickyFrom(node) => node,
+            Routing::RoundRobin => (client + nodes - 1) % nodes,
+            Routing::Sticky | Routing::Random => rng.below(u64::from(nodes)) as u32,
+        });
+        Router { routing, nodes, target, reads_from: target }
+    }
+
+    #[inline(always)]
+    pub(crate) fn draw(&self, rng: &mut Rng) -> RouteDraws {
+        let any = rng.below(u64::from(self.nodes)) as u32;
+        RouteDraws { any, other: rng.below(u64::from(self.nodes.max(2) - 1)) as u32 }
+    }
+
+    /// Picks the node for the next attempt. A sticky client switches nodes on every retry.
+    #[inline(always)]
+    pub(crate) fn route(&mut self, op: &Op, draws: RouteDraws) -> Peer {
+        match self.routing {
+            Routing::Own | Routing::OwnFrom(_) | Routing::Node(_) => self.target,
+            Routing::Random => Peer::node(draws.any),
+            Routing::RoundRobin => {
+                self.target = self.next_node(self.target);
+                self.target
+            }
+            Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => {
+                if op.attempt > 0 {
+                    *self.target(op) = self.random_other(op, draws);
+                }
+                *self.target(op)
+            }
+        }
+    }
+
+    /// Picks the node for a hedged copy, preferring a node that has not received the request. A sticky client keeps its
+    /// current node, because no attempt has failed.
+    pub(crate) fn route_copy(&mut self, op: &Op, draws: RouteDraws) -> Peer {
+        match self.routing {
+            Routing::Own | Routing::OwnFrom(_) | Routing::Node(_) => self.target,
+            Routing::Random | Routing::RoundRobin => {
+                let chosen = self.route(op, draws);
+                self.untried(op, chosen)
+            }
+            Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => {
+                let chosen = self.alternative(op, draws);
+                self.untried(op, chosen)
+            }
+        }
+    }
+
+    /// Switches a sticky client to another node after an operation gave up on the client's current node.
+    pub(crate) fn fail_over(&mut self, op: &Op, draws: RouteDraws) {
+        if self.is_sticky() {
+            let chosen = self.alternative(op, draws);
+            *self.target(op) = self.untried(op, chosen);
+        }
+    }
+
+    /// Moves a sticky client to the node that replied, or that a redirect named.
+    #[inline]
+    pub(crate) fn follow(&mut self, op: &Op, node: Peer) {
+        if self.is_sticky() && node.index() < self.nodes as usize {
+            *self.target(op) = node;
+        }
+    }
+
+    /// Returns true if the client follows redirects. Clients pinned to one node do not.
+    #[inline]
+    pub(crate) fn follows_redirects(&self) -> bool {
+        !matches!(self.routing, Routing::Own | Routing::OwnFrom(_) | Routing::Node(_))
+    }
+
+    #[inline]
+    fn is_sticky(&self) -> bool {
+        matches!(self.routing, Routing::Sticky | Routing::Near | Routing::StickyFrom(_))
+    }
+
+    #[inline(always)]
+    fn target(&mut self, op: &Op) -> &mut Peer {
+        let is_local = self.routing == Routing::Near && op.operation.call.is_read_only();
+        if is_local { &mut self.reads_from } else { &mut self.target }
+    }
+
+    /// Returns a sticky client's current node, or another random node if the latest attempt already went there.
+    fn alternative(&mut self, op: &Op, draws: RouteDraws) -> Peer {
+        let current = *self.target(op);
+        if op.went_to(current) { self.random_other(op, draws) } else { current }
+    }
+
+    /// Returns a random node other than a sticky client's current node, unless there is only one node.
+    fn random_other(&mut self, op: &Op, draws: RouteDraws) -> Peer {
+        let current = *self.target(op);
+        if self.nodes == 1 {
+            return current;
+        }
+        Peer::node(draws.other + u32::from(draws.other >= current.index() as u32))
+    }
+
+    /// Returns the first node from `start` on that has not received the latest attempt. If all have, avoids only the
+    /// most recent destination.
+    fn untried(&self, op: &Op, start: Peer) -> Peer {
+        let round = std::iter::successors(Some(start), |node| Some(self.next_node(*node)));
+        let fallback = if start == op.target { self.next_node(start) } else { start };
+        round.take(self.nodes as usize).find(|node| !op.went_to(*node)).unwrap_or(fallback)
+    }
+
+    #[inline]
+    fn next_node(&self, node: Peer) -> Peer {
+        Peer::node((node.index() as u32 + 1) % self.nodes)
+    }
+}

@@ -1,0 +1,113 @@
+//! A slab allocator: values indexed by small integers. Freed slots are reused in LIFO order, so the steady state does
+//! not allocate.
+
+/// A collection of values indexed by slot number.
+#[derive(Debug)]
+pub(crate) struct Slab<T> {
+    slots: Vec<Slot<T>>,
+    /// Head of the free list: the most recently freed slot.
+    free: u32,
+}
+
+#[derive(Debug)]
+enum Slot<T> {
+    Full(T),
+    /// A free slot, with the next slot in the free list.
+    Free(u32),
+}
+
+/// Maximum number of slots. It leaves four bits of a `u32` free for an event kind.
+pub(crate) const MAX_SLOTS: usize = 1 << 28;
+
+/// Marks the end of the free list.
+const NONE: u32 = u32::MAX;
+
+impl<T> Default for Slab<T> {
+    fn default() -> Slab<T> {
+        Slab { slots: Vec::new(), free: NONE }
+    }
+}
+
+impl<T> Slab<T> {
+    /// Stores a value and returns its slot. The closure builds the value in place, which avoids a copy that would stall
+    /// the CPU (store forwarding).
+    #[inline(always)]
+    pub(crate) fn insert(&mut self, value: impl FnOnce() -> T) -> u32 {
+        let slot = self.free;
+        match self.slots.get_mut(slot as usize) {
+            Some(entry) => {
+                if let Slot::Free(before) = *entry {
+                    self.free = before;
+                }
+                // The slot was free, so skip its drop code.
+                std::mem::forget(std::mem::replace(entry, Slot::Full(value())));
+                slot
+            }
+            None => self.grow(value()),
+        }
+    }
+
+    #[cold]
+    fn grow(&mut self, value: T) -> u32 {
+        assert!(self.slots.len() < MAX_SLOTS, "more than 2^28 events of a kind pending");
+        self.slots.push(Slot::Full(value));
+        (self.slots.len() - 1) as u32
+    }
+
+    /// Returns the value in a slot, or `None` if the slot is free.
+    pub(crate) fn get(&self, slot: u32) -> Option<&T> {
+        match self.slots.get(slot as usize)? {
+            Slot::Full(value) => Some(value),
+            Slot::Free(_) => None,
+        }
+    }
+
+    /// Returns the number of slots, including free ones.
+    pub(crate) fn len(&self) -> usize {
+        self.slots.len()
+    }
+
+    /// Prefetches a slot into the CPU cache.
+    #[inline(always)]
+    pub(crate) fn prefetch(&self, slot: u32) {
+        prefetch_index::prefetch_index(&self.slots, slot as usize);
+    }
+
+    /// Removes and returns the value in a slot.
+    ///
+    /// # Panics
+    /// Panics if the slot is free, which would mean that an event is handled twice.
+    #[inline]
+    pub(crate) fn take(&mut self, slot: u32) -> T {
+        match std::mem::replace(&mut self.slots[slot as usize], Slot::Free(self.free)) {
+            Slot::Full(value) => {
+                self.free = slot;
+                value
+            }
+            Slot::Free(_) => unreachable!("a slot is taken once"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Slab;
+
+    #[test]
+    fn slots_are_reused() {
+        let mut slab = Slab::default();
+        let (a, b) = (slab.insert(|| "a"), slab.insert(|| "b"));
+        assert_eq!(slab.take(a), "a");
+        assert_eq!(slab.insert(|| "c"), a);
+        assert_eq!((slab.take(b), slab.take(a)), ("b", "c"));
+    }
+
+    #[test]
+    #[should_panic(expected = "a slot is taken once")]
+    fn what_was_taken_is_gone() {
+        let mut slab = Slab::default();
+        let slot = slab.insert(|| "a");
+        slab.take(slot);
+        slab.take(slot);
+    }
+}

@@ -1,0 +1,252 @@
+//! Application of interventions to a run: message overrides, early timers, early ends of faults and reseeding.
+
+use std::ops::ControlFlow;
+
+use crate::engine::observer::{Observer, SimEvent};
+use crate::engine::timers::next_arming;
+use crate::engine::{ConfigError, Event, Flow, Kind, World};
+use crate::env::network::{MessageKey, MessageOverride, OverrideAction};
+use crate::env::random::{Purpose, Streams};
+use crate::faults::FaultSpec;
+use crate::faults::intervention::{Change, Entity};
+use crate::nodes::dispatch::EngineNode;
+use crate::records::debug_format::humanize;
+use crate::records::fingerprint::content_hash;
+use crate::records::{Injection, Record};
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+/// A scheduled reseeding of an entity.
+#[derive(Clone, Debug)]
+pub(super) struct Reseed {
+    entity: Entity,
+    from: Time,
+    seed: u64,
+    /// Line number of this intervention in the record. Interventions are numbered after the entries of the fault plan.
+    line: usize,
+}
+
+/// A scheduled early firing of a node's next timer.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct EarlyTimeout {
+    node: Peer,
+    at: Time,
+    /// Line number of this intervention in the record, as in [`Reseed`].
+    line: usize,
+}
+
+impl<N: EngineNode> World<N> {
+    pub(crate) fn fault_specs_mut(&mut self) -> impl Iterator<Item = &mut FaultSpec> {
+        self.plan.lines.iter_mut().map(|line| &mut line.spec)
+    }
+
+    /// Registers interventions, such as dropping one message or reseeding one node. Call before the run starts. The
+    /// record lists each applied intervention among its faults, numbered after the entries of the fault plan.
+    ///
+    /// # Errors
+    /// Returns the path of the first invalid field and the reason.
+    pub fn change(&mut self, changes: &[Change]) -> Result<(), ConfigError> {
+        let names = &self.plan.names;
+        let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id()).collect();
+        let (mut overrides, mut reseeds, mut ends, mut timeouts) =
+            (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for (place, change) in changes.iter().enumerate() {
+            change.validate(names, self.node_traits.message_kinds, &ids).map_err(|(field, message, _)| {
+                ConfigError { path: format!("changes[{place}].{field}"), message }
+            })?;
+            if let Change::Reseed { entity, from, seed } = change {
+                let line = ids.len() + place;
+                reseeds.push(Reseed { entity: entity.clone(), from: Time::ZERO + *from, seed: *seed, line });
+            }
+            if let Change::End { fault, at } = change {
+                ends.extend(ids.iter().position(|id| id == fault).map(|line| (line, Time::ZERO + *at)));
+            }
+            if let Change::Timeout { node, at } = change {
+                let (at, line) = (Time::ZERO + *at, ids.len() + place);
+                timeouts.extend(names.peer(node).map(|node| EarlyTimeout { node, at, line }));
+            }
+            overrides.extend(message_override(change, |name| names.peer(name), ids.len() + place));
+        }
+        (self.plan.reseeds, self.plan.ends, self.plan.timeouts) = (reseeds, ends, timeouts);
+        if !overrides.is_empty() {
+            self.network.message_tracker().overrides = overrides;
+        }
+        Ok(())
+    }
+
+    /// Enables recording of the messages that links lose or duplicate. Call before the run starts.
+    pub fn note_messages(&mut self) {
+        self.network.message_tracker().anomalies = Some(Vec::new());
+    }
+
+    /// Returns the losses and duplications so far, as interventions that reproduce them on perfect links. Requires
+    /// [`World::note_messages`].
+    #[must_use]
+    pub fn noted_messages(&self) -> Vec<Change> {
+        let noted = self.network.tracked.iter().flat_map(|singles| singles.anomalies.iter().flatten());
+        let change = |(message, act): &(MessageKey, OverrideAction)| {
+            let MessageKey { from, to, kind, number } = message.clone();
+            let (from, to) = (self.plan.names.name(from), self.plan.names.name(to));
+            match *act {
+                OverrideAction::Drop => Change::Drop { from, to, kind, number },
+                OverrideAction::Delay(by) => Change::Delay { from, to, kind, number, by },
+                OverrideAction::Deliver(after) => Change::Deliver { from, to, kind, number, after },
+                OverrideAction::Duplicate(after) => Change::Duplicate { from, to, kind, number, after },
+            }
+        };
+        noted.map(change).collect()
+    }
+
+    /// Applies the reseeds that start at time 0, and schedules the other timed interventions.
+    pub(super) fn start_changes<O: Observer<N>>(&mut self, observer: &mut O) -> Flow {
+        for (line, at) in self.plan.ends.clone() {
+            self.schedule_engine(at, Event::EndLine { line: line as u32 });
+        }
+        for place in 0..self.plan.timeouts.len() {
+            self.schedule_engine(self.plan.timeouts[place].at, Event::Timeout { place: place as u32 });
+        }
+        for place in 0..self.plan.reseeds.len() {
+            match self.plan.reseeds[place].from {
+                Time::ZERO => self.reseed(0, place as u32, observer)?,
+                from => self.schedule_engine(from, Event::Reseed { place: place as u32 }),
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Makes a node's next timer fire immediately. Does nothing if the node is down or has no timer.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn fire_timer_early<O: Observer<N>>(
+        &mut self,
+        tie: u64,
+        place: u32,
+        observer: &mut O,
+    ) -> Flow {
+        let EarlyTimeout { node, line, .. } = self.plan.timeouts[place as usize];
+        let slot = &mut self.slots[node.index()];
+        let Some(mut armed) = slot.timers.next().filter(|_| slot.state.is_some()) else {
+            return ControlFlow::Continue(());
+        };
+        slot.armings = next_arming(slot.armings);
+        armed.arming = slot.armings;
+        armed.due = slot.hardware.as_ref().map_or(self.now, |body| body.clock.monotonic(self.now));
+        slot.timers.arm(armed.clone());
+        self.hash_event(tie, Kind::Fault, node, content_hash(&("timeout", place)));
+        self.record.faults.push(Injection {
+            at: self.now,
+            until: Some(self.now),
+            fault: "Timeout".into(),
+            targets: vec![node],
+            detail: format!("timer \"{}\" of {}", humanize(&armed.timer), self.plan.names.name(node)),
+            line,
+        });
+        let flow = self
+            .notify_before(observer, &SimEvent::Injected(&self.record.faults[self.record.faults.len() - 1]));
+        let before = self.seq_checkpoint(node);
+        self.schedule_timer(self.now, node, armed.arming);
+        self.link_since(node, before, observer);
+        flow
+    }
+
+    /// Switches an entity to another seed for the rest of the run.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn reseed<O: Observer<N>>(&mut self, tie: u64, place: u32, observer: &mut O) -> Flow {
+        let Reseed { entity, seed, line, .. } = self.plan.reseeds[place as usize].clone();
+        self.hash_event(tie, Kind::Fault, Peer::ENGINE, content_hash(&("reseed", place, seed)));
+        let other = Streams::new(seed);
+        let find = |name: &str| self.plan.names.peer(name).into_iter();
+        let targets: Vec<Peer> = match &entity {
+            Entity::Node(name) | Entity::Client(name) => find(name).collect(),
+            Entity::Link(from, to) => find(from).chain(find(to)).collect(),
+            Entity::Fault(_) | Entity::All => Vec::new(),
+        };
+        match (&entity, targets.as_slice()) {
+            (Entity::Node(_), [node]) => {
+                self.reseed_node(*node, &other);
+                self.streams.replace(&[Purpose::Disk], u64::from(node.raw()), &other);
+            }
+            (Entity::Link(..), [from, to]) => {
+                let link = u64::from(from.raw()) << 32 | u64::from(to.raw());
+                self.streams.replace(&[Purpose::Link, Purpose::Fault], link, &other);
+            }
+            (Entity::Client(_), [client]) => self.clients.reseed(Some(*client), &other),
+            (Entity::Fault(id), _) => {
+                self.streams.replace(&[Purpose::Fault], u64::from(*id), &other);
+            }
+            (Entity::All, _) => {
+                (0..self.slots.len()).for_each(|node| self.reseed_node(Peer::node(node as u32), &other));
+                self.clients.reseed(None, &other);
+                self.streams.replace_all(&other);
+            }
+            _ => {}
+        }
+        self.record.faults.push(Injection {
+            at: self.now,
+            until: Some(self.now),
+            fault: "Reseed".into(),
+            targets,
+            detail: format!("{} draws from seed {seed}", entity.label()),
+            line,
+        });
+        self.notify_before(observer, &SimEvent::Injected(&self.record.faults[self.record.faults.len() - 1]))
+    }
+
+    /// Reseeds the generators stored in the node's slot: those of its protocol and its CPU.
+    fn reseed_node(&mut self, node: Peer, other: &Streams) {
+        let slot = &mut self.slots[node.index()];
+        slot.rng = other.of(Purpose::Node, node);
+        if let Some(body) = &mut slot.hardware {
+            body.processor.rng = other.of(Purpose::Processor, node);
+        }
+    }
+
+    /// Adds the applied message overrides to the record's faults, keeping the list in time order.
+    pub(super) fn record_overrides(&self, record: &mut Record) {
+        let overrides = self.network.tracked.iter().flat_map(|singles| &singles.overrides);
+        let applied = overrides.filter_map(|touch| Some((touch, touch.applied?)));
+        let before = record.faults.len();
+        for (touch, at) in applied {
+            let MessageKey { from, to, kind, number } = touch.message.clone();
+            let (sender, receiver) = (self.plan.names.name(from), self.plan.names.name(to));
+            record.faults.push(Injection {
+                at,
+                until: Some(at),
+                fault: touch.act.name().into(),
+                targets: vec![from, to],
+                detail: format!("{kind} {number} from {sender} to {receiver}"),
+                line: touch.line,
+            });
+        }
+        if record.faults.len() == before {
+            return;
+        }
+        let mut order: Vec<usize> = (0..record.faults.len()).collect();
+        order.sort_by_key(|place| record.faults[*place].at);
+        let new_index = |old: usize| order.iter().position(|place| *place == old).unwrap_or(old);
+        for parted in &mut record.parted {
+            parted.fault = new_index(parted.fault);
+        }
+        record.faults = order.iter().map(|place| record.faults[*place].clone()).collect();
+    }
+}
+
+/// Converts an intervention to a message override. Returns `None` if it does not target a message.
+fn message_override(
+    change: &Change,
+    peer: impl Fn(&str) -> Option<Peer>,
+    line: usize,
+) -> Option<MessageOverride> {
+    let (from, to, kind, number) = change.message()?;
+    let act = match change {
+        Change::Delay { by, .. } => OverrideAction::Delay(*by),
+        Change::Deliver { after, .. } => OverrideAction::Deliver(*after),
+        Change::Duplicate { after, .. } => OverrideAction::Duplicate(*after),
+        Change::Drop { .. } | Change::Reseed { .. } | Change::End { .. } | Change::Timeout { .. } => {
+            OverrideAction::Drop
+        }
+    };
+    let message = MessageKey { from: peer(from)?, to: peer(to)?, kind: kind.to_string(), number };
+    Some(MessageOverride { message, act, applied: None, line })
+}

@@ -1,0 +1,175 @@
+//! Client handling of replies: completing operations and recording their outcomes in the history.
+
+use std::ops::ControlFlow;
+
+use crate::clients::operation::FREE_REDIRECTS;
+use crate::engine::observer::{Observer, SimEvent};
+use crate::engine::{Flow, Kind, World};
+use crate::nodes::dispatch::EngineNode;
+use crate::nodes::{Reply, RequestId};
+use crate::records::fingerprint::content_hash;
+use crate::records::history::{Answer, Outcome, Reason};
+use crate::types::peer::Peer;
+
+impl<N: EngineNode> World<N> {
+    /// Delivers a reply to its client.
+    pub(in crate::engine) fn deliver_reply<O: Observer<N>>(
+        &mut self,
+        tie: u64,
+        slot: u32,
+        observer: &mut O,
+    ) -> Flow {
+        let (id, reply, from) = self.replies.take(slot);
+        if self.network.blocks_arrival(from, id.client) {
+            self.network.counts.blocked += 1;
+            return self.record_drop(
+                tie,
+                from,
+                id.client,
+                "reply",
+                Some(crate::env::network::DropReason::Blocked),
+                observer,
+            );
+        }
+        self.network.counts.delivered += 1;
+        self.hash_event(tie, Kind::Reply, id.client, content_hash(&(id, &reply)));
+        let (client, process) = self.clients.owner(id.process);
+        let Some(op) = self.clients.op(client, process, id.serial) else { return ControlFlow::Continue(()) };
+        if op.tokens.is_some() {
+            return self.handle_layered_reply(client, process, id, reply, from, observer);
+        }
+        let answer = match reply {
+            Reply::Done(answer) => answer,
+            Reply::Told(answer, token) => {
+                let key = op.operation.key;
+                self.clients.store_token(client, process, key, token);
+                answer
+            }
+            other => return self.handle_failed_reply(id, other, from, observer),
+        };
+        self.complete_operation(client, process, id.serial, answer, from, observer)
+    }
+
+    /// Handles an unsuccessful reply: a failure, redirect, rejection or connection reset.
+    #[inline(never)]
+    fn handle_failed_reply<O: Observer<N>>(
+        &mut self,
+        id: RequestId,
+        reply: Reply,
+        from: Peer,
+        observer: &mut O,
+    ) -> Flow {
+        let (client, process) = self.clients.owner(id.process);
+        let Some(op) = self.clients.op(client, process, id.serial) else { return ControlFlow::Continue(()) };
+        let current = op.attempt == id.attempt && !op.between_attempts;
+        match reply {
+            Reply::Told(..) | Reply::Done(_) => ControlFlow::Continue(()),
+            Reply::Failed(reason) => {
+                self.report_to_guards(client, process, id.serial, true);
+                self.end_operation(client, process, id.serial, Outcome::Failed(reason), Some(from), observer)
+            }
+            Reply::Redirect(Some(node)) if current && op.redirects < FREE_REDIRECTS => {
+                op.mark_no_effect(id.attempt);
+                op.redirects += 1;
+                // A redirected hedge stays in its hedge group, so it does not trigger additional copies.
+                let is_copy = !op.hedged_at.is_empty();
+                op.in_flight -= 1;
+                let is_last = op.in_flight == 0;
+                if self.clients.follow(client, process, id.serial, node) && node != from {
+                    return self.dispatch(client, process, id.serial, node, is_copy, observer);
+                }
+                if !is_last {
+                    return ControlFlow::Continue(());
+                }
+                self.retry_or_fail(client, process, id.serial, Reason::Rejected, observer)
+            }
+            Reply::Redirect(_) | Reply::Rejected | Reply::Reset => {
+                let reason = if reply == Reply::Reset { Reason::Unreachable } else { Reason::Rejected };
+                if reason == Reason::Rejected {
+                    op.mark_no_effect(id.attempt);
+                }
+                let live = id.attempt >= op.copies_from && !op.between_attempts;
+                if live {
+                    op.in_flight -= 1;
+                }
+                // Retry only when no hedged copy is left in flight. Without hedging, that means the latest attempt has
+                // failed.
+                if live && op.in_flight == 0 {
+                    return self.retry_or_fail(client, process, id.serial, reason, observer);
+                }
+                ControlFlow::Continue(())
+            }
+        }
+    }
+
+    /// Completes an operation successfully.
+    #[inline(always)]
+    fn complete_operation<O: Observer<N>>(
+        &mut self,
+        client: usize,
+        process: u32,
+        serial: u32,
+        answer: Answer,
+        from: Peer,
+        observer: &mut O,
+    ) -> Flow {
+        let now = self.now;
+        let Some(op) = self.clients.op(client, process, serial) else {
+            return ControlFlow::Continue(());
+        };
+        let took = now.since(op.began_at);
+        let guards = &mut self.clients.client(client).guards;
+        if !guards.is_empty() {
+            guards.took(took);
+            self.report_to_guards(client, process, serial, true);
+        }
+        self.clients.record_seen(client, process, serial, &answer);
+        self.clients.follow(client, process, serial, from);
+        self.end_operation(client, process, serial, Outcome::Ok(answer), Some(from), observer)
+    }
+
+    /// Reports the outcome and latency of the latest attempt to the client's guards.
+    pub(in crate::engine) fn report_to_guards(
+        &mut self,
+        client: usize,
+        process: u32,
+        serial: u32,
+        answered: bool,
+    ) {
+        let now = self.now;
+        let Some(op) = self.clients.op(client, process, serial) else { return };
+        let took = now.since(op.sent_at);
+        self.clients.client(client).guards.ended(answered, took, now);
+    }
+
+    /// Records an operation's outcome in the history. The process is reused unless the outcome is unknown.
+    pub(in crate::engine) fn end_operation<O: Observer<N>>(
+        &mut self,
+        client: usize,
+        process: u32,
+        serial: u32,
+        outcome: Outcome,
+        answered_by: Option<Peer>,
+        observer: &mut O,
+    ) -> Flow {
+        let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
+        let entry_index = op.entry;
+        let known = !matches!(outcome, Outcome::Unknown(_));
+        if answered_by.is_none() {
+            self.clients.fail_over(client, process, serial);
+        }
+        self.clients.end(client, process, known);
+        let index = self.counts.next_history_position();
+        let entry = &mut self.record.history.entries[entry_index];
+        entry.outcome = outcome;
+        entry.answered_by = answered_by;
+        if known {
+            (entry.completed, entry.completed_index) = (self.now, index);
+        }
+        self.notify_before(observer, &SimEvent::Completed(&self.record.history.entries[entry_index]))?;
+        if !self.clients.is_open_loop(client) {
+            self.schedule_invocation(client);
+        }
+        ControlFlow::Continue(())
+    }
+}

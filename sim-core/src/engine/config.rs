@@ -1,0 +1,172 @@
+//! `WorldConfig`, the configuration of a run, and its validation.
+
+use crate::clients::load::Load;
+use crate::clients::workload::{OperationKind, WorkloadConfig};
+use crate::clients::{ClientConfig, Routing};
+use crate::engine::layout::{GroupLayout, Layout};
+pub use crate::engine::shared_config::{ClockConfig, ConfigError, Schedule};
+use crate::env::cpu::ProcessorConfig;
+use crate::env::disk::DiskConfig;
+use crate::env::network::link::LinkConfig;
+use crate::env::network::topology::Placement;
+use crate::env::network::{LinkRngScope, NetworkConfig};
+use crate::env::random::distribution::Distribution;
+use crate::faults::target::Names;
+use crate::faults::{FaultLine, FaultSpec};
+use crate::types::time::SimDuration;
+
+/// Configuration of a run. `C` is the configuration type of the model's nodes.
+#[derive(Clone, Debug)]
+pub struct WorldConfig<C> {
+    /// Seed of all random streams.
+    pub seed: u64,
+    /// Node groups; at least one node in total.
+    pub groups: Vec<NodeGroup<C>>,
+    /// Network between nodes and clients.
+    pub network: NetworkConfig,
+    /// Client groups that generate the load; can be empty.
+    pub clients: Vec<ClientConfig>,
+    /// Faults to inject. [`World::with_faults`](crate::engine::RunSummary::with_faults) adds faults with more settings.
+    pub faults: Vec<FaultLine>,
+    /// Times at which faults heal, clients stop and the run ends.
+    pub schedule: Schedule,
+    /// Seed that shuffles the order of simultaneous events. `None`: events run in the order of their sources.
+    pub tie_break: Option<u64>,
+}
+
+/// A group of identically configured nodes.
+#[derive(Clone, Debug)]
+pub struct NodeGroup<C> {
+    /// Name prefix: `n` for `n0`, `n1` and so on, numbered across all groups with this prefix.
+    pub name: String,
+    /// Number of nodes.
+    pub count: u32,
+    /// Configuration of each node.
+    pub config: C,
+    /// CPU model of each node.
+    pub processor: ProcessorConfig,
+    /// Disk speed.
+    pub disk: DiskConfig,
+    /// Clock error.
+    pub clock: ClockConfig,
+    /// Zones of the nodes, assigned round-robin. If empty, all zones of the topology are used.
+    pub places: Vec<String>,
+}
+
+impl WorldConfig<u32> {
+    /// Creates a simple ten-second run with identical links. Each node's configuration is the number of nodes. Each
+    /// client increments a counter every 200 ms on average.
+    #[must_use]
+    pub fn simple(seed: u64, nodes: u32, clients: u32, latency: Distribution) -> WorldConfig<u32> {
+        let load = Load::Closed { think: Distribution::Exponential { mean: SimDuration::ms(200) } };
+        let mut clients =
+            ClientConfig::new(clients, load, WorkloadConfig::new(vec![(OperationKind::Increment, 1.0)], 0));
+        clients.routing = Routing::Random;
+        WorldConfig::new(seed, nodes, nodes, LinkConfig::with_latency(latency), vec![clients])
+    }
+}
+
+impl<C> WorldConfig<C> {
+    /// Creates a ten-second run with identical nodes and links, perfect clocks, and CPUs and disks that take no time.
+    #[must_use]
+    pub fn new(
+        seed: u64,
+        nodes: u32,
+        config: C,
+        link: LinkConfig,
+        clients: Vec<ClientConfig>,
+    ) -> WorldConfig<C> {
+        let group = NodeGroup {
+            name: "n".into(),
+            count: nodes,
+            config,
+            processor: ProcessorConfig::default(),
+            disk: DiskConfig::INSTANT,
+            clock: ClockConfig::default(),
+            places: Vec::new(),
+        };
+        WorldConfig {
+            seed,
+            groups: vec![group],
+            network: NetworkConfig { link, topology: None, draws: LinkRngScope::PerLink },
+            clients,
+            faults: Vec::new(),
+            schedule: Schedule {
+                heal_at: SimDuration::secs(10),
+                stop_at: SimDuration::secs(10),
+                end_at: SimDuration::secs(10),
+            },
+            tie_break: None,
+        }
+    }
+
+    /// Sets the length of the run. Faults can be injected in the first three quarters; the rest is for recovery.
+    pub fn run_for(&mut self, span: SimDuration) {
+        self.schedule = Schedule { heal_at: span.times(0.75), stop_at: span, end_at: span };
+    }
+
+    /// Returns the total number of nodes.
+    #[must_use]
+    pub fn node_count(&self) -> u32 {
+        self.groups.iter().map(|group| group.count).sum()
+    }
+
+    /// Returns the total number of clients.
+    #[must_use]
+    pub fn client_count(&self) -> u32 {
+        self.clients.iter().map(|clients| clients.count).sum()
+    }
+
+    /// Returns a view of the configuration that does not depend on the node type.
+    pub(super) fn layout(&self) -> Layout<'_> {
+        let groups = self.groups.iter().map(|group| GroupLayout {
+            name: &group.name,
+            count: group.count,
+            processor: &group.processor,
+            disk: &group.disk,
+            clock: &group.clock,
+            places: &group.places,
+        });
+        Layout {
+            groups: groups.collect(),
+            network: &self.network,
+            clients: &self.clients,
+            schedule: self.schedule,
+        }
+    }
+
+    /// Returns the names that faults can refer to. Clusters of more than 100,000 nodes have no node names.
+    #[must_use]
+    pub fn names(&self) -> Names {
+        self.layout().names()
+    }
+
+    /// Assigns nodes and clients to zones.
+    ///
+    /// # Errors
+    /// Fails on an unknown zone, or if [`Topology::validate`](crate::env::network::topology::Topology::validate) fails.
+    pub(crate) fn placement(&self) -> Result<Placement, ConfigError> {
+        self.layout().placement()
+    }
+
+    /// Validates the whole configuration.
+    ///
+    /// # Errors
+    /// Returns the path of the first invalid field and the reason.
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        self.validate_with_faults(&[])
+    }
+
+    /// Checks the whole configuration, with `faults` after its own.
+    ///
+    /// # Errors
+    /// The path of the first invalid field, and why it is invalid.
+    pub fn validate_with_faults(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
+        self.layout().validate(&self.fault_plan(faults))
+    }
+
+    /// The configuration's own faults, followed by `more`.
+    pub(super) fn fault_plan(&self, more: &[FaultSpec]) -> Vec<FaultSpec> {
+        self.faults.iter().cloned().map(FaultSpec::from).chain(more.iter().cloned()).collect()
+    }
+}

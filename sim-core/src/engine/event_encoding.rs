@@ -1,0 +1,295 @@
+//! Pending events, and how a queue entry encodes its source, target and kind.
+//!
+//! The leading bits of an entry's `slot` give its kind. The meaning of the remaining bits depends on the kind:
+//!
+//! | bits | kind | remaining bits | `target` |
+//! |---|---|---|---|
+//! | `10` | message | slab slot | receiver |
+//! | `01` | timer | arming number | node |
+//! | `110` | sync | failure flag, and the low 28 bits of the sync ID | the node's boot count |
+//! | `1110` | request | slab slot | receiving node |
+//! | `1111` | reply | slab slot | |
+//! | `00` | anything rarer | slot in a slab of [`Event`]s | |
+//!
+//! Timers and syncs therefore need no slab, and the message slab stores only the messages.
+
+use crate::collections::slab;
+use crate::engine::queue::Entry;
+use crate::engine::{World, clients};
+use crate::env::disk::{SyncId, SyncResult};
+use crate::env::random::{mix, unmix};
+use crate::nodes::dispatch::EngineNode;
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+/// Tag of a queue entry that delivers a message to the entry's target.
+pub(super) const MESSAGE: u32 = 0b10 << 30;
+/// Tag of a queue entry that fires a timer at the entry's target.
+pub(super) const TIMER: u32 = 0b01 << 30;
+/// Tag of a queue entry that completes a disk sync at the entry's source.
+const SYNC: u32 = 0b110 << 29;
+/// Tag of a queue entry that delivers a client request to the entry's target.
+const REQUEST: u32 = 0b1110 << 28;
+/// Tag of a queue entry that delivers a reply from the entry's source.
+const REPLY: u32 = 0b1111 << 28;
+
+/// Flag bit that marks a sync as failing.
+const SYNC_FAILS: u32 = 1 << 28;
+/// Mask for the bits of a sync ID that a queue entry stores.
+const SYNC_ID_MASK: u32 = SYNC_FAILS - 1;
+/// Mask for the slab slot of a request or reply.
+const SLOT_MASK: u32 = SYNC_FAILS - 1;
+const _: () = assert!(slab::MAX_SLOTS <= SLOT_MASK as usize + 1, "a slot fits beside its kind");
+
+/// Placeholder for queue entries without a target.
+const NO_TARGET: u32 = u32::MAX;
+
+/// The decoded form of a queue entry that is neither a message nor a timer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DecodedEntry {
+    /// A sync completes. `low` holds the low bits of its ID.
+    Sync { low: u32, result: SyncResult },
+    /// A request arrives. Holds its slab slot.
+    Request(u32),
+    /// A reply arrives. Holds its slab slot.
+    Reply(u32),
+    /// An `Event` is due. Holds its slab slot.
+    Event(u32),
+}
+
+impl DecodedEntry {
+    /// Decodes a queue entry's `slot`, which must not belong to a message or a timer.
+    #[inline(always)]
+    pub(super) fn decode(slot: u32) -> DecodedEntry {
+        if slot & MESSAGE == 0 {
+            DecodedEntry::Event(slot)
+        } else if slot < REQUEST {
+            let result = if slot & SYNC_FAILS == 0 { SyncResult::Durable } else { SyncResult::Failed };
+            DecodedEntry::Sync { low: slot & SYNC_ID_MASK, result }
+        } else if slot < REPLY {
+            DecodedEntry::Request(slot & SLOT_MASK)
+        } else {
+            DecodedEntry::Reply(slot & SLOT_MASK)
+        }
+    }
+
+    /// Encodes this value as a queue entry's `slot`.
+    #[inline(always)]
+    fn encode(self) -> u32 {
+        match self {
+            DecodedEntry::Sync { low, result } => {
+                SYNC | low & SYNC_ID_MASK | if result == SyncResult::Failed { SYNC_FAILS } else { 0 }
+            }
+            DecodedEntry::Request(slot) => REQUEST | slot,
+            DecodedEntry::Reply(slot) => REPLY | slot,
+            DecodedEntry::Event(slot) => slot,
+        }
+    }
+}
+
+/// Reconstructs a full sync ID from its low bits: the most recent matching ID up to `latest`.
+#[inline]
+pub(super) fn expand_sync_id(low: u32, latest: SyncId) -> SyncId {
+    SyncId(latest.0.wrapping_sub(latest.0.wrapping_sub(low) & SYNC_ID_MASK))
+}
+
+/// A pending event that does not fit in a queue entry. Like [`clients::ClientAction`], it has a 32-bit tag so that it is copied
+/// in whole words.
+#[repr(u32)]
+pub(super) enum Event {
+    Done {
+        node: Peer,
+        boot: u32,
+        slot: u32,
+    },
+    Client(clients::ClientAction),
+    Strike {
+        line: u32,
+        cause: Option<Peer>,
+    },
+    EndFault {
+        id: u32,
+    },
+    EndLine {
+        line: u32,
+    },
+    Heal,
+    Reseed {
+        place: u32,
+    },
+    /// A node's next timer fires early.
+    Timeout {
+        place: u32,
+    },
+}
+
+impl<N: EngineNode> World<N> {
+    /// Schedules an event with sequence number `seq` of its source.
+    #[inline(always)]
+    pub(super) fn schedule(&mut self, at: Time, source: Peer, seq: u32, event: impl FnOnce() -> Event) {
+        if at != Time::NEVER {
+            let slot = self.events.insert(event);
+            self.schedule_entry(at, source, seq, DecodedEntry::Event(slot), NO_TARGET);
+        }
+    }
+
+    /// Encodes `what` and schedules it with sequence number `seq` of its source.
+    #[inline(always)]
+    fn schedule_entry(&mut self, at: Time, source: Peer, seq: u32, what: DecodedEntry, target: u32) {
+        self.enqueue_other(at, source, seq, what.encode(), target);
+    }
+
+    /// Enqueues any entry other than a message or a timer. All such entries share this function, because inlining it
+    /// everywhere would overflow the instruction cache.
+    #[inline(never)]
+    fn enqueue_other(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
+        self.enqueue(at, source, seq, slot, target);
+    }
+
+    /// Pushes a queue entry with sequence number `seq` of its source.
+    #[inline(always)]
+    fn enqueue(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
+        let tie = self.tie_key(source, seq);
+        self.queue.push(Entry { at, tie, slot, target });
+    }
+
+    /// Returns the key that orders simultaneous events. It combines the source and its sequence number, scrambled if
+    /// tie-breaking is randomized.
+    #[inline(always)]
+    pub(super) fn tie_key(&self, source: Peer, seq: u32) -> u64 {
+        let plain = (u64::from(source.raw()) << 32) | u64::from(seq);
+        self.tie_break.map_or(plain, |seed| mix(plain ^ seed))
+    }
+
+    /// Returns the tie-break key of the last event that a node scheduled.
+    pub(super) fn latest_tie_key(&self, node: Peer) -> u64 {
+        self.tie_key(node, self.slots[node.index()].seq)
+    }
+
+    /// Returns a node's pending sync completions (if `of_syncs`) or task completions, in time order. Scans the whole
+    /// queue.
+    #[cold]
+    pub(super) fn pending_completions(&self, node: Peer, of_syncs: bool) -> Vec<Entry> {
+        let boot = self.cold_slots[node.index()].boot;
+        let is_end = |entry: &Entry| {
+            if entry.slot & MESSAGE != 0 || entry.slot & TIMER != 0 {
+                return of_syncs && entry.slot & !(SYNC_FAILS | SYNC_ID_MASK) == SYNC && entry.target == boot;
+            }
+            let event = (!of_syncs).then(|| self.events.get(entry.slot)).flatten();
+            matches!(event, Some(Event::Done { boot: own, .. }) if *own == boot)
+        };
+        let own = |entry: &&Entry| entry.at > self.now && self.source(entry.tie) == node && is_end(entry);
+        let mut ends: Vec<Entry> = self.queue.iter().filter(own).copied().collect();
+        ends.sort_unstable();
+        ends
+    }
+
+    /// Returns the peer that scheduled the queue entry with this tie-break key.
+    #[inline]
+    pub(super) fn source(&self, tie: u64) -> Peer {
+        let plain = self.tie_break.map_or(tie, |seed| unmix(tie) ^ seed);
+        Peer::from_raw((plain >> 32) as u32)
+    }
+
+    /// Allocates the sequence number for the next event that a node schedules.
+    #[inline]
+    fn node_seq(&mut self, node: Peer) -> u32 {
+        let seq = &mut self.slots[node.index()].seq;
+        *seq = seq.wrapping_add(1);
+        *seq
+    }
+
+    /// Schedules an event on behalf of a node.
+    #[inline(always)]
+    pub(super) fn schedule_node(&mut self, at: Time, node: Peer, event: impl FnOnce() -> Event) {
+        let seq = self.node_seq(node);
+        self.schedule(at, node, seq, event);
+    }
+
+    /// Schedules the arrival of a message.
+    #[inline(always)]
+    pub(super) fn schedule_message(&mut self, at: Time, from: Peer, to: Peer, message: N::Message) {
+        let seq = self.node_seq(from);
+        if at != Time::NEVER {
+            let slot = self.messages.insert(|| message);
+            self.enqueue(at, from, seq, MESSAGE | slot, to.raw());
+        }
+    }
+
+    /// Schedules a timer to fire.
+    #[inline(always)]
+    pub(super) fn schedule_timer(&mut self, at: Time, node: Peer, arming: u32) {
+        let seq = self.node_seq(node);
+        if at != Time::NEVER {
+            self.enqueue(at, node, seq, TIMER | arming, node.raw());
+        }
+    }
+
+    /// Schedules the completion of a sync. `boot` is the node's boot count, so a restart invalidates the entry.
+    #[inline(always)]
+    pub(super) fn schedule_sync(
+        &mut self,
+        at: Time,
+        node: Peer,
+        boot: u32,
+        sync: SyncId,
+        result: SyncResult,
+    ) {
+        let seq = self.node_seq(node);
+        if at != Time::NEVER {
+            self.schedule_entry(at, node, seq, DecodedEntry::Sync { low: sync.0, result }, boot);
+        }
+    }
+
+    /// Schedules the arrival of a request, with sequence number `seq` of its client.
+    #[inline(always)]
+    pub(super) fn schedule_request(&mut self, at: Time, (client, seq): (Peer, u32), to: Peer, slot: u32) {
+        if at != Time::NEVER {
+            self.schedule_entry(at, client, seq, DecodedEntry::Request(slot), to.raw());
+        }
+    }
+
+    /// Schedules the arrival of a node's reply.
+    #[inline(always)]
+    pub(super) fn schedule_reply(&mut self, at: Time, node: Peer, slot: u32) {
+        let seq = self.node_seq(node);
+        if at != Time::NEVER {
+            self.schedule_entry(at, node, seq, DecodedEntry::Reply(slot), NO_TARGET);
+        }
+    }
+
+    /// Schedules an event on behalf of the engine itself.
+    pub(super) fn schedule_engine(&mut self, at: Time, event: Event) {
+        self.engine_seq = self.engine_seq.wrapping_add(1);
+        self.schedule(at, Peer::ENGINE, self.engine_seq, || event);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{DecodedEntry, MESSAGE, SLOT_MASK, SYNC_ID_MASK, TIMER, expand_sync_id};
+    use crate::env::disk::{SyncId, SyncResult};
+
+    proptest::proptest! {
+        #[test]
+        fn what_is_told_is_understood(number in 0..=SLOT_MASK) {
+            for told in [
+                DecodedEntry::Sync { low: number, result: SyncResult::Durable },
+                DecodedEntry::Sync { low: number, result: SyncResult::Failed },
+                DecodedEntry::Request(number),
+                DecodedEntry::Reply(number),
+                DecodedEntry::Event(number),
+            ] {
+                let slot = told.encode();
+                assert_eq!(DecodedEntry::decode(slot), told);
+                assert!(slot >> 30 != MESSAGE >> 30 && slot >> 30 != TIMER >> 30, "{told:?}");
+            }
+        }
+
+        #[test]
+        fn a_sync_is_known_by_its_last_bits(latest in 1u32.., ago in 0..1000u32) {
+            let sync = latest.saturating_sub(ago);
+            assert_eq!(expand_sync_id(sync & SYNC_ID_MASK, SyncId(latest)), SyncId(sync));
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! The end of a run: closes pending operations and returns the record.
+
+use crate::engine::World;
+use crate::nodes::dispatch::EngineNode;
+use crate::records::Record;
+use crate::records::history::{Outcome, Reason};
+use crate::types::time::Time;
+
+impl<N: EngineNode> World<N> {
+    /// Returns the time at which the run is scheduled to end.
+    #[must_use]
+    pub fn end(&self) -> Time {
+        self.end
+    }
+
+    /// Runs to the scheduled end without an observer and returns the record. To use an observer, call [`World::run`].
+    #[must_use]
+    pub fn run_to_end(mut self) -> Record {
+        // Without an observer, only a resource limit can stop the run early, and the record reports that.
+        let _ = self.run(self.end, &mut ());
+        self.finish()
+    }
+
+    /// Ends the run and returns its record. A pending operation gets an unknown outcome if it may have taken effect,
+    /// and fails otherwise.
+    #[must_use]
+    pub fn finish(mut self) -> Record {
+        for op in self.clients.pending() {
+            let maybe_applied = op.may_have_applied();
+            let reason = Reason::EndOfRun;
+            let entry = &mut self.record.history.entries[op.entry];
+            entry.outcome = if maybe_applied { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
+            if !maybe_applied {
+                let index = self.counts.history_events;
+                self.counts.history_events += 1;
+                (entry.completed, entry.completed_index) = (self.now, index);
+            }
+        }
+        self.mark_unnoticed_faults();
+        let mut record = std::mem::take(&mut self.record);
+        self.record_overrides(&mut record);
+        record.set_groups(&self.plan.names.groups);
+        record.ended = self.now;
+        record.events = self.counts.events;
+        record.fingerprint = self.counts.fingerprint;
+        record.network = self.network.counts;
+        record.marks = self.counts.marks.iter().map(|(name, count)| ((*name).to_string(), *count)).collect();
+        record
+    }
+}

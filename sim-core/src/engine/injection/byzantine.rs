@@ -1,0 +1,76 @@
+//! Byzantine faults: a node replays one of its earlier messages, equivocates, or forges the sender.
+//!
+//! The engine alters the messages, so these faults work with any protocol and need no support from it.
+
+use std::collections::VecDeque;
+
+use crate::engine::observer::Observer;
+use crate::engine::{Flow, World};
+use crate::env::random::Rng;
+use crate::faults::ByzantineMode;
+use crate::nodes::Effect;
+use crate::nodes::dispatch::EngineNode;
+use crate::types::peer::Peer;
+
+/// Maximum number of sent messages that a Byzantine node stores for replay.
+const MAX_REPLAY_MESSAGES: usize = 64;
+
+/// State of one active Byzantine fault on one node.
+pub(in crate::engine) struct ByzantineNode<M> {
+    /// ID of the fault injection.
+    pub(in crate::engine) id: u32,
+    pub(in crate::engine) node: Peer,
+    how: ByzantineMode,
+    share: f64,
+    rng: Rng,
+    past: VecDeque<M>,
+}
+
+impl<M> ByzantineNode<M> {
+    pub(in crate::engine) fn new(
+        id: u32,
+        node: Peer,
+        how: ByzantineMode,
+        share: f64,
+        rng: Rng,
+    ) -> ByzantineNode<M> {
+        ByzantineNode { id, node, how, share, rng, past: VecDeque::new() }
+    }
+}
+
+impl<N: EngineNode> World<N> {
+    /// Pops the last buffered effect, which must be a send, applies the sender's Byzantine faults to the message, and
+    /// sends it.
+    #[cold]
+    pub(in crate::engine) fn send_byzantine<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
+        let Some(Effect::Send { to, mut message }) = self.effects.pop() else { return Flow::Continue(()) };
+        let (nodes, mut name) = (self.slots.len() as u64, node);
+        for liar in self.byzantine_nodes.iter_mut().filter(|liar| liar.node == node && to != node) {
+            // Draw two values for every message, even if they go unused, so that the random stream stays aligned.
+            let (hit, which) = (liar.rng.unit(), liar.rng.bits());
+            let original = message.clone();
+            let lies = hit < liar.share;
+            match liar.how {
+                ByzantineMode::Forge if lies => name = Peer::node((which % nodes) as u32),
+                ByzantineMode::Replay if lies && !liar.past.is_empty() => {
+                    message = liar.past[which as usize % liar.past.len()].clone();
+                }
+                // Odd-numbered nodes receive the previous message of the same kind.
+                ByzantineMode::Equivocate if lies && to.index() % 2 == 1 => {
+                    let kind = N::kind(&message);
+                    let before = liar.past.iter().rev().find(|past| N::kind(past) == kind);
+                    message = before.cloned().unwrap_or(message);
+                }
+                _ => {}
+            }
+            if lies && (name != node || N::content(&message) != N::content(&original)) {
+                self.plan.unnoticed.notice([liar.id]);
+            }
+            if liar.past.len() == MAX_REPLAY_MESSAGES {
+                liar.past.pop_front();
+            }
+            liar.past.push_back(original);
+        }
+        self.send_as((node, name), to, message, observer)
+    }
+}

@@ -1,0 +1,49 @@
+//! Tracking of intact replicas, so that disk faults can respect `keep_up`. A replica is intact if no fault has
+//! destroyed its data, or if it has caught up since.
+
+use crate::engine::World;
+use crate::nodes::dispatch::EngineNode;
+use crate::types::peer::Peer;
+
+/// A record that a fault destroyed data on a node's disk.
+pub(in crate::engine) struct DataLoss {
+    node: Peer,
+    /// The node's boot count at the time of the damage. The damage takes effect at the next boot.
+    boots: u32,
+    /// The highest progress of any node at that time. The node must reach it to count as intact again.
+    progress: u64,
+}
+
+impl<N: EngineNode> World<N> {
+    fn progress(&self, node: Peer) -> u64 {
+        self.slots[node.index()].state.as_ref().map_or(0, EngineNode::progress)
+    }
+
+    /// Records that a fault destroyed data on the disks of `targets`.
+    pub(in crate::engine) fn record_data_loss(&mut self, targets: &[Peer]) {
+        let nodes = (0..self.slots.len() as u32).map(Peer::node);
+        let progress = nodes.map(|node| self.progress(node)).max().unwrap_or_default();
+        let losses = &mut self.plan.harms;
+        losses.retain(|loss| !targets.contains(&loss.node));
+        let boots = |node: &Peer| self.cold_slots[node.index()].boot;
+        losses.extend(targets.iter().map(|node| DataLoss { node: *node, boots: boots(node), progress }));
+    }
+
+    fn is_intact(&self, node: Peer) -> bool {
+        self.plan.harms.iter().filter(|loss| loss.node == node).all(|loss| {
+            self.cold_slots[node.index()].boot > loss.boots && self.progress(node) >= loss.progress
+        })
+    }
+
+    /// Removes nodes from `targets` as needed to leave `keep` intact replicas.
+    pub(in crate::engine) fn spare_intact_replicas(&self, targets: &mut Vec<Peer>, keep: u32) {
+        let nodes = (0..self.slots.len() as u32).map(Peer::node);
+        let mut expendable = nodes.filter(|node| self.is_intact(*node)).count().saturating_sub(keep as usize);
+        targets.retain(|node| {
+            let is_intact = self.is_intact(*node);
+            let may_go = !is_intact || expendable > 0;
+            expendable -= usize::from(is_intact && may_go);
+            may_go
+        });
+    }
+}

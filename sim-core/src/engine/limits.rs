@@ -1,0 +1,251 @@
+//! Resource limits for a run (total events, events at one instant, memory), and a handle that reports progress to other
+//! threads.
+//!
+//! The event loop counts down to the next check of all limits, so a run without limits pays one comparison per
+//! iteration. The checks are deterministic. Only a stop through the [`ProgressHandle`] can end the same run at a different
+//! event.
+
+use std::mem::size_of;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use crate::engine::{ColdSlot, Event, Flow, Slot, World, queue};
+use crate::env::cpu::Task;
+use crate::nodes::dispatch::EngineNode;
+use crate::nodes::{Reply, Request};
+use crate::records::history::Entry;
+use crate::records::{Injection, Measure, ProcessChange, StatusChange, TraceSpan, Violation};
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+/// Event loop iterations between two limit checks. Small enough for a stop request to take effect quickly, even if some
+/// events take milliseconds.
+const CHECK_INTERVAL: u64 = 1 << 12;
+/// Minimum number of event loop iterations between two measurements of the memory that all disks use.
+const DISK_CHECK_INTERVAL: u64 = 1 << 16;
+/// Extra events allowed at one instant for each event or task that was already pending. A large backlog is not a
+/// livelock.
+const EVENTS_PER_WAITING: u64 = 10;
+
+/// Resource limits for one run. A run that reaches a limit ends early.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Limits {
+    /// Maximum total number of events.
+    pub events: u64,
+    /// Maximum number of events at one simulated instant. This catches livelocks, in which events trigger each other
+    /// and time never advances. Work that was already pending at that instant raises the limit.
+    pub at_once: u64,
+    /// Maximum growth, in bytes, of the record, the pending events and the disks since the start of the run.
+    pub memory: u64,
+}
+
+/// The limit that ended a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Limit {
+    /// The run reached [`Limits::events`].
+    Events,
+    /// The run reached [`Limits::at_once`].
+    AtOnce,
+    /// The run reached [`Limits::memory`].
+    Memory,
+    /// Another thread stopped the run through its [`ProgressHandle`].
+    Stopped,
+    /// Another thread stopped the run because the host was low on memory.
+    Machine,
+}
+
+/// A handle through which other threads read a run's progress or stop the run.
+#[derive(Debug, Default)]
+pub struct ProgressHandle {
+    events: AtomicU64,
+    now: AtomicU64,
+    memory: AtomicU64,
+    stop: AtomicBool,
+    low_memory: AtomicBool,
+}
+
+/// A run's limits, and the measurements from the last check.
+pub(super) struct LimitChecker {
+    limits: Limits,
+    progress: Option<Arc<ProgressHandle>>,
+    /// Event loop iterations so far, and iterations until the next check.
+    turns: u64,
+    step: u64,
+    /// Simulated time of the last check, and the iterations since the first check at that time.
+    instant: Time,
+    at_once: u64,
+    /// Number of pending events and queued tasks at the first check at `instant`.
+    backlog: u64,
+    /// Memory use at the first check, in bytes. Disk usage is cached below, because it is measured less often.
+    base: Option<u64>,
+    disks: u64,
+    next_disk_check: u64,
+}
+
+impl Limit {
+    const ALL: [Limit; 5] = [Limit::Events, Limit::AtOnce, Limit::Memory, Limit::Stopped, Limit::Machine];
+
+    /// Returns the property name of the violation that records this limit.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Limit::Events => "limit of events",
+            Limit::AtOnce => "limit of events at one instant",
+            Limit::Memory => "limit of memory",
+            Limit::Stopped => "stopped from outside",
+            Limit::Machine => "memory of the machine",
+        }
+    }
+
+    /// Returns the limit that `violation` records, or `None` if it is a violation of a model's property.
+    #[must_use]
+    pub fn of(violation: &Violation) -> Option<Limit> {
+        Limit::ALL.into_iter().find(|limit| limit.name() == violation.property)
+    }
+}
+
+impl ProgressHandle {
+    /// Returns the number of events so far, the current simulated time, and the estimated memory use in bytes.
+    #[must_use]
+    pub fn read(&self) -> (u64, Time, u64) {
+        let read = |value: &AtomicU64| value.load(Ordering::Relaxed);
+        (read(&self.events), Time(read(&self.now)), read(&self.memory))
+    }
+
+    /// Stops the run at its next limit check.
+    pub fn stop(&self) {
+        self.stop.store(true, Ordering::Relaxed);
+    }
+
+    /// Stops the run at its next limit check, and reports low host memory as the reason.
+    pub fn stop_for_low_memory(&self) {
+        self.low_memory.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether [`ProgressHandle::stop_for_low_memory`] was called.
+    #[must_use]
+    pub fn is_low_on_memory(&self) -> bool {
+        self.low_memory.load(Ordering::Relaxed)
+    }
+}
+
+impl LimitChecker {
+    /// Updates the measurements, publishes progress, and returns the limit that the run has reached, if any.
+    fn check<N: EngineNode>(&mut self, world: &World<N>) -> Option<Limit> {
+        self.turns += self.step;
+        if world.now == self.instant {
+            self.at_once += self.step;
+        } else {
+            (self.instant, self.at_once) = (world.now, 0);
+            self.backlog = (world.queue.len() + world.tasks.len()) as u64;
+        }
+        if self.turns >= self.next_disk_check {
+            self.disks = world
+                .cold_slots
+                .iter()
+                .filter_map(|rest| rest.disk.as_ref())
+                .map(|disk| disk.memory_bytes())
+                .sum();
+            self.next_disk_check = self.turns + DISK_CHECK_INTERVAL.max(4 * world.cold_slots.len() as u64);
+        }
+        let bytes = world.estimate_memory() + self.disks;
+        let memory = bytes.saturating_sub(*self.base.get_or_insert(bytes));
+        let events = world.counts.events.max(self.turns);
+        let (stopped, short) = self.progress.as_ref().map_or((false, false), |pulse| {
+            pulse.events.store(events, Ordering::Relaxed);
+            pulse.now.store(world.now.0, Ordering::Relaxed);
+            pulse.memory.store(bytes, Ordering::Relaxed);
+            (pulse.stop.load(Ordering::Relaxed), pulse.is_low_on_memory())
+        });
+        self.step = CHECK_INTERVAL.min(self.limits.events.saturating_sub(events)).max(1);
+        let reached = [
+            (events >= self.limits.events, Limit::Events),
+            (
+                self.at_once.saturating_sub(EVENTS_PER_WAITING * self.backlog) >= self.limits.at_once,
+                Limit::AtOnce,
+            ),
+            (memory >= self.limits.memory, Limit::Memory),
+            (stopped, Limit::Stopped),
+            (short, Limit::Machine),
+        ];
+        reached.into_iter().find(|(is, _)| *is).map(|(_, limit)| limit)
+    }
+}
+
+impl<N: EngineNode> World<N> {
+    /// Sets the run's limits. Call this before or between calls to [`World::run`]. A run that reaches a limit ends with
+    /// a violation that [`Limit::of`] recognizes. Other threads can follow its progress through `progress`.
+    pub fn limit(&mut self, limits: Limits, pulse: Option<Arc<ProgressHandle>>) {
+        let step = CHECK_INTERVAL.min(limits.events).max(1);
+        self.limit_checker = Some(Box::new(LimitChecker {
+            limits,
+            progress: pulse,
+            turns: 0,
+            step,
+            instant: Time::NEVER,
+            at_once: 0,
+            backlog: 0,
+            base: None,
+            disks: 0,
+            next_disk_check: 0,
+        }));
+        self.until_limit_check = step;
+    }
+
+    /// Checks the limits, and breaks with a violation if the run has reached one.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn check_limits(&mut self) -> Flow {
+        self.until_limit_check = u64::MAX;
+        let Some(mut watch) = self.limit_checker.take() else { return ControlFlow::Continue(()) };
+        let reached = watch.check(self);
+        self.until_limit_check = watch.step;
+        self.limit_checker = Some(watch);
+        let Some(limit) = reached else { return ControlFlow::Continue(()) };
+        let detail = format!("{} events", self.counts.events);
+        let property = limit.name().to_string();
+        ControlFlow::Break(Violation { at: self.now, node: Peer::node(0), property, detail })
+    }
+
+    /// Estimates the bytes used by the record, the pending events and the node slots. Excludes disks and the nodes'
+    /// heap allocations.
+    fn estimate_memory(&self) -> u64 {
+        let (record, sizes) = (&self.record, &self.node_traits.sizes);
+        let measures: usize = record.measures.values().map(Vec::len).sum();
+        let lists = [
+            (self.slots.len(), sizes.slot + size_of::<ColdSlot>()),
+            (self.queue.len(), size_of::<queue::Entry>()),
+            (self.messages.len(), sizes.message),
+            (self.requests.len(), size_of::<Request>()),
+            (self.replies.len(), size_of::<Reply>()),
+            (self.tasks.len(), sizes.task),
+            (self.events.len(), size_of::<Event>()),
+            (record.history.entries.len(), size_of::<Entry>()),
+            (record.statuses.len(), size_of::<StatusChange>() + SHORT_TEXT_BYTES),
+            (record.lives.len(), size_of::<ProcessChange>()),
+            (record.faults.len(), size_of::<Injection>() + 2 * SHORT_TEXT_BYTES),
+            (record.spans.len(), size_of::<TraceSpan>() + SHORT_TEXT_BYTES),
+            (measures, size_of::<Measure>()),
+        ];
+        lists.into_iter().map(|(count, each)| (count * each) as u64).sum()
+    }
+}
+
+/// Sizes in bytes of a protocol's concrete slot, message and task types. Memory estimates use these sizes, so typed and
+/// type-erased runs reach the memory limit at the same event.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TypeSizes {
+    slot: usize,
+    message: usize,
+    task: usize,
+}
+
+impl TypeSizes {
+    pub(crate) fn of<N: EngineNode>() -> TypeSizes {
+        TypeSizes { slot: size_of::<Slot<N>>(), message: size_of::<N::Message>(), task: size_of::<Task<N>>() }
+    }
+}
+
+/// Estimated heap bytes of a short string or list.
+const SHORT_TEXT_BYTES: usize = 24;

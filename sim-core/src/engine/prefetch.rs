@@ -1,0 +1,49 @@
+//! Prefetching for large clusters, where an event's message and node are rarely in the CPU cache.
+//!
+//! The next events are known, so the engine prefetches the first cache line of their messages and nodes while it
+//! handles earlier events. This does not affect results. On targets without a prefetch instruction (wasm), it does
+//! nothing.
+
+use crate::engine::World;
+use crate::engine::event_encoding::{MESSAGE, TIMER};
+use crate::engine::queue::Entry;
+use crate::nodes::dispatch::EngineNode;
+use crate::types::peer::Peer;
+
+/// Minimum number of nodes for which prefetching is enabled.
+pub(super) const PREFETCH_MIN_NODES: usize = 4096;
+/// Prefetch distance, in events.
+const AHEAD: usize = 16;
+
+impl<N: EngineNode> World<N> {
+    /// Prefetches the first events after the queue has refilled its sorted run.
+    pub(super) fn prefetch_first(&self) {
+        if self.prefetch_enabled {
+            self.queue.upcoming().iter().take(AHEAD).for_each(|entry| self.prefetch(entry));
+        }
+    }
+
+    /// Prefetches the event `AHEAD` positions from now. Call after each pop.
+    #[inline(always)]
+    pub(super) fn prefetch_next(&self) {
+        if self.prefetch_enabled
+            && let Some(entry) = self.queue.upcoming().get(AHEAD - 1)
+        {
+            self.prefetch(entry);
+        }
+    }
+
+    /// Prefetches the data that a message or timer event reads first. Out-of-bounds indexes are harmless.
+    #[inline(always)]
+    fn prefetch(&self, entry: &Entry) {
+        let kind = entry.slot >> 30;
+        if kind == MESSAGE >> 30 {
+            self.messages.prefetch(entry.slot & !MESSAGE);
+            // A node that receives a message usually sends one too.
+            self.network.prefetch(Peer::from_raw(entry.target));
+        }
+        if kind == MESSAGE >> 30 || kind == TIMER >> 30 {
+            prefetch_index::prefetch_index(&self.slots, entry.target as usize);
+        }
+    }
+}

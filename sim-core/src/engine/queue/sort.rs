@@ -1,0 +1,112 @@
+//! Sorting of a bucket into the queue's sorted run. A counting sort by time nearly orders the entries, and an insertion
+//! sort finishes. Small buckets use a rank sort instead.
+
+use super::Entry;
+
+/// log2 of the number of bins in the counting sort.
+const BIN_BITS: u32 = 8;
+const BINS: usize = 1 << BIN_BITS;
+/// Largest bucket that uses the rank sort.
+const MAX_RANK_SORT: usize = 20;
+/// If any bin has more entries than this, use a general sort instead of insertion sort.
+const MAX_BIN_LEN: u32 = 12;
+
+/// Drains `bucket` and appends its entries to `run`, sorted. All entries of `run` must be earlier.
+pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
+    let from = run.len();
+    if bucket.len() <= MAX_RANK_SORT {
+        return rank_sort(bucket, run);
+    }
+    let times = bucket.iter().map(|entry| entry.at.0);
+    let (earliest, latest) = times.fold((u64::MAX, 0), |(a, b), at| (a.min(at), b.max(at)));
+    let shift = (u64::BITS - (latest - earliest).leading_zeros()).saturating_sub(BIN_BITS);
+    let place = |entry: &Entry| ((entry.at.0 - earliest) >> shift) as usize % BINS;
+    let mut starts = [0u32; BINS];
+    for entry in &*bucket {
+        starts[place(entry)] += 1;
+    }
+    let (mut sum, mut fullest_bin) = (0, 0);
+    for start in &mut starts {
+        fullest_bin = fullest_bin.max(*start);
+        sum += std::mem::replace(start, sum);
+    }
+    // Placeholders that will be overwritten.
+    run.extend_from_slice(bucket);
+    let moved = &mut run[from..];
+    for entry in bucket.drain(..) {
+        let start = &mut starts[place(&entry)];
+        moved[*start as usize] = entry;
+        *start += 1;
+    }
+    if fullest_bin > MAX_BIN_LEN {
+        moved.sort_unstable_by_key(Entry::key);
+    } else {
+        insertion_sort(moved);
+    }
+}
+
+/// Rank sort for small buckets: each entry's position is the number of smaller entries. It avoids unpredictable
+/// branches.
+fn rank_sort(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
+    let from = run.len();
+    // Placeholders that will be overwritten.
+    run.extend_from_slice(bucket);
+    let moved = &mut run[from..];
+    for (i, entry) in bucket.iter().enumerate() {
+        let key = entry.key();
+        let (earlier, later) = bucket.split_at(i);
+        let before = |sum: usize, is: bool| sum.wrapping_add(usize::from(is));
+        let sum = earlier.iter().fold(0, |sum, other| before(sum, other.key() <= key));
+        let sum = later.iter().fold(sum, |sum, other| before(sum, other.key() < key));
+        moved[sum] = *entry;
+    }
+    bucket.clear();
+}
+
+/// Insertion sort, which is fast for nearly sorted input.
+fn insertion_sort(entries: &mut [Entry]) {
+    for next in 1..entries.len() {
+        let entry = entries[next];
+        let mut place = next;
+        while place > 0 && entries[place - 1].key() > entry.key() {
+            entries[place] = entries[place - 1];
+            place -= 1;
+        }
+        entries[place] = entry;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::{Just, any, prop_oneof};
+
+    use super::move_sorted;
+    use crate::engine::queue::Entry;
+    use crate::types::time::Time;
+
+    proptest::proptest! {
+        /// Compares with the standard library's sort.
+        #[test]
+        fn it_does_what_sorting_does(
+            spread in prop_oneof![Just(1u64), 1u64..100, 1u64..1_000_000, Just(u64::MAX)],
+            first in any::<u64>(),
+            entries in proptest::collection::vec((any::<u64>(), 0u64..3), 1..300),
+        ) {
+            let entry = |(at, tie): &(u64, u64)| Entry {
+                at: Time((first / 2).saturating_add(at % spread)),
+                tie: *tie,
+                slot: 0,
+                target: 0,
+            };
+            let before = Entry { at: Time(0), tie: 0, slot: 1, target: 0 };
+            let mut bucket: Vec<Entry> = entries.iter().map(entry).collect();
+            let mut expected = bucket.clone();
+            expected.sort_unstable();
+            expected.insert(0, before);
+            let mut run = vec![before];
+            move_sorted(&mut bucket, &mut run);
+            assert_eq!(run, expected);
+            assert!(bucket.is_empty());
+        }
+    }
+}

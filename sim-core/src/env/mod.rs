@@ -1,0 +1,9 @@
+//! The simulated environment of a node: network, disk, clock, CPU and random numbers.
+
+pub(crate) mod clock;
+pub mod cpu;
+pub mod disk;
+pub(crate) mod in_progress;
+pub mod network;
+pub mod random;
+pub(crate) mod usage;

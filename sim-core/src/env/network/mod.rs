@@ -1,0 +1,337 @@
+//! The simulated network, which decides whether and when each message is delivered. No other module draws random
+//! numbers for the network.
+//!
+//! A message's delivery depends only on its link's random stream and its sequence number on that link. Traffic on other
+//! links, or a different loss rate, therefore does not change its draws. Links with equal settings share one
+//! [`LinkConfig`]. Each link has a message counter, and more state only for bandwidth, ordering or burst loss. Memory
+//! grows with the number of links in use, not with the square of the number of nodes.
+
+mod compiled_link;
+mod counters;
+mod impairment;
+pub mod link;
+mod message_overrides;
+pub(crate) mod partition;
+pub(crate) mod topology;
+
+use serde::{Deserialize, Serialize};
+
+use crate::env::random::distribution::Distribution;
+use crate::env::random::{Purpose, Rng, Streams};
+use crate::records::NetworkCounts;
+use crate::types::describe::Describe;
+use crate::types::peer::Peer;
+use crate::types::time::{SimDuration, Time};
+use compiled_link::{CompiledLink, FastPath, LatencySampler};
+use counters::Counters;
+use impairment::DelayedMessage;
+pub(crate) use impairment::Rescheduled;
+use link::{LinkConfig, LinkState};
+pub(crate) use message_overrides::{MessageKey, MessageOverride, MessageTracker, OverrideAction};
+use partition::PartitionRules;
+use topology::{Placement, Topology};
+
+/// Scope of the random streams that decide each message's latency and loss.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(rename = "Draws")]
+pub enum LinkRngScope {
+    /// One stream per directed link. The n-th message from a to b gets the same draws, whatever else a sends. Costs one
+    /// counter per link in use.
+    #[default]
+    PerLink,
+    /// One stream per sender. A sender's n-th message gets the same draws, whatever its receiver. Needs no memory per
+    /// link; use it for very large clusters.
+    PerSender,
+}
+
+/// Settings of the network.
+#[derive(Clone, Debug, PartialEq)]
+pub struct NetworkConfig {
+    /// Settings of every link that the topology does not cover.
+    pub link: LinkConfig,
+    /// Zones and regions, with the distances between them.
+    pub topology: Option<Topology>,
+    /// Scope of the random streams that decide each message's latency and loss.
+    pub draws: LinkRngScope,
+}
+
+/// The network's decision on whether and when a message is delivered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MessageDelivery {
+    /// Delivered once, with this latency.
+    Deliver(SimDuration),
+    /// Delivered twice, with these latencies.
+    Twice(SimDuration, SimDuration),
+    /// Delayed by a fault: the latency, and that of a duplicate if there is one. Both shrink if the fault ends before
+    /// the arrival.
+    Late(SimDuration, Option<SimDuration>),
+    /// Not delivered.
+    Drop(DropReason),
+}
+
+/// Reason why a message is not delivered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum DropReason {
+    /// Lost on the link.
+    Lost,
+    /// Blocked by a partition.
+    Blocked,
+    /// Dropped because the link's queue was full or the message exceeded the MTU.
+    Overflow,
+    /// Corrupted in transit and dropped by the checksum.
+    Corrupted,
+    /// Dropped by a `DropReason` intervention in the scenario ([`crate::faults::intervention`]).
+    ByChange,
+}
+
+/// The network's runtime state.
+pub struct Network {
+    config: NetworkConfig,
+    placement: Placement,
+    counters: Counters,
+    states: indexmap::IndexMap<(Peer, Peer), LinkState>,
+    /// Active link faults, applied on top of the link settings.
+    pub(crate) link_faults: Vec<LinkFault>,
+    /// State of burst-loss faults, by (sender, receiver, fault id). True in the bad state.
+    bursts: indexmap::IndexMap<(Peer, Peer, u32), bool>,
+    /// Messages delayed by link faults, in the order sent.
+    delayed: Vec<DelayedMessage>,
+    /// Length of `delayed` at which delivered messages are next purged from it.
+    delayed_purge_at: usize,
+    /// Active partitions.
+    pub(crate) cuts: PartitionRules,
+    /// Counts of all messages so far, by delivery outcome.
+    pub counts: NetworkCounts,
+    /// Bytes sent from one region to another.
+    pub(crate) bytes_between_regions: u64,
+    /// Compiled link settings, indexed by [`ResolvedLink::kind`]: the default link, then links within a zone, within a region
+    /// and between regions.
+    compiled_links: [CompiledLink; 4],
+    /// The fast path, available if all links are identical and only delay, lose or duplicate messages.
+    fast_path: Option<FastPath>,
+    /// Per-message tracking, present if the run overrides or lists individual messages.
+    pub(crate) tracked: Option<Box<MessageTracker>>,
+    /// True if nodes communicate over connections, which discard duplicate messages.
+    pub(crate) is_connected: bool,
+}
+
+/// An active fault that degrades some links, on top of their settings.
+#[derive(Clone, Debug)]
+pub(crate) struct LinkFault {
+    pub(crate) id: u32,
+    /// Key of this fault's random draws.
+    pub(crate) rng_key: u64,
+    /// The fault applies to links from and to these peers.
+    pub(crate) set: partition::PeerSet,
+    pub(crate) change: LinkChange,
+    /// True once the fault has affected a message's delivery.
+    pub(crate) has_affected: bool,
+}
+
+/// The change that a fault makes to a link.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum LinkChange {
+    Loss(f64),
+    Delay(Distribution),
+    Duplicate(f64),
+    Reorder { chance: f64, by: SimDuration },
+    Bandwidth(crate::types::units::Bandwidth),
+    BurstLoss(link::GilbertElliott),
+    Corrupt(f64),
+    Mtu(crate::types::units::Bytes),
+}
+
+/// Fixed offsets of a message's random draws, counted after the latency draw. With fixed offsets, an unused draw costs
+/// nothing and does not shift the others.
+mod lane {
+    pub(super) const LOSS: u64 = 0;
+    pub(super) const DUPLICATE: u64 = 1;
+    pub(super) const CORRUPT: u64 = 2;
+    pub(super) const REORDER: u64 = 3;
+    pub(super) const BURST: u64 = 4;
+    pub(super) const HELD: u64 = 5;
+    pub(super) const FAULTS: u64 = 6;
+    pub(super) const REST: u64 = 7;
+}
+
+impl Network {
+    /// Creates a network between peers at the locations in `placement`.
+    #[must_use]
+    pub fn new(config: NetworkConfig, placement: Placement, nodes: u32) -> Network {
+        let flat = CompiledLink::of(&config.link);
+        let manners = config.topology.as_ref().map_or([flat; 4], |topology| {
+            let [zone, region, between] = topology.kinds().map(CompiledLink::of);
+            [flat, zone, region, between]
+        });
+        Network {
+            fast_path: FastPath::of(&config, flat),
+            compiled_links: manners,
+            counters: Counters::new(config.draws, nodes),
+            config,
+            placement,
+            states: indexmap::IndexMap::new(),
+            link_faults: Vec::new(),
+            bursts: indexmap::IndexMap::new(),
+            delayed: Vec::new(),
+            delayed_purge_at: 0,
+            cuts: PartitionRules::default(),
+            counts: NetworkCounts::default(),
+            bytes_between_regions: 0,
+            tracked: None,
+            is_connected: false,
+        }
+    }
+
+    /// Decides the delivery of a client request or reply.
+    #[inline(never)]
+    pub(crate) fn decide_client_message(
+        &mut self,
+        streams: &Streams,
+        from: Peer,
+        to: Peer,
+        bytes: u32,
+        kind: &'static str,
+        now: Time,
+    ) -> MessageDelivery {
+        self.decide_delivery(streams, from, to, bytes, || kind, now)
+    }
+
+    /// Decides the delivery of a message and counts it. Calls `kind` only if the decision needs it.
+    #[inline(always)]
+    pub(crate) fn decide_delivery(
+        &mut self,
+        streams: &Streams,
+        from: Peer,
+        to: Peer,
+        bytes: u32,
+        kind: impl FnOnce() -> &'static str,
+        now: Time,
+    ) -> MessageDelivery {
+        self.counts.sent = self.counts.sent.wrapping_add(1);
+        self.counts.bytes = self.counts.bytes.wrapping_add(u64::from(bytes));
+        let block = self.counters.next(from, to);
+        let mut rng = streams.link(from, to, block);
+        let Some(plain) = &self.fast_path else {
+            return self.decide_slow_path(streams, rng, block, (from, to), (bytes, kind()), now);
+        };
+        if !self.cuts.is_empty() || !self.link_faults.is_empty() {
+            return self.decide_slow_path(streams, rng, block, (from, to), (bytes, kind()), now);
+        }
+        let latency = match &plain.latency {
+            LatencySampler::Uniform(min, lengths) => SimDuration(min + rng.below(*lengths)),
+            LatencySampler::LogNormal(table) => table.sample(&mut rng),
+            LatencySampler::Other => self.config.link.latency.sample(&mut rng),
+        };
+        let Some(thresholds) = plain.loss else { return MessageDelivery::Deliver(latency) };
+        self.lose_or_duplicate(rng, latency, thresholds, (from, to), kind)
+    }
+
+    /// Applies loss and duplication on a link that has no other impairments.
+    #[inline(always)]
+    fn lose_or_duplicate(
+        &mut self,
+        rng: Rng,
+        latency: SimDuration,
+        (keep, single): (u64, u64),
+        peers: (Peer, Peer),
+        kind: impl FnOnce() -> &'static str,
+    ) -> MessageDelivery {
+        if rng.peek(lane::LOSS) >> 11 >= keep {
+            self.counts.lost += 1;
+            return MessageDelivery::Drop(DropReason::Lost);
+        }
+        if rng.peek(lane::DUPLICATE) >> 11 < single {
+            return MessageDelivery::Deliver(latency);
+        }
+        self.duplicate(rng, latency, peers, kind())
+    }
+
+    /// Draws the latency of a duplicate, and returns both deliveries.
+    #[cold]
+    #[inline(never)]
+    fn duplicate(
+        &mut self,
+        mut rng: Rng,
+        latency: SimDuration,
+        (from, to): (Peer, Peer),
+        kind: &str,
+    ) -> MessageDelivery {
+        let link = self.placement.link(&self.config, from, to);
+        self.counts.duplicated += 1;
+        rng.skip(lane::REST);
+        let again = link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance);
+        MessageDelivery::Twice(latency, latency.max(again))
+    }
+
+    /// Decides the delivery of a message when the fast path does not apply: links differ, faults are active, or
+    /// individual messages are tracked.
+    #[inline(never)]
+    fn decide_slow_path(
+        &mut self,
+        streams: &Streams,
+        rng: Rng,
+        block: u64,
+        link: (Peer, Peer),
+        (bytes, kind): (u32, &'static str),
+        now: Time,
+    ) -> MessageDelivery {
+        if self.placement.is_between_regions(link.0, link.1) {
+            self.bytes_between_regions = self.bytes_between_regions.wrapping_add(u64::from(bytes));
+        }
+        let delivery = self.decide_on_link(streams, rng, block, link, (bytes, kind), now);
+        if self.tracked.is_none() { delivery } else { self.track_message(link, kind, delivery, now) }
+    }
+
+    #[inline(always)]
+    fn decide_on_link(
+        &mut self,
+        streams: &Streams,
+        mut rng: Rng,
+        block: u64,
+        (from, to): (Peer, Peer),
+        (bytes, kind): (u32, &'static str),
+        now: Time,
+    ) -> MessageDelivery {
+        if !self.cuts.is_empty() {
+            let link = (u64::from(from.raw()) << 32) | u64::from(to.raw());
+            let chance = streams.block(Purpose::Fault, link, block).bits();
+            if self.cuts.blocks(from, to, kind, chance) {
+                self.counts.blocked += 1;
+                return MessageDelivery::Drop(DropReason::Blocked);
+            }
+        }
+        if !self.link_faults.is_empty() {
+            return self.decide_impaired(rng, from, to, (bytes, kind), now);
+        }
+        let link = self.placement.link(&self.config, from, to);
+        let thresholds = match self.compiled_links[link.kind] {
+            CompiledLink::Delay => {
+                return MessageDelivery::Deliver(
+                    link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance),
+                );
+            }
+            CompiledLink::Loss { keep, single } => (keep, single),
+            CompiledLink::Impaired => return self.decide_impaired(rng, from, to, (bytes, kind), now),
+        };
+        let latency = link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance);
+        self.lose_or_duplicate(rng, latency, thresholds, (from, to), || kind)
+    }
+
+    /// Returns true if the active fault `id` has affected a message's delivery.
+    pub(crate) fn was_affected_by(&self, id: u32) -> bool {
+        self.cuts.has_blocked(id)
+            || self.link_faults.iter().any(|overlay| overlay.id == id && overlay.has_affected)
+    }
+
+    /// Prefetches the data that a message from this node needs.
+    #[inline(always)]
+    pub(crate) fn prefetch(&self, from: Peer) {
+        self.counters.prefetch(from);
+    }
+
+    /// Returns true if a partition that began after the message was sent blocks its arrival.
+    #[inline]
+    pub(crate) fn blocks_arrival(&mut self, from: Peer, to: Peer) -> bool {
+        !self.cuts.is_empty() && self.cuts.blocks_arrival(from, to)
+    }
+}

@@ -1,0 +1,25 @@
+//! Fault plans. Each entry of a plan gives a fault's trigger, targets, kind and duration. Each entry has its own random
+//! stream, so adding or removing one does not change the others.
+//!
+//! [`trigger`] defines when faults are injected, [`target`] where, and [`kind`] their effects. `world::inject` applies
+//! them during a run. To add a fault, add a variant in [`kind`], a match arm in `world::inject` and a scripted test.
+
+pub mod intervention;
+pub(crate) mod kind;
+mod partition;
+pub mod planned;
+mod spec;
+pub mod target;
+mod trigger;
+pub mod validate_names;
+
+pub use crate::compat::fault_line::FaultLine;
+pub use kind::{ByzantineMode, Crash, Fault, PartitionShape};
+pub use planned::PlannedFault;
+pub use spec::FaultSpec;
+pub use target::Target;
+pub use trigger::{Trigger, TriggerCondition};
+
+/// The mark recorded when a fault finds no target: the targets are already down, `keep_up` spares them, or no node has
+/// the role.
+pub const WITHOUT_TARGET: &str = "fault without a target";

@@ -1,0 +1,103 @@
+//! A fault as scenario files write it. It converts into a [`FaultSpec`] when a run starts.
+
+use serde::{Deserialize, Serialize};
+
+use crate::env::random::distribution::Distribution;
+use crate::faults::{Fault, FaultSpec, Target, Trigger, TriggerCondition};
+use crate::types::describe::Describe;
+use crate::types::time::SimDuration;
+use crate::types::units::Ratio;
+
+/// One entry of the fault plan: which fault to inject, when, where and for how long.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct PlannedFault {
+    /// Time or event that triggers the fault.
+    pub when: Trigger,
+    /// Nodes or clients to inject the fault into. Default: one random node.
+    #[serde(default)]
+    pub target: Target,
+    /// Fault to inject.
+    pub fault: Fault,
+    /// Duration of the fault. Default: until all faults heal, at the end of `run.duration`.
+    #[serde(default, alias = "duration")]
+    #[describe(prefer_alias)]
+    pub lasts: Option<Distribution>,
+    /// Event that ends the fault early, before `duration` has elapsed. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<TriggerCondition>,
+    /// Probability that a run includes this fault. With several such faults, each seed tests a different subset (swarm
+    /// testing). Default: 100%.
+    #[serde(default = "always", alias = "probability")]
+    #[describe(prefer_alias)]
+    pub swarm: Ratio,
+    /// Minimum number of nodes to keep running; crashes, restarts and pauses skip targets to respect it. Faults that
+    /// destroy disk data leave this many nodes with an intact copy: never damaged, or caught up since. Default: 0.
+    #[serde(default, rename = "min_running", alias = "keep_up")]
+    pub keep_up: u32,
+    /// Minimum time since the last fault of the plan ended. An injection that would come earlier, or during another
+    /// fault, is skipped. Default: 0.
+    #[serde(default, skip_serializing_if = "is_zero", rename = "quiet_period", alias = "calm")]
+    pub calm: SimDuration,
+    /// Id that selects this fault's random stream. Set it to keep the fault's times, targets and durations when other
+    /// faults are added or removed. Default: the fault's index in the list, from 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<u32>,
+}
+
+pub(crate) fn always() -> Ratio {
+    Ratio::ONE
+}
+
+fn is_zero(span: &SimDuration) -> bool {
+    *span == SimDuration::ZERO
+}
+
+impl PlannedFault {
+    /// Creates an entry whose fault lasts until all faults heal.
+    #[must_use]
+    pub fn new(when: Trigger, target: Target, fault: Fault) -> PlannedFault {
+        let FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
+            FaultSpec::new(when, target, fault);
+        PlannedFault {
+            when,
+            target,
+            fault,
+            lasts: duration,
+            until,
+            swarm: probability,
+            keep_up: min_running,
+            calm: quiet_period,
+            id,
+        }
+    }
+
+    /// Sets a fixed duration for the fault.
+    #[must_use]
+    pub fn lasting(self, span: SimDuration) -> PlannedFault {
+        PlannedFault { lasts: Some(Distribution::Fixed(span)), ..self }
+    }
+}
+
+impl From<PlannedFault> for FaultSpec {
+    fn from(planned: PlannedFault) -> FaultSpec {
+        let PlannedFault { when, target, fault, lasts, until, swarm, keep_up, calm, id } = planned;
+        FaultSpec {
+            when,
+            target,
+            fault,
+            duration: lasts,
+            until,
+            probability: swarm,
+            min_running: keep_up,
+            quiet_period: calm,
+            id,
+        }
+    }
+}
+
+/// Returns the id of each entry, which defaults to its index.
+#[must_use]
+pub fn identities(lines: &[PlannedFault]) -> Vec<u32> {
+    lines.iter().enumerate().map(|(index, line)| line.id.unwrap_or(index as u32)).collect()
+}

@@ -1,0 +1,201 @@
+//! Fault targets, and their resolution to nodes or clients.
+
+use serde::{Deserialize, Serialize};
+
+use crate::env::random::Rng;
+use crate::types::describe::Describe;
+use crate::types::peer::Peer;
+
+/// Nodes or clients that a fault is injected into. Random targets are drawn again for each injection.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Target {
+    /// One random node.
+    #[default]
+    One,
+    /// This many random nodes.
+    Some(u32),
+    /// A random minority of the largest possible size.
+    Minority,
+    /// A random majority of the smallest possible size.
+    Majority,
+    /// All nodes.
+    All,
+    /// Nodes by name.
+    Nodes(Vec<String>),
+    /// All running nodes with this role, as in `Role("leader")`.
+    Role(String),
+    /// One random node without this role.
+    NotRole(String),
+    /// Nodes of a zone or region.
+    Zone(String),
+    /// Nodes of a group of the cluster.
+    Group(String),
+    /// The node whose event triggered the fault. Requires the trigger `On` or `InOrder`.
+    Cause,
+    /// The running node with the most up-to-date data. Requires a model that reports its nodes' progress.
+    Latest,
+    /// The next node at each injection, round-robin by index.
+    InTurn,
+    /// All clients.
+    Clients,
+    /// One random node from these groups of the cluster.
+    OneOf(Vec<String>),
+}
+
+/// The node, zone and group names of a cluster, used to validate and resolve fault targets.
+#[derive(Clone, Debug, Default)]
+pub struct Names {
+    /// Node names by index.
+    pub nodes: Vec<String>,
+    /// Location of each node, as `region/zone`.
+    pub places: Vec<String>,
+    /// Group of each node.
+    pub groups: Vec<String>,
+    /// Number of clients.
+    pub clients: u32,
+}
+
+impl Names {
+    pub(crate) fn name(&self, peer: Peer) -> String {
+        let named = if peer.is_client() { None } else { self.nodes.get(peer.index()) };
+        named.cloned().unwrap_or_else(|| peer.to_string())
+    }
+
+    /// Formats the names of `peers`, sorted by index. Lists of more than 20 are truncated.
+    pub(crate) fn list(&self, peers: &[Peer]) -> String {
+        let mut sorted = peers.to_vec();
+        sorted.sort_unstable();
+        let shown = sorted.iter().take(20).map(|peer| self.name(*peer)).collect::<Vec<_>>().join(" ");
+        if sorted.len() > 20 { format!("{shown} … ({} in all)", sorted.len()) } else { shown }
+    }
+
+    /// Looks up a node by name.
+    #[must_use]
+    pub fn node(&self, name: &str) -> Option<Peer> {
+        self.nodes.iter().position(|node| node == name).map(|index| Peer::node(index as u32))
+    }
+
+    /// Looks up a node or client by name. Clients are named `c0`, `c1` and so on.
+    #[must_use]
+    pub fn peer(&self, name: &str) -> Option<Peer> {
+        let client = || {
+            let index: u32 = name.strip_prefix('c')?.parse().ok()?;
+            (index < self.clients).then(|| Peer::client(index))
+        };
+        self.node(name).or_else(client)
+    }
+}
+
+fn in_zone(place: &str, zone: &str) -> bool {
+    place == zone || place.split('/').next() == Some(zone)
+}
+
+impl Target {
+    /// Checks that the target's names and counts fit the cluster.
+    ///
+    /// # Errors
+    /// The message gives the invalid name or count, and the valid choices.
+    pub fn validate(&self, names: &Names) -> Result<(), String> {
+        let count = names.nodes.len();
+        match self {
+            Target::Some(n) if *n == 0 || *n as usize > count => {
+                Err(format!("Some({n}): the cluster has {count} nodes; use 1 to {count}"))
+            }
+            Target::Nodes(list) if list.is_empty() => Err("Nodes: no node is named".into()),
+            Target::Nodes(list) => match list.iter().find(|name| names.node(name).is_none()) {
+                Some(name) => Err(unknown_name_error("node", name, &names.nodes)),
+                None => Ok(()),
+            },
+            Target::Zone(zone) if !names.places.iter().any(|place| in_zone(place, zone)) => {
+                Err(unknown_name_error("zone", zone, &names.places))
+            }
+            Target::OneOf(groups) if groups.is_empty() => Err("OneOf: no group is named".into()),
+            Target::OneOf(groups) => match groups.iter().find(|group| !names.groups.contains(group)) {
+                Some(group) => Err(unknown_name_error("group", group, &names.groups)),
+                None => Ok(()),
+            },
+            Target::Group(group) if !names.groups.contains(group) => {
+                Err(unknown_name_error("group", group, &names.groups))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Resolves the target to concrete peers. `role` returns a running node's role. `turn` counts the earlier
+    /// injections of this fault.
+    pub(crate) fn resolve<'a>(
+        &self,
+        names: &Names,
+        nodes: u32,
+        role: impl Fn(Peer) -> Option<&'a str>,
+        progress: impl Fn(Peer) -> u64,
+        (cause, turn): (Option<Peer>, u64),
+        rng: &mut Rng,
+    ) -> Vec<Peer> {
+        let all_nodes = || (0..nodes).map(Peer::node);
+        let at_random = |count: u32, rng: &mut Rng| {
+            let mut all: Vec<Peer> = all_nodes().collect();
+            rng.shuffle(&mut all);
+            all.truncate(count as usize);
+            all.sort_unstable();
+            all
+        };
+        match self {
+            Target::One => at_random(1, rng),
+            Target::Some(count) => at_random(*count, rng),
+            Target::Minority => at_random(nodes.saturating_sub(1) / 2, rng),
+            Target::Majority => at_random(nodes / 2 + 1, rng),
+            Target::All => all_nodes().collect(),
+            Target::Nodes(list) => list.iter().filter_map(|name| names.node(name)).collect(),
+            Target::Role(wanted) => all_nodes().filter(|node| role(*node) == Some(wanted.as_str())).collect(),
+            Target::NotRole(other) => {
+                let mut rest: Vec<Peer> =
+                    all_nodes().filter(|node| role(*node) != Some(other.as_str())).collect();
+                rng.shuffle(&mut rest);
+                rest.truncate(1);
+                rest
+            }
+            Target::Zone(zone) => all_nodes()
+                .filter(|n| names.places.get(n.index()).is_some_and(|p| in_zone(p, zone)))
+                .collect(),
+            Target::Group(group) => {
+                all_nodes().filter(|n| names.groups.get(n.index()) == Some(group)).collect()
+            }
+            Target::OneOf(groups) => {
+                let in_one =
+                    |node: &Peer| names.groups.get(node.index()).is_some_and(|own| groups.contains(own));
+                let mut all: Vec<Peer> = all_nodes().filter(in_one).collect();
+                rng.shuffle(&mut all);
+                all.truncate(1);
+                all
+            }
+            Target::Cause => cause.into_iter().collect(),
+            Target::Latest => {
+                // Ties go to the lowest index.
+                let reporting = all_nodes().filter(|node| progress(*node) > 0);
+                reporting.max_by_key(|node| (progress(*node), std::cmp::Reverse(*node))).into_iter().collect()
+            }
+            Target::InTurn => {
+                (nodes > 0).then(|| Peer::node((turn % u64::from(nodes)) as u32)).into_iter().collect()
+            }
+            Target::Clients => (0..names.clients).map(Peer::client).collect(),
+        }
+    }
+}
+
+/// Formats an error for an unknown name, listing the known names.
+pub(crate) fn unknown_name_error(what: &str, name: &str, known: &[String]) -> String {
+    let mut known: Vec<&str> = known.iter().map(String::as_str).filter(|known| !known.is_empty()).collect();
+    known.dedup();
+    let list = if known.len() > 12 {
+        format!("{} … {}", known[..6].join(", "), known[known.len() - 1])
+    } else {
+        known.join(", ")
+    };
+    if list.is_empty() {
+        format!("there is no {what} \"{name}\"")
+    } else {
+        format!("there is no {what} \"{name}\"; there are {list}")
+    }
+}

@@ -1,0 +1,162 @@
+//! Triggers, which determine when a fault is injected.
+
+use serde::{Deserialize, Serialize};
+
+use crate::env::random::distribution::Distribution;
+use crate::types::describe::Describe;
+use crate::types::time::SimDuration;
+use crate::types::units::{Rate, Ratio};
+
+/// Time or event at which a fault is injected. Times count from the start of the run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Trigger {
+    /// Once, at this time.
+    At(SimDuration),
+    /// Repeatedly, with a random gap before each injection.
+    Every {
+        /// Time before each injection.
+        gap: Distribution,
+        /// Time at which the first gap starts. Default: 0.
+        #[serde(default)]
+        from: SimDuration,
+        /// Time from which there are no more injections. Default: the end of `run.duration`.
+        #[serde(default)]
+        until: Option<SimDuration>,
+    },
+    /// Randomly, as a Poisson process.
+    Randomly {
+        /// Mean rate of injections.
+        rate: Rate,
+        /// Earliest time of an injection. Default: 0.
+        #[serde(default)]
+        from: SimDuration,
+        /// Time from which there are no more injections. Default: the end of `run.duration`.
+        #[serde(default)]
+        until: Option<SimDuration>,
+    },
+    /// With a fixed probability at regular intervals.
+    Chance {
+        /// Probability of an injection at each step.
+        probability: Ratio,
+        /// Time between steps.
+        step: SimDuration,
+        /// Time at which the first step starts. Default: 0.
+        #[serde(default)]
+        from: SimDuration,
+        /// Time from which there are no more injections. Default: the end of `run.duration`.
+        #[serde(default)]
+        until: Option<SimDuration>,
+    },
+    /// When an event occurs in the system.
+    On {
+        /// Event to wait for.
+        event: TriggerCondition,
+        /// Delay between the event and the injection. Default: 0.
+        #[serde(default)]
+        after: SimDuration,
+        /// Number of matching events to ignore first. Default: 0.
+        #[serde(default)]
+        skip: u32,
+        /// Maximum number of injections. Default: 1.
+        #[serde(default = "once")]
+        times: u32,
+        /// Time before which events are ignored. Default: 0.
+        #[serde(default)]
+        from: SimDuration,
+    },
+    /// After a sequence of events. `InOrder(events: [Becomes("leader"), Becomes("leader"), Sends("append")])` waits for
+    /// the first append after the second election.
+    InOrder {
+        /// Events to wait for, in order.
+        events: Vec<TriggerCondition>,
+        /// Delay between the last event and the injection. Default: 0.
+        #[serde(default)]
+        after: SimDuration,
+        /// Maximum number of injections. The sequence starts over after each. Default: 1.
+        #[serde(default = "once")]
+        times: u32,
+    },
+}
+
+/// An event at a node or a client that can start or end a fault.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "Event")]
+pub enum TriggerCondition {
+    /// A node takes this role: `Becomes("leader")`.
+    Becomes(String),
+    /// A node records a mark (a named event) with this name.
+    Mark(String),
+    /// A node boots, including its first boot.
+    Boots,
+    /// A node goes down.
+    Crashes,
+    /// This client starts a new operation: `Invokes("c0")` for the first client. The target `Cause` is the node that
+    /// receives it. With `skip: 4`, the fault waits for the client's fifth operation.
+    #[serde(alias = "Invokes")]
+    #[describe(prefer_alias)]
+    Asks(String),
+    /// A node sends a message of this kind to another node: `Sends("append")`.
+    Sends(String),
+    /// A node receives a message of this kind.
+    Receives(String),
+    /// A node replies to a client that its operation is done. In a replicated system, the entry is committed by then.
+    #[serde(alias = "Replies")]
+    #[describe(prefer_alias)]
+    Answers,
+}
+
+fn once() -> u32 {
+    1
+}
+
+impl Trigger {
+    /// Returns the events that the trigger waits for.
+    pub(crate) fn events(&self) -> &[TriggerCondition] {
+        match self {
+            Trigger::On { event, .. } => std::slice::from_ref(event),
+            Trigger::InOrder { events, .. } => events,
+            _ => &[],
+        }
+    }
+
+    /// Returns true for event triggers, where `Target::Cause` can refer to the node that had the event.
+    #[must_use]
+    pub fn has_cause(&self) -> bool {
+        matches!(self, Trigger::On { .. } | Trigger::InOrder { .. })
+    }
+
+    /// Validates the settings.
+    ///
+    /// # Errors
+    /// Returns the first invalid field and the reason.
+    pub fn validate(&self) -> Result<(), String> {
+        let bounds = match self {
+            Trigger::Every { from, until, .. }
+            | Trigger::Randomly { from, until, .. }
+            | Trigger::Chance { from, until, .. } => until.map(|until| (*from, until)),
+            _ => None,
+        };
+        if let Some((from, until)) = bounds.filter(|(from, until)| from >= until) {
+            return Err(format!(
+                "until: must be later than `from`; no fault can be injected between {from} and {until}"
+            ));
+        }
+        match self {
+            Trigger::Every { gap, .. } => {
+                gap.validate().map_err(|why| format!("gap: {why}"))?;
+                if gap.mean() == Some(SimDuration::ZERO) {
+                    return Err("gap: must be above 0, or the injections would never end".into());
+                }
+                Ok(())
+            }
+            Trigger::Chance { step, .. } if *step == SimDuration::ZERO => Err("step: must be above 0".into()),
+            Trigger::InOrder { events, .. } if events.is_empty() => Err("events: at least one".into()),
+            Trigger::On { times: 0, .. } | Trigger::InOrder { times: 0, .. } => {
+                Err("times: must be at least 1".into())
+            }
+            _ => Ok(()),
+        }
+    }
+}

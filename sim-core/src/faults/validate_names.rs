@@ -1,0 +1,100 @@
+//! Validation of the roles, marks and message kinds that a fault plan names. Without it, a misspelled name would
+//! silently target no node or never trigger.
+
+use crate::engine::ConfigError;
+use crate::faults::{Fault, FaultSpec, Target, TriggerCondition};
+use crate::nodes::Vocabulary;
+
+/// The error for a role, mark or message kind that the model does not define.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UndefinedName {
+    /// The field's path and the error message.
+    pub error: ConfigError,
+    /// The valid names, for suggestions.
+    pub names: Vec<String>,
+}
+
+/// The marks that clients record with any protocol.
+const CLIENT_MARKS: [&str; 6] = [
+    "breaker closed",
+    "breaker opened",
+    "held back by client",
+    "hedged",
+    "retry budget empty",
+    "too late to begin",
+];
+
+impl Vocabulary {
+    /// Validates all names in a fault plan. Error paths begin with `faults[i]`.
+    ///
+    /// # Errors
+    /// Returns the first name that the model does not define.
+    pub fn check_fault_specs(&self, lines: &[FaultSpec]) -> Result<(), UndefinedName> {
+        lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
+    }
+
+    fn check_line(&self, path: &str, line: &FaultSpec) -> Result<(), UndefinedName> {
+        line.when.events().iter().try_for_each(|event| self.check_event(&format!("{path}.when"), event))?;
+        if let Target::Role(name) | Target::NotRole(name) = &line.target {
+            self.check_role(&format!("{path}.target"), name)?;
+        }
+        if let Fault::Partition { only: Some(name), .. } = &line.fault {
+            require_known(
+                &format!("{path}.fault"),
+                name,
+                "sends messages of the kind",
+                self.messages.iter(),
+            )?;
+        }
+        line.until.iter().try_for_each(|event| self.check_event(&format!("{path}.until"), event))
+    }
+
+    /// Validates the role, mark or message kind that an event names.
+    ///
+    /// # Errors
+    /// Fails if the model does not define the name.
+    pub fn check_event(&self, path: &str, event: &TriggerCondition) -> Result<(), UndefinedName> {
+        match event {
+            TriggerCondition::Becomes(name) => self.check_role(path, name),
+            TriggerCondition::Mark(name) => self.check_mark(path, name),
+            TriggerCondition::Sends(name) | TriggerCondition::Receives(name) => {
+                require_known(path, name, "sends messages of the kind", self.messages.iter())
+            }
+            TriggerCondition::Boots
+            | TriggerCondition::Crashes
+            | TriggerCondition::Asks(_)
+            | TriggerCondition::Answers => Ok(()),
+        }
+    }
+
+    /// Validates a role name.
+    ///
+    /// # Errors
+    /// Fails if no node can have this role.
+    pub fn check_role(&self, path: &str, name: &str) -> Result<(), UndefinedName> {
+        require_known(path, name, "has the role", self.roles.iter())
+    }
+
+    /// Validates a mark name.
+    ///
+    /// # Errors
+    /// Fails if neither nodes nor clients record this mark.
+    pub fn check_mark(&self, path: &str, name: &str) -> Result<(), UndefinedName> {
+        require_known(path, name, "makes the mark", self.marks.iter().chain(&CLIENT_MARKS))
+    }
+}
+
+fn require_known<'a>(
+    path: &str,
+    name: &str,
+    says: &str,
+    mut words: impl Iterator<Item = &'a &'static str> + Clone,
+) -> Result<(), UndefinedName> {
+    if words.clone().any(|word| *word == name) {
+        return Ok(());
+    }
+    let names: Vec<String> = words.by_ref().map(ToString::to_string).collect();
+    let list = if names.is_empty() { "none".to_string() } else { names.join(", ") };
+    let message = format!("no node of this model {says} \"{name}\"; there are: {list}");
+    Err(UndefinedName { error: ConfigError { path: path.to_string(), message }, names })
+}

@@ -1,0 +1,381 @@
+//! `Context`, through which a node's handlers use the clock, disk and network, and the effects that they emit.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::env::cpu::CpuSlowdown;
+use crate::env::disk::{Disk, FileId, LazyBytes, SyncId};
+use crate::env::in_progress::{InProgress, LATEST_TIME};
+use crate::env::random::Rng;
+use crate::env::usage::{self, Activity, ActivityCounters};
+use crate::nodes::request::{Reply, RequestId};
+use crate::records::TraceSpan;
+use crate::types::peer::Peer;
+use crate::types::time::{SimDuration, Time};
+
+/// A node's current role and epoch in its protocol. The run record logs every change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Status {
+    /// Role name, such as `leader`, `follower` or `primary`. Fault targets and triggers can refer to it.
+    pub role: &'static str,
+    /// The term, view, ballot or epoch. 0 if the protocol has none.
+    pub epoch: u64,
+}
+
+/// A side effect that a handler emits and the engine then executes.
+#[derive(Clone, Debug)]
+pub enum Effect<M, T> {
+    /// Send a message to a node, possibly the sender itself.
+    Send {
+        /// Destination node.
+        to: Peer,
+        /// The message to send.
+        message: M,
+    },
+    /// Send a reply to a client.
+    Reply {
+        /// The request attempt being replied to.
+        id: RequestId,
+        /// The reply to send.
+        reply: Reply,
+    },
+    /// Set a timer on the node's local clock.
+    Arm {
+        /// The timer to set.
+        timer: T,
+        /// Delay until the timer fires.
+        after: SimDuration,
+    },
+    /// Cancel a timer.
+    Disarm {
+        /// The timer to cancel.
+        timer: T,
+    },
+    /// Make all earlier writes durable (fsync).
+    Sync(SyncId),
+    /// Record a named event for counters and fault triggers.
+    Mark(&'static str),
+    /// Set the node's role and epoch.
+    Status(Status),
+    /// Record a sample of a named metric.
+    Measure(&'static str, i64),
+    /// Record a span of a request's trace.
+    Span(Box<TraceSpan>),
+    /// Stop the node with a reason, as a failed assertion or a full disk would.
+    Halt(&'static str),
+}
+
+impl<M, T> Effect<M, T> {
+    /// Converts the effect to other message and timer types.
+    pub fn map<M2, T2>(self, message: impl FnOnce(M) -> M2, timer: impl FnOnce(T) -> T2) -> Effect<M2, T2> {
+        match self {
+            Effect::Send { to, message: own } => Effect::Send { to, message: message(own) },
+            Effect::Reply { id, reply } => Effect::Reply { id, reply },
+            Effect::Arm { timer: own, after } => Effect::Arm { timer: timer(own), after },
+            Effect::Disarm { timer: own } => Effect::Disarm { timer: timer(own) },
+            Effect::Sync(sync) => Effect::Sync(sync),
+            Effect::Mark(name) => Effect::Mark(name),
+            Effect::Status(status) => Effect::Status(status),
+            Effect::Measure(name, value) => Effect::Measure(name, value),
+            Effect::Span(span) => Effect::Span(span),
+            Effect::Halt(reason) => Effect::Halt(reason),
+        }
+    }
+}
+
+/// A handler's interface to the simulation: its node's clock, disk and random stream, and a buffer for its effects.
+pub struct Context<'a, M, T> {
+    pub(crate) me: Peer,
+    pub(crate) life: u32,
+    pub(crate) now: Time,
+    pub(crate) wall: Time,
+    pub(crate) uncertainty: SimDuration,
+    pub(crate) may_repeat: bool,
+    pub(crate) slow: &'a [CpuSlowdown],
+    /// Active `Unusual` (buggify) faults: (fault id, probability).
+    pub(crate) buggify: &'a [(u32, f64)],
+    pub(crate) usage: Option<&'a ActivityCounters>,
+    pub(crate) rng: &'a mut Rng,
+    pub(crate) disk: &'a mut Option<Box<Disk>>,
+    pub(crate) effects: &'a mut Vec<Effect<M, T>>,
+}
+
+impl<M, T> Context<'_, M, T> {
+    /// Appends an effect. The closure runs after the capacity check, so the effect is built in place rather than
+    /// copied.
+    #[inline]
+    fn push_effect(&mut self, effect: impl FnOnce() -> Effect<M, T>) {
+        if self.effects.len() == self.effects.capacity() {
+            return grow(self.effects, effect());
+        }
+        self.effects.push(effect());
+    }
+    /// Runs a handler of a node embedded in this one, with `me` as its identity. The handler's effects are collected in
+    /// `effects`; forward them to the engine with [`Context::pass`].
+    pub fn host<M2, T2, R>(
+        &mut self,
+        me: Peer,
+        effects: &mut Vec<Effect<M2, T2>>,
+        handler: impl FnOnce(&mut Context<'_, M2, T2>) -> R,
+    ) -> R {
+        handler(&mut Context {
+            me,
+            life: self.life,
+            now: self.now,
+            wall: self.wall,
+            uncertainty: self.uncertainty,
+            may_repeat: self.may_repeat,
+            slow: self.slow,
+            buggify: self.buggify,
+            usage: self.usage,
+            rng: self.rng,
+            disk: self.disk,
+            effects,
+        })
+    }
+    /// Emits an embedded node's effect, already converted to this node's types.
+    #[inline]
+    pub fn pass(&mut self, effect: Effect<M, T>) {
+        self.push_effect(|| effect);
+    }
+    /// Returns this node's identity.
+    #[must_use]
+    pub fn me(&self) -> Peer {
+        self.me
+    }
+    /// Returns the node's incarnation number: 1 at first boot, plus 1 for each later boot. It survives disk loss, like
+    /// a new node id assigned by an operator.
+    #[must_use]
+    pub fn life(&self) -> u32 {
+        self.life
+    }
+    /// Returns the node's monotonic clock reading, for use with timeouts. It counts from the start of the run, not from
+    /// boot.
+    #[must_use]
+    #[inline]
+    pub fn now(&self) -> Time {
+        usage::count(self.usage, Activity::MonotonicClock);
+        self.now
+    }
+    /// Returns the node's wall-clock time, which can jump forward or backward. A clock fault counts as having had an
+    /// effect once a handler calls this, so call it only where the value matters.
+    #[must_use]
+    pub fn wall(&self) -> Time {
+        usage::count(self.usage, Activity::WallClock);
+        self.wall
+    }
+    /// Returns the assumed maximum error of the wall clock, or zero if none is configured.
+    #[must_use]
+    pub fn uncertainty(&self) -> SimDuration {
+        self.uncertainty
+    }
+    /// Returns true if the current request may be a duplicate: the client sent an earlier attempt and had not seen it
+    /// rejected. Always false outside [`Node::on_request`](crate::nodes::Node::on_request).
+    #[must_use]
+    pub fn may_repeat(&self) -> bool {
+        self.may_repeat
+    }
+    /// Returns the node's random stream.
+    #[inline]
+    pub fn rng(&mut self) -> &mut Rng {
+        self.rng
+    }
+    /// Returns true if the node should take a legal but rare path here, such as a small batch, an early timeout or an
+    /// extra retry (FoundationDB's BUGGIFY). This happens only under the `Unusual` fault, and records the mark `name`.
+    #[inline]
+    pub fn unusual(&mut self, name: &'static str) -> bool {
+        !self.buggify.is_empty() && self.draw_unusual(name)
+    }
+    #[cold]
+    fn draw_unusual(&mut self, name: &'static str) -> bool {
+        usage::count(self.usage, Activity::Unusual);
+        let share = self.buggify.iter().fold(0.0, |max: f64, (_, share)| max.max(*share));
+        let odd = self.rng.chance(share);
+        if odd {
+            self.mark(name);
+        }
+        odd
+    }
+    /// Sends a message. The network may delay, drop or duplicate it.
+    #[inline]
+    pub fn send(&mut self, to: Peer, message: M) {
+        self.push_effect(|| Effect::Send { to, message });
+    }
+    /// Replies to a request. Replying twice is allowed; the client uses the first reply.
+    #[inline]
+    pub fn reply(&mut self, id: RequestId, reply: Reply) {
+        self.push_effect(|| Effect::Reply { id, reply });
+    }
+    /// Sets a timer to fire after `after` on the node's monotonic clock. Replaces an equal timer that is pending.
+    #[inline]
+    pub fn arm(&mut self, timer: T, after: SimDuration) {
+        self.push_effect(|| Effect::Arm { timer, after });
+    }
+    /// Cancels a timer. Does nothing if the timer is not set.
+    pub fn disarm(&mut self, timer: T) {
+        self.push_effect(|| Effect::Disarm { timer });
+    }
+    /// Returns a file's contents: the data that survived to this boot, plus all writes since. Empty if the file does
+    /// not exist.
+    #[must_use]
+    #[inline]
+    pub fn read(&self, file: FileId) -> &[u8] {
+        self.disk.as_deref().map_or(&[], |disk| disk.read(file))
+    }
+    /// Returns a file's length in bytes.
+    #[must_use]
+    #[inline]
+    pub fn len(&self, file: FileId) -> usize {
+        self.disk.as_deref().map_or(0, |disk| disk.len(file))
+    }
+    #[inline]
+    fn disk(&mut self) -> &mut Disk {
+        self.disk.get_or_insert_default()
+    }
+    /// Appends bytes to a file. They are not durable until a later sync completes.
+    pub fn append(&mut self, file: FileId, bytes: &[u8]) {
+        self.disk().append(file, bytes);
+    }
+    /// Appends `len` bytes that `owed` generates lazily, so a log that is never read is never serialized. A read, or
+    /// any other write to the file, materializes them. Use one `owed` per file, and a new one after a truncation or
+    /// restart.
+    ///
+    /// # Panics
+    /// The next access to the file panics if `owed` does not generate exactly `len` bytes.
+    #[inline]
+    pub fn append_later<O: LazyBytes + Send + Sync + 'static>(
+        &mut self,
+        file: FileId,
+        owed: &Arc<O>,
+        len: usize,
+    ) {
+        self.disk().append_later(file, owed, len);
+    }
+    /// Like `append_later`, but generates the bytes immediately.
+    ///
+    /// # Panics
+    /// Panics if `owed` does not generate exactly `len` bytes.
+    #[deprecated(note = "use `append_later`, which makes the bytes only when somebody looks at them")]
+    pub fn append_owed<O: LazyBytes + 'static>(&mut self, file: FileId, owed: &Rc<O>, len: usize) {
+        self.disk().append_eager(file, &**owed, len);
+    }
+    /// Overwrites bytes starting at `offset`, extending the file with zeros if needed.
+    #[inline]
+    pub fn write(&mut self, file: FileId, offset: u64, bytes: &[u8]) {
+        self.disk().write(file, offset, bytes);
+    }
+    /// Truncates a file to `len` bytes. A shorter file is unchanged.
+    pub fn truncate(&mut self, file: FileId, len: u64) {
+        self.disk().truncate(file, len);
+    }
+    /// Starts a sync that makes all earlier writes durable. [`Node::on_synced`](crate::nodes::Node::on_synced) is called
+    /// on completion. Syncs complete in the order in which they started.
+    #[inline]
+    pub fn sync(&mut self) -> SyncId {
+        let sync = self.disk().begin_sync();
+        self.push_effect(|| Effect::Sync(sync));
+        sync
+    }
+    /// Records a named event, such as `leader elected` or `read repaired`. Marks are counted, and can trigger faults.
+    pub fn mark(&mut self, name: &'static str) {
+        self.push_effect(|| Effect::Mark(name));
+    }
+    /// Sets the node's role and epoch.
+    pub fn status(&mut self, role: &'static str, epoch: u64) {
+        self.push_effect(|| Effect::Status(Status { role, epoch }));
+    }
+    /// Records a metric sample, such as a queue length or replication lag, with the current time and node.
+    pub fn measure(&mut self, name: &'static str, value: i64) {
+        self.push_effect(|| Effect::Measure(name, value));
+    }
+    /// Records a span of a request's trace.
+    pub fn span(&mut self, span: TraceSpan) {
+        self.push_effect(|| Effect::Span(Box::new(span)));
+    }
+    /// Returns how long `work` takes under the current CPU slowdown faults. Nodes that schedule their own work call
+    /// this so that slowdowns affect them.
+    #[must_use]
+    pub fn slowed(&self, work: SimDuration) -> SimDuration {
+        if work > SimDuration::ZERO {
+            usage::count(self.usage, Activity::OwnWork);
+        }
+        apply_slowdown(self.slow, work)
+    }
+    /// Starts work that the node schedules itself and that takes `cost` without faults. It finishes at
+    /// [`ScheduledWork::done`], on the node's clock. If [`ScheduledWork::is_slowed`], keep the result and pass it to
+    /// [`Context::speed_up_work`] in [`Node::on_faster`](crate::nodes::Node::on_faster).
+    #[must_use]
+    pub fn begin(&self, cost: SimDuration) -> ScheduledWork {
+        let newest = self.slow.last().map_or(0, |(id, ..)| *id);
+        ScheduledWork {
+            work: InProgress::new(self.now(), (self.now + self.slowed(cost)).min(LATEST_TIME), newest),
+            cost,
+        }
+    }
+    /// Wraps work that the node has already started and that finishes at `done` on its clock.
+    #[must_use]
+    pub fn work_due_at(&self, done: Time) -> ScheduledWork {
+        ScheduledWork { work: InProgress::new(self.now(), done, 0), cost: done.since(self.now) }
+    }
+    /// Postpones work in progress by `paused_for`, the length of a pause. If `paused_for` is zero, stretches the remaining work
+    /// by the current slowdown faults instead.
+    pub fn delay_work(&self, own: &mut ScheduledWork, paused_for: SimDuration) {
+        if paused_for > SimDuration::ZERO {
+            own.work.begun += paused_for;
+            own.work.done = (own.work.done + paused_for).min(LATEST_TIME);
+            return;
+        }
+        own.work.newest_fault = self.slow.last().map_or(0, |(id, ..)| *id);
+        let begun = own.work.begun;
+        own.work.reschedule(self.now, begun, self.slowed(own.cost));
+    }
+    /// Reschedules work in progress after a slowdown fault has ended. Returns true if the work finishes earlier than
+    /// before.
+    #[must_use]
+    pub fn speed_up_work(&self, own: &mut ScheduledWork) -> bool {
+        let was = own.work.done;
+        let active = self.slow.iter().filter(|(id, ..)| *id <= own.work.newest_fault);
+        let begun = own.work.begun;
+        own.work.reschedule(self.now, begun, apply_slowdown(active, own.cost));
+        own.work.done < was
+    }
+    /// Stops the node after this handler returns, as a failed assertion would. The node stays down until it is
+    /// restarted.
+    pub fn halt(&mut self, reason: &'static str) {
+        self.push_effect(|| Effect::Halt(reason));
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn grow<M, T>(effects: &mut Vec<Effect<M, T>>, effect: Effect<M, T>) {
+    effects.push(effect);
+}
+
+/// Multiplies `work` by the largest factor among the slowdowns.
+fn apply_slowdown<'a>(slow: impl IntoIterator<Item = &'a CpuSlowdown>, work: SimDuration) -> SimDuration {
+    let factor = slow.into_iter().fold(1.0, |max: f64, (_, factor, _)| max.max(*factor));
+    if factor > 1.0 { work.times(factor) } else { work }
+}
+
+/// Work in progress that a node schedules itself, instead of through the engine's CPU model.
+#[derive(Clone, Debug)]
+pub struct ScheduledWork {
+    work: InProgress,
+    /// Duration of the work without faults.
+    cost: SimDuration,
+}
+
+impl ScheduledWork {
+    /// Returns the completion time, on the node's clock.
+    #[must_use]
+    pub fn done(&self) -> Time {
+        self.work.done
+    }
+
+    /// Returns true if a fault has lengthened the work.
+    #[must_use]
+    pub fn is_slowed(&self) -> bool {
+        self.work.done.since(self.work.begun) > self.cost
+    }
+}

@@ -1,0 +1,108 @@
+//! The engine's interface to nodes, independent of their protocol.
+//!
+//! Every [`Node`] implements it, which compiles a `World` for that node type. [`AnyNode`](crate::nodes::erased::AnyNode) also
+//! implements it, so all protocols can share one compiled `World`. Protocols implement [`Node`], never this trait.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use crate::engine::limits::TypeSizes;
+use crate::nodes::{Context, Node, NodeInput, Vocabulary};
+use crate::records::fingerprint::content_hash;
+use crate::types::peer::Peer;
+
+/// The interface through which the engine runs nodes.
+pub trait EngineNode: Sized {
+    /// The configuration that a node receives at every boot.
+    type Config;
+    /// The type of messages between nodes.
+    type Message: Clone + Debug + Hash;
+    /// The type that identifies a node's timers.
+    type Timer: Clone + Eq + Debug + Hash;
+
+    /// Returns the protocol's constants, given the configuration of any of its nodes.
+    fn manner(config: &Self::Config) -> NodeTraits;
+    /// Boots a node.
+    fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;
+    /// Dispatches an input to the matching handler. Boots go through `start` instead.
+    fn work(&mut self, work: NodeInput<Self>, ctx: &mut Context<'_, Self::Message, Self::Timer>);
+    /// See [`Node::resets`].
+    fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message));
+    /// See [`Node::progress`].
+    fn progress(&self) -> u64;
+    /// See [`Node::message_kind`].
+    fn kind(message: &Self::Message) -> &'static str;
+    /// See [`Node::message_bytes`].
+    fn bytes(message: &Self::Message) -> u32;
+    /// See [`Node::refusal`].
+    fn refuse(message: &Self::Message) -> Option<Self::Message>;
+    /// Hashes a message for the run's fingerprint.
+    #[inline(always)]
+    fn content(message: &Self::Message) -> u64 {
+        content_hash(message)
+    }
+}
+
+/// The constants of a node type, available at run time.
+#[derive(Clone, Copy, Debug)]
+pub struct NodeTraits {
+    /// See [`Node::MESSAGE_KINDS`].
+    pub message_kinds: &'static [&'static str],
+    /// See [`Node::WORDS`].
+    pub words: Option<Vocabulary>,
+    /// See [`Node::OWN_WORK`].
+    pub own_work: bool,
+    /// See [`Node::CONNECTED`].
+    pub connected: bool,
+    /// The sizes of the protocol's node and message types, used to limit a run's memory.
+    pub(crate) sizes: TypeSizes,
+}
+
+impl<N: Node> EngineNode for N {
+    type Config = <N as Node>::Config;
+    type Message = <N as Node>::Message;
+    type Timer = <N as Node>::Timer;
+
+    fn manner(_: &Self::Config) -> NodeTraits {
+        NodeTraits {
+            message_kinds: N::MESSAGE_KINDS,
+            words: N::WORDS,
+            own_work: N::OWN_WORK,
+            connected: N::CONNECTED,
+            sizes: TypeSizes::of::<N>(),
+        }
+    }
+    #[inline(always)]
+    fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> N {
+        N::boot(config, ctx)
+    }
+    #[inline(always)]
+    fn work(&mut self, work: NodeInput<N>, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        match work {
+            NodeInput::Boot => {}
+            NodeInput::Message { from, message } => self.on_message(from, message, ctx),
+            NodeInput::Timer(timer) => self.on_timer(timer, ctx),
+            NodeInput::Request(request) => self.on_request(request, ctx),
+            NodeInput::Synced(sync, result) => self.on_synced(sync, result, ctx),
+            NodeInput::Faster => self.on_faster(ctx),
+            NodeInput::Slower { stood } => self.on_slower(stood, ctx),
+        }
+    }
+    fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
+        self.resets(send);
+    }
+    fn progress(&self) -> u64 {
+        Node::progress(self)
+    }
+    #[inline(always)]
+    fn kind(message: &Self::Message) -> &'static str {
+        N::message_kind(message)
+    }
+    #[inline(always)]
+    fn bytes(message: &Self::Message) -> u32 {
+        N::message_bytes(message)
+    }
+    fn refuse(message: &Self::Message) -> Option<Self::Message> {
+        N::refusal(message)
+    }
+}

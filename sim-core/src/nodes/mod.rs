@@ -1,0 +1,182 @@
+//! The `Node` trait, which protocols implement: a state machine whose handlers receive inputs and emit effects.
+//!
+//! Handlers do no I/O, return no `Result` and cannot see true time. They use the [`Context`] for the node's clock, its
+//! random stream and its effects. First boots and restarts use the same function, given the configuration and the
+//! synced disk contents. There are no threads or futures; to wait, a node sets a timer.
+
+pub(crate) mod context;
+pub mod dispatch;
+pub mod erased;
+pub mod node_enum;
+pub mod payload;
+mod request;
+pub(crate) mod test_harness;
+
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use crate::env::disk::{SyncId, SyncResult};
+use crate::types::peer::Peer;
+use crate::types::time::SimDuration;
+pub use context::{Context, Effect, ScheduledWork, Status};
+use dispatch::EngineNode;
+use payload::PayloadItem;
+pub use request::{Reply, Request, RequestId, Token};
+
+/// The protocol logic of one node. To combine several node types in a cluster, see [`crate::node_kinds`].
+///
+/// # Determinism
+///
+/// Two runs with the same seed are identical only if a node's behavior depends on nothing but its inputs. Avoid the
+/// following:
+///
+/// | source of nondeterminism | replacement |
+/// |---|---|
+/// | iterating over a `HashMap` or `HashSet` | `BTreeMap`, `BTreeSet`, or an `IndexMap` that only grows |
+/// | `Instant::now`, `SystemTime::now` | [`Context::now`], [`Context::wall`] |
+/// | `rand::rng()` and other external random generators | [`Context::rng`] |
+/// | addresses of values: `{:p}`, hashes or orders of pointers | an index or a counter in the node |
+/// | `static` and `thread_local!` values that change | a field of the node |
+/// | threads, channels, files, the environment | messages, timers, [`Context::append`], `Node::Config` |
+///
+/// `squall run SCENARIO --check-determinism` runs a seed twice and prints the first event that differs.
+pub trait Node: Sized {
+    /// The configuration passed to every boot. Nodes of one group share it.
+    type Config;
+    /// The type of messages between nodes. Message contents are hashed into the run's fingerprint.
+    type Message: Clone + Debug + Hash;
+    /// The type that identifies a timer. Setting a timer replaces a pending timer with an equal value.
+    type Timer: Copy + Eq + Debug + Hash;
+
+    /// All names that [`Node::message_kind`] can return.
+    const MESSAGE_KINDS: &'static [&'static str] = &["message"];
+
+    /// The protocol's roles, marks and message kinds, used to reject unknown names in a fault plan before the run. With
+    /// `None`, names are not validated, and a fault with an unknown name is never injected.
+    const WORDS: Option<Vocabulary> = None;
+
+    /// Creates the node's state at first start and at every restart. Memory is lost; use [`Context::read`] to recover
+    /// synced data.
+    fn boot(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;
+
+    /// Handles a message from another node. The message may be late or duplicated, and its sender may have crashed
+    /// since.
+    fn on_message(
+        &mut self,
+        from: Peer,
+        message: Self::Message,
+        ctx: &mut Context<'_, Self::Message, Self::Timer>,
+    );
+
+    /// Handles a timer that expired. Timers that were cancelled, replaced or set before the last boot never fire.
+    fn on_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self::Message, Self::Timer>);
+
+    /// Handles a client request. The default implementation rejects it.
+    fn on_request(&mut self, request: Request, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        ctx.reply(request.id, Reply::Rejected);
+    }
+
+    /// Handles the completion of the [`Context::sync`] call that returned `sync`. `result` says whether the writes
+    /// before that call are durable.
+    fn on_synced(
+        &mut self,
+        sync: SyncId,
+        result: SyncResult,
+        ctx: &mut Context<'_, Self::Message, Self::Timer>,
+    ) {
+        let _ = (sync, result, ctx);
+    }
+
+    /// Called when a CPU slowdown fault ends, so the node can speed up work that it schedules itself. See
+    /// [`Context::begin`].
+    fn on_faster(&mut self, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        let _ = ctx;
+    }
+
+    /// Called when a CPU slowdown begins during self-scheduled work, or when the node resumes from a pause of length
+    /// `stood`. See [`Context::begin`] and [`Context::delay_work`].
+    fn on_slower(&mut self, paused_for: SimDuration, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        let _ = (paused_for, ctx);
+    }
+
+    /// True if nodes schedule their own work with [`Context::begin`]. CPU slowdowns then affect them even if handlers
+    /// have no service time.
+    const OWN_WORK: bool = false;
+
+    /// True if messages travel over connections, like calls between services. Duplicates made by the network are then
+    /// dropped before delivery. Client requests and replies always use connections.
+    const CONNECTED: bool = false;
+
+    /// Returns a message's size on the wire, used for bandwidth, MTU and byte counts.
+    fn message_bytes(message: &Self::Message) -> u32 {
+        let _ = message;
+        size_of::<Self::Message>() as u32
+    }
+
+    /// Returns the message that the sender gets back if `message` reaches a crashed process ("connection refused").
+    /// With `None`, the message is dropped silently.
+    fn refusal(message: &Self::Message) -> Option<Self::Message> {
+        let _ = message;
+        None
+    }
+
+    /// Sends the connection resets that peers receive when this process crashes but its machine stays up. Waiting
+    /// callers then fail at once. The default sends nothing.
+    fn resets(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
+        let _ = send;
+    }
+
+    /// Returns how up to date this node's data is; higher is newer. The fault target `Latest` uses it. Returns 0 if not
+    /// applicable.
+    fn progress(&self) -> u64 {
+        0
+    }
+
+    /// Returns the name of a message's kind, used in traces, counts and partitions by message kind.
+    fn message_kind(message: &Self::Message) -> &'static str {
+        let _ = message;
+        "message"
+    }
+
+    /// Reports the client values and log positions in a message, so `diagnose` can trace them between nodes.
+    fn carries(message: &Self::Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
+        let _ = (message, emit);
+    }
+}
+
+/// The names that a protocol uses for its roles, marks and message kinds.
+#[derive(Clone, Copy, Debug)]
+pub struct Vocabulary {
+    /// The roles that nodes can report.
+    pub roles: &'static [&'static str],
+    /// The marks that nodes can record, including the reasons for halting.
+    pub marks: &'static [&'static str],
+    /// The kinds of messages that nodes can send.
+    pub messages: &'static [&'static str],
+}
+
+/// An input to a node, which the engine dispatches to the matching handler.
+#[derive(Debug)]
+pub enum NodeInput<N: EngineNode> {
+    Boot,
+    /// A message from a node arrives.
+    Message {
+        /// The sender.
+        from: Peer,
+        /// The message's content.
+        message: N::Message,
+    },
+    /// A timer fires.
+    Timer(N::Timer),
+    /// A client request arrives.
+    Request(Request),
+    /// A disk sync completes.
+    Synced(SyncId, SyncResult),
+    /// A CPU slowdown has ended.
+    Faster,
+    /// A CPU slowdown has begun, or the node resumes after a pause.
+    Slower {
+        /// Length of the pause. Zero for a slowdown.
+        stood: SimDuration,
+    },
+}

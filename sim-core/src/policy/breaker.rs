@@ -1,0 +1,534 @@
+//! Circuit breakers. After too many failures, a breaker blocks all calls for a while, then lets a few probes decide
+//! whether to close.
+//!
+//! The states are closed, open and half-open (Nygard, "Release It!", ch. 5). A breaker that counts consecutive failures
+//! reopens at the first failed probe. A rate-based breaker evaluates the failure rate and the slow-call rate of its
+//! probes separately, as Resilience4j does. A breaker protects one host or one service. Replies to calls sent before
+//! the last state change are ignored, so a late reply is never mistaken for a probe's. The Resilience4j variant counts
+//! them, like the library.
+
+use std::collections::VecDeque;
+
+use serde::{Deserialize, Serialize};
+
+use super::resilience4j::{Resilience4j, SlidingWindowType};
+use crate::types::describe::Describe;
+use crate::types::time::{SimDuration, Time};
+use crate::types::units::Ratio;
+
+/// Circuit breaker settings.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub struct BreakerConfig {
+    /// Condition that opens the breaker.
+    #[serde(alias = "opens_when")]
+    #[describe(prefer_alias)]
+    pub trips: TripCondition,
+    /// Time that the breaker stays open before it lets probes through. Must be above 0.
+    pub open_for: SimDuration,
+    /// Number of probes allowed while the breaker is half-open; at least 1. With `Consecutive`, all must succeed to
+    /// close the breaker, and the first failure reopens it. Otherwise the probes' failure and slow-call rates decide.
+    pub probes: u32,
+}
+
+/// Condition that opens a breaker.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[serde(rename = "Trip")]
+pub enum TripCondition {
+    /// Open after this many consecutive failures.
+    Consecutive(u32),
+    /// Open when the failure rate of the most recent calls is too high.
+    Rate {
+        /// Failure rate at which the breaker opens.
+        share: Ratio,
+        /// Number of recent calls in the sliding window.
+        window: u32,
+        /// Minimum number of calls. With fewer, the breaker stays closed.
+        #[serde(alias = "minimum_calls")]
+        #[describe(prefer_alias)]
+        least: u32,
+    },
+    /// Open when the failure rate or the slow-call rate of the most recent calls is too high.
+    Slow {
+        /// Latency above which a call is slow.
+        #[serde(alias = "slow_call_threshold")]
+        #[describe(prefer_alias)]
+        slower: SimDuration,
+        /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
+        share: Ratio,
+        /// Number of recent calls in the sliding window.
+        window: u32,
+        /// Minimum number of calls. With fewer, the breaker stays closed.
+        #[serde(alias = "minimum_calls")]
+        #[describe(prefer_alias)]
+        least: u32,
+    },
+    /// Open when the failure rate or the slow-call rate within a time window is too high.
+    Within {
+        /// Length of the sliding window. It advances in steps of a tenth of its length.
+        window: SimDuration,
+        /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
+        share: Ratio,
+        /// Minimum number of calls in the window. With fewer, the breaker stays closed.
+        #[serde(alias = "minimum_calls")]
+        #[describe(prefer_alias)]
+        least: u32,
+        /// Latency above which a call is slow. Default: none, so only failures count.
+        #[serde(default, alias = "slow_call_threshold")]
+        #[describe(prefer_alias)]
+        slower: Option<SimDuration>,
+    },
+}
+
+/// State of a breaker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum State {
+    /// All calls pass.
+    Closed,
+    /// No call passes.
+    Open {
+        /// Time at which the breaker turns half-open.
+        until: Time,
+    },
+    /// A few probes pass.
+    HalfOpen {
+        /// Number of probes sent.
+        sent: u32,
+        /// Number of probes that succeeded.
+        ok: u32,
+    },
+}
+
+/// A circuit breaker's runtime state.
+#[derive(Clone, Debug)]
+pub struct Breaker {
+    rules: Rules,
+    state: State,
+    in_a_row: u32,
+    window: SlidingWindow,
+    /// Time of the last change of state.
+    since: Time,
+}
+
+/// Normalized settings, built from a `BreakerConfig` or from `Resilience4j` settings.
+#[derive(Clone, Copy, Debug)]
+struct Rules {
+    /// Number of consecutive failures that opens the breaker. `None` for a rate-based breaker.
+    in_a_row: Option<u32>,
+    window: Window,
+    min_calls: u32,
+    failure_threshold: f64,
+    slow_threshold: f64,
+    slower: SimDuration,
+    open_for: SimDuration,
+    probes: u32,
+    /// True if replies to calls sent before the last state change are counted.
+    counts_late_replies: bool,
+}
+
+/// Length of a breaker's window.
+#[derive(Clone, Copy, Debug)]
+enum Window {
+    /// A number of calls.
+    Calls(u32),
+    /// A number of time buckets, and the length of each bucket.
+    Steps(u64, SimDuration),
+}
+
+/// Counts of completed calls.
+#[derive(Clone, Copy, Debug, Default)]
+struct CallCounts {
+    calls: u32,
+    failed: u32,
+    slow: u32,
+}
+
+/// The sliding window: numbered buckets (one per call or per time step) and their total.
+#[derive(Clone, Debug, Default)]
+struct SlidingWindow {
+    buckets: VecDeque<(u64, CallCounts)>,
+    sum: CallCounts,
+}
+
+impl SlidingWindow {
+    fn add(&mut self, window: Window, failed: bool, slow: bool, now: Time) {
+        let one = CallCounts { calls: 1, failed: u32::from(failed), slow: u32::from(slow) };
+        let number = match window {
+            Window::Calls(_) => self.buckets.back().map_or(0, |(last, _)| last + 1),
+            Window::Steps(_, step) => now.0 / step.0.max(1),
+        };
+        match self.buckets.back_mut() {
+            Some((last, part)) if *last == number => part.change(one, u32::wrapping_add),
+            _ => self.buckets.push_back((number, one)),
+        }
+        self.sum.change(one, u32::wrapping_add);
+        let spans = match window {
+            Window::Calls(calls) => u64::from(calls),
+            Window::Steps(steps, _) => steps,
+        };
+        while let Some((old, part)) = self.buckets.front().copied()
+            && old + spans <= number
+        {
+            self.sum.change(part, u32::wrapping_sub);
+            self.buckets.pop_front();
+        }
+    }
+}
+
+impl CallCounts {
+    fn change(&mut self, by: CallCounts, with: fn(u32, u32) -> u32) {
+        self.calls = with(self.calls, by.calls);
+        self.failed = with(self.failed, by.failed);
+        self.slow = with(self.slow, by.slow);
+    }
+}
+
+impl From<BreakerConfig> for Rules {
+    fn from(config: BreakerConfig) -> Rules {
+        let (in_a_row, window, share, least, slower) = match config.trips {
+            TripCondition::Consecutive(limit) => (Some(limit), Window::Calls(1), Ratio::ONE, 1, None),
+            TripCondition::Rate { share, window, least } => (None, Window::Calls(window), share, least, None),
+            TripCondition::Slow { slower, share, window, least } => {
+                (None, Window::Calls(window), share, least, Some(slower))
+            }
+            TripCondition::Within { window, share, least, slower } => {
+                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, least, slower)
+            }
+        };
+        Rules {
+            in_a_row,
+            window,
+            min_calls: least,
+            failure_threshold: share.get(),
+            slow_threshold: share.get(),
+            slower: slower.unwrap_or(SimDuration::FOREVER),
+            open_for: config.open_for,
+            probes: config.probes,
+            counts_late_replies: false,
+        }
+    }
+}
+
+impl From<Resilience4j> for Rules {
+    fn from(config: Resilience4j) -> Rules {
+        let (size, least) = (config.slidingWindowSize, config.minimumNumberOfCalls);
+        let (window, least) = match config.slidingWindowType {
+            SlidingWindowType::COUNT_BASED => (Window::Calls(size), least.min(size)),
+            SlidingWindowType::TIME_BASED => (Window::Steps(u64::from(size), SimDuration::secs(1)), least),
+        };
+        Rules {
+            in_a_row: None,
+            window,
+            min_calls: least,
+            failure_threshold: config.failureRateThreshold.get(),
+            slow_threshold: config.slowCallRateThreshold.get(),
+            slower: config.slowCallDurationThreshold,
+            // Add 1 ns: Resilience4j admits the first call strictly after the wait has elapsed.
+            open_for: config.waitDurationInOpenState.saturating_add(SimDuration(1)),
+            probes: config.permittedNumberOfCallsInHalfOpenState,
+            counts_late_replies: true,
+        }
+    }
+}
+
+impl BreakerConfig {
+    /// Validates the settings.
+    ///
+    /// # Errors
+    /// Returns the first invalid field and the reason.
+    pub fn validate(&self) -> Result<(), String> {
+        if self.probes == 0 {
+            return Err("probes: must be at least 1, or the breaker could never close".into());
+        }
+        if self.open_for == SimDuration::ZERO {
+            return Err("open_for: must be above 0".into());
+        }
+        match self.trips {
+            TripCondition::Within { window, least, .. } if window < SimDuration(10) || least == 0 => {
+                Err("opens_when: Within needs a window of some length, and minimum_calls of at least 1"
+                    .into())
+            }
+            TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
+            TripCondition::Rate { window, least, .. } | TripCondition::Slow { window, least, .. }
+                if window == 0 || least == 0 || least > window =>
+            {
+                Err(format!(
+                    "opens_when: minimum_calls ({least}) is at least 1 and at most window ({window})"
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Breaker {
+    /// Creates a closed breaker.
+    #[must_use]
+    pub fn new(config: BreakerConfig) -> Breaker {
+        Breaker::with_rules(config.into())
+    }
+
+    /// Creates a closed breaker that behaves like Resilience4j's.
+    #[must_use]
+    pub fn resilience4j(config: Resilience4j) -> Breaker {
+        Breaker::with_rules(config.into())
+    }
+
+    fn with_rules(rules: Rules) -> Breaker {
+        Breaker {
+            rules,
+            state: State::Closed,
+            in_a_row: 0,
+            window: SlidingWindow::default(),
+            since: Time::ZERO,
+        }
+    }
+
+    /// Returns the current state. An open breaker becomes half-open only when a call arrives.
+    #[must_use]
+    pub fn state(&self) -> State {
+        self.state
+    }
+
+    /// Returns the state that a call arriving at `now` would find.
+    #[must_use]
+    pub fn state_at(&self, now: Time) -> State {
+        match self.state {
+            State::Open { until } if now >= until => State::HalfOpen { sent: 0, ok: 0 },
+            state => state,
+        }
+    }
+
+    /// Returns true if a call would be admitted at `now`. Does not change the breaker.
+    #[must_use]
+    pub fn would_admit(&self, now: Time) -> bool {
+        match self.state_at(now) {
+            State::Closed => true,
+            State::Open { .. } => false,
+            State::HalfOpen { sent, .. } => sent < self.rules.probes,
+        }
+    }
+
+    /// Returns true if the call is admitted. A half-open breaker counts the call as a probe.
+    pub fn admit(&mut self, now: Time) -> bool {
+        if let State::Open { until } = self.state
+            && now >= until
+        {
+            (self.state, self.since) = (State::HalfOpen { sent: 0, ok: 0 }, now);
+        }
+        match &mut self.state {
+            State::Closed => true,
+            State::Open { .. } => false,
+            State::HalfOpen { sent, .. } => {
+                let passes = *sent < self.rules.probes;
+                *sent += u32::from(passes);
+                passes
+            }
+        }
+    }
+
+    /// Releases the probe slot of a call admitted at `began` that the caller abandoned, so its outcome will never be
+    /// known.
+    pub fn forget(&mut self, began: Time) {
+        if let State::HalfOpen { sent, .. } = &mut self.state
+            && (began >= self.since || self.rules.counts_late_replies)
+        {
+            *sent = sent.saturating_sub(1);
+        }
+    }
+
+    /// Records the outcome and latency of an admitted call.
+    pub fn ended(&mut self, ok: bool, took: SimDuration, now: Time) {
+        let rules = self.rules;
+        if !rules.counts_late_replies && now.0.saturating_sub(took.0) < self.since.0 {
+            return;
+        }
+        let slow = took > rules.slower;
+        let opens = match &mut self.state {
+            // Ignore a late reply to a call sent before the breaker opened.
+            State::Open { .. } => return,
+            State::HalfOpen { ok: good, .. } => {
+                *good += u32::from(ok);
+                if rules.in_a_row.is_some() {
+                    if ok && *good < rules.probes { None } else { Some(!ok) }
+                } else {
+                    self.window.add(Window::Calls(rules.probes), !ok, slow, now);
+                    self.exceeds_threshold(rules.min_calls.min(rules.probes))
+                }
+            }
+            State::Closed => {
+                self.in_a_row = if ok { 0 } else { self.in_a_row + 1 };
+                if let Some(limit) = rules.in_a_row {
+                    (self.in_a_row >= limit).then_some(true)
+                } else {
+                    self.window.add(rules.window, !ok, slow, now);
+                    self.exceeds_threshold(rules.min_calls).filter(|opens| *opens)
+                }
+            }
+        };
+        let Some(opens) = opens else { return };
+        self.state = if opens { State::Open { until: now + rules.open_for } } else { State::Closed };
+        (self.since, self.in_a_row, self.window) = (now, 0, SlidingWindow::default());
+    }
+
+    /// Returns whether the failure rate or slow-call rate has reached its threshold, or `None` if the window has too
+    /// few calls.
+    fn exceeds_threshold(&self, least: u32) -> Option<bool> {
+        let CallCounts { calls, failed, slow } = self.window.sum;
+        // The epsilon absorbs floating-point error when the rate is exactly at the threshold.
+        let above = |bad: u32, share: f64| bad > 0 && f64::from(bad) >= share * f64::from(calls) - 1e-9;
+        (calls >= least)
+            .then(|| above(failed, self.rules.failure_threshold) || above(slow, self.rules.slow_threshold))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Breaker, BreakerConfig, State, TripCondition};
+    use crate::policy::resilience4j::Resilience4j;
+    use crate::types::time::{SimDuration, Time};
+    use crate::types::units::Ratio;
+
+    /// Runs a script: `+` is a success, `-` a failure, `~` a slow success (each if the breaker admits it), and `.` a
+    /// pause of one second. Compares the state after each step: `c`, `o` or `h`.
+    fn check(trips: TripCondition, script: &str, expected: &str) {
+        let mut breaker = Breaker::new(BreakerConfig { trips, open_for: SimDuration::secs(2), probes: 2 });
+        let mut now = Time::ZERO;
+        let states: String = script
+            .chars()
+            .map(|step| {
+                if step == '.' {
+                    now += SimDuration::secs(1);
+                } else if breaker.admit(now) {
+                    let took = if step == '~' { SimDuration::ms(900) } else { SimDuration::ms(10) };
+                    now += took;
+                    breaker.ended(step != '-', took, now);
+                }
+                match breaker.state() {
+                    State::Closed => 'c',
+                    State::Open { .. } => 'o',
+                    State::HalfOpen { .. } => 'h',
+                }
+            })
+            .collect();
+        assert_eq!(states, expected, "{script}");
+    }
+
+    #[test]
+    fn it_opens_probes_and_closes() {
+        check(TripCondition::Consecutive(3), "--+---+..++-", "cccccoooohcc");
+        check(TripCondition::Consecutive(2), "--..-..+-", "cooooooho");
+    }
+
+    #[test]
+    fn a_rate_needs_enough_calls() {
+        let half = Ratio::new(0.5).expect("a ratio");
+        check(TripCondition::Rate { share: half, window: 4, least: 4 }, "---+", "ccco");
+        check(TripCondition::Rate { share: half, window: 4, least: 4 }, "-+++-+-", "cccccco");
+    }
+
+    #[test]
+    fn slow_calls_count_as_bad_ones() {
+        let all = Ratio::ONE;
+        check(
+            TripCondition::Slow { slower: SimDuration::ms(500), share: all, window: 2, least: 2 },
+            "~+~~",
+            "ccco",
+        );
+    }
+
+    #[test]
+    fn a_probe_that_is_forgotten_makes_room_for_another() {
+        let config =
+            BreakerConfig { trips: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+        let mut breaker = Breaker::new(config);
+        breaker.ended(false, SimDuration::ZERO, Time::ZERO);
+        let later = Time::ZERO + SimDuration::secs(1);
+        assert!(breaker.admit(later) && !breaker.admit(later));
+        breaker.forget(later);
+        assert!(breaker.admit(later));
+    }
+
+    #[test]
+    fn an_answer_to_a_call_from_before_it_opened_is_no_probes() {
+        let config =
+            BreakerConfig { trips: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+        let mut breaker = Breaker::new(config);
+        let at = |ms: u64| Time::ZERO + SimDuration::ms(ms);
+        assert!(breaker.admit(at(0)) && breaker.admit(at(100)));
+        breaker.ended(false, SimDuration::ms(200), at(200));
+        assert!(breaker.admit(at(1200)), "the probe");
+        // The call admitted at 100 ms is not the probe, so its success, failure or cancellation is ignored.
+        breaker.ended(true, SimDuration::ms(1150), at(1250));
+        breaker.ended(false, SimDuration::ms(1150), at(1250));
+        breaker.forget(at(100));
+        assert_eq!(breaker.state(), State::HalfOpen { sent: 1, ok: 0 });
+        breaker.ended(true, SimDuration::ms(60), at(1260));
+        assert_eq!(breaker.state(), State::Closed);
+    }
+
+    #[test]
+    fn a_window_in_time_forgets_what_is_older() {
+        let share = Ratio::new(0.5).expect("a ratio");
+        let trips = TripCondition::Within { window: SimDuration::secs(10), share, least: 4, slower: None };
+        // The first two failures leave the 10 s window, so the breaker opens only after four more calls.
+        check(trips, "--...........---+", "cccccccccccccccco");
+        check(trips, "--...---+", "ccccccooo");
+    }
+
+    #[test]
+    fn probes_are_judged_by_their_rates() {
+        let half = Ratio::HALF;
+        let rate = TripCondition::Rate { share: half, window: 4, least: 4 };
+        // One of two probes fails. That reopens the breaker at a 50% threshold, but closes it at 60%.
+        check(rate, "----..+-", "cccoooho");
+        let most = Ratio::new(0.6).expect("a ratio");
+        check(TripCondition::Rate { share: most, window: 4, least: 4 }, "----..-+", "cccooohc");
+        // One call in three fails and one is slow, so neither rate reaches 50%.
+        let slow = TripCondition::Slow { slower: SimDuration::ms(500), share: half, window: 3, least: 3 };
+        check(slow, "-~+", "ccc");
+    }
+
+    /// Replays a recorded run of the library. Each line has the time in ms, an event, its duration in ms, and the
+    /// library's state afterwards. Events are `in` or `out` for an admitted or rejected call, and `+` or `-` for the
+    /// end of a call.
+    fn replay(config: &str, recorded: &str) {
+        let config: Resilience4j = ron::from_str(config).expect("a breaker");
+        let (mut breaker, mut lines) = (Breaker::resilience4j(config), 0);
+        for line in recorded.lines().filter(|line| !line.starts_with('#')) {
+            let fields: Vec<&str> = line.split(' ').collect();
+            let &[at, what, took, state] = &fields[..] else { panic!("{line}") };
+            let ms = |text: &str| SimDuration::ms(text.parse().expect("a number"));
+            let now = Time::ZERO + ms(at);
+            match what {
+                "in" | "out" => assert_eq!(breaker.admit(now), what == "in", "{line}"),
+                end => breaker.ended(end == "+", ms(took), now),
+            }
+            let letter = match breaker.state() {
+                State::Closed => "c",
+                State::Open { .. } => "o",
+                State::HalfOpen { .. } => "h",
+            };
+            assert_eq!(letter, state, "{line}");
+            lines += 1;
+        }
+        assert!(lines > 200, "{lines}");
+    }
+
+    #[test]
+    fn resilience4js_breaker_changes_when_the_library_does() {
+        replay("()", include_str!("../../tests/recorded/resilience4j.txt"));
+        replay(
+            "(failureRateThreshold: \"40%\", slowCallRateThreshold: \"60%\", slowCallDurationThreshold: \"300ms\", \
+             permittedNumberOfCallsInHalfOpenState: 5, slidingWindowSize: 20, minimumNumberOfCalls: 10, waitDurationInOpenState: \"2s\")",
+            include_str!("../../tests/recorded/resilience4j-count.txt"),
+        );
+        replay(
+            "(failureRateThreshold: \"50%\", slowCallRateThreshold: \"80%\", slowCallDurationThreshold: \"300ms\", \
+             permittedNumberOfCallsInHalfOpenState: 8, slidingWindowType: TIME_BASED, slidingWindowSize: 3, minimumNumberOfCalls: 6, \
+             waitDurationInOpenState: \"1s\")",
+            include_str!("../../tests/recorded/resilience4j-time.txt"),
+        );
+    }
+}

@@ -1,0 +1,54 @@
+//! Facts about a whole run: the group of each node, and the cost.
+//!
+//! Programs build a [`Record`] by literal, so it cannot gain fields. Reserved entries of [`Record::measures`] hold these
+//! facts instead, and only this module knows their encoding.
+
+use crate::compat::groups::guess_group;
+use crate::records::{Measure, Record};
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+impl Record {
+    /// Reserved key of [`Record::measures`]; read it with [`Record::group_of`].
+    #[doc(hidden)]
+    pub const GROUPS_KEY: &'static str = "node_group_starts";
+    /// Reserved key of [`Record::measures`]; read it with [`Record::cost`].
+    #[doc(hidden)]
+    pub const COST_KEY: &'static str = "cost_billionths";
+
+    /// The name of a node's [group](crate::engine::NodeGroup): `db1` for the node `db10`, if the configuration says so.
+    /// Empty for a client, and in clusters too large to name. A record that lacks the groups falls back on the nodes' names.
+    #[must_use]
+    pub fn group_of(&self, node: Peer) -> &str {
+        let Some(info) = self.nodes.get(node.index()).filter(|_| !node.is_client()) else { return "" };
+        let recorded = self.measures.get(Record::GROUPS_KEY).and_then(|starts| {
+            let start = starts[..starts.partition_point(|start| start.node <= node)].last()?;
+            info.name.get(..usize::try_from(start.value).ok()?)
+        });
+        recorded.unwrap_or_else(|| guess_group(&self.nodes, node.index()))
+    }
+
+    /// Stores the group of each node, by index. A node's name begins with that of its group, so the first node of each group
+    /// and the length of that prefix suffice.
+    pub(crate) fn set_groups(&mut self, groups: &[String]) {
+        let starts = (0..groups.len()).filter(|&index| index == 0 || groups[index] != groups[index - 1]);
+        let start = |index: usize| Measure {
+            at: Time::ZERO,
+            node: Peer::node(index as u32),
+            value: groups[index].len() as i64,
+        };
+        self.measures.insert(Record::GROUPS_KEY.to_string(), starts.map(start).collect());
+    }
+
+    /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
+    #[must_use]
+    pub fn cost(&self) -> Option<f64> {
+        Some(self.measures.get(Record::COST_KEY)?.last()?.value as f64 / 1e9)
+    }
+
+    /// Stores the cost of the run, rounded to a billionth.
+    pub fn set_cost(&mut self, cost: f64) {
+        let measure = Measure { at: self.ended, node: Peer::ENGINE, value: (cost * 1e9 + 0.5) as i64 };
+        self.measures.insert(Record::COST_KEY.to_string(), vec![measure]);
+    }
+}

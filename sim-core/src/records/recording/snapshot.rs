@@ -1,0 +1,250 @@
+//! Snapshots of a node's state for display: a few named fields that the model reports after each step.
+
+use std::fmt::{self, Display, Write};
+
+use crate::records::terminology::conventions;
+use crate::types::time::Time;
+use crate::types::value::Key;
+
+/// Maximum length of a field's value in bytes. Longer values are truncated.
+const VALUE_MAX: usize = 160;
+
+/// The suffix that shows people a committed log entry.
+pub(crate) const COMMITTED: &str = " ✓";
+
+/// The displayable state of one node at one moment. Models fill it after every step, so keep the fields small and cheap
+/// to format.
+#[derive(Clone, Debug, Default)]
+pub struct StateSnapshot {
+    keys: Vec<Option<Key>>,
+    is_detailed: bool,
+    entries: Vec<u64>,
+    agreements: Vec<(&'static str, String)>,
+    pub(super) now: Time,
+    pub(super) fields: Vec<Field>,
+}
+
+/// One field of a [`StateSnapshot`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Field {
+    pub name: &'static str,
+    /// The item's name in a field with several items, else empty.
+    pub item: String,
+    /// The item's index, in a field with numbered items.
+    pub index: Option<u64>,
+    /// The value for people. A committed log entry ends with a check mark.
+    pub value: String,
+    /// The term of a log entry.
+    pub term: Option<u64>,
+    /// Whether it is a committed log entry.
+    pub is_committed: bool,
+    /// Whether the player stops at its changes.
+    pub is_headline: bool,
+    /// The length of `value` without the check mark.
+    content_bytes: usize,
+}
+
+/// The position and state of a log entry, for [`StateSnapshot::log_entry`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogEntry {
+    index: u64,
+    is_committed: bool,
+    term: Option<u64>,
+    name: Option<String>,
+}
+
+impl Field {
+    /// The value without the check mark, so that an entry is equal before and after its commit.
+    #[must_use]
+    pub fn content(&self) -> &str {
+        self.value.get(..self.content_bytes).unwrap_or(&self.value)
+    }
+}
+
+impl LogEntry {
+    /// The entry at an index.
+    #[must_use]
+    pub fn new(index: u64, is_committed: bool) -> LogEntry {
+        LogEntry { index, is_committed, term: None, name: None }
+    }
+
+    /// Sets the term, in a protocol with Raft's log matching property. The player infers earlier entries from it.
+    #[must_use]
+    pub fn term(self, term: u64) -> LogEntry {
+        LogEntry { term: Some(term), ..self }
+    }
+
+    /// Sets the name that people see in place of the index.
+    #[must_use]
+    pub fn named(self, name: impl Display) -> LogEntry {
+        LogEntry { name: Some(name.to_string()), ..self }
+    }
+}
+
+impl StateSnapshot {
+    /// Creates an empty snapshot. `keys` selects the objects that a key-value store should report.
+    #[must_use]
+    pub fn new(keys: Vec<Option<Key>>) -> StateSnapshot {
+        StateSnapshot { keys, ..StateSnapshot::default() }
+    }
+
+    /// Requests a more expensive snapshot that also has the values on which nodes should agree, and the log entries in
+    /// `entries`, however old.
+    #[must_use]
+    pub fn detailed(self, entries: Vec<u64>) -> StateSnapshot {
+        StateSnapshot { is_detailed: true, entries, ..self }
+    }
+
+    /// Returns the indexes of the log entries that the model should report.
+    #[must_use]
+    pub fn entries(&self) -> &[u64] {
+        &self.entries
+    }
+
+    /// Returns the keys of the objects that the model should report.
+    #[must_use]
+    pub fn keys(&self) -> &[Option<Key>] {
+        &self.keys
+    }
+
+    /// Returns the true simulation time of the snapshot.
+    #[must_use]
+    pub fn now(&self) -> Time {
+        self.now
+    }
+
+    /// Adds a single-valued field, such as `commit`.
+    pub fn put(&mut self, name: &'static str, value: impl Display) {
+        self.add(name, String::new(), value, false);
+    }
+
+    /// Adds a single-valued field whose changes are key events in a replay, such as a server's vote.
+    pub fn headline(&mut self, name: &'static str, value: impl Display) {
+        self.add(name, String::new(), value, true);
+    }
+
+    /// Adds a value on which all nodes should agree, such as the membership. Ignored unless the snapshot is detailed.
+    pub fn agreement(&mut self, name: &'static str, value: impl Display) {
+        if self.is_detailed {
+            self.agreements.push((name, value.to_string()));
+        }
+    }
+
+    /// Returns this node's view of the values on which all nodes should agree.
+    #[must_use]
+    pub fn agreements(&self) -> &[(&'static str, String)] {
+        &self.agreements
+    }
+
+    /// One of several values of a field: the state of `n2` among the `members`.
+    pub fn item(&mut self, name: &'static str, item: impl Display, value: impl Display) {
+        let field = self.add(name, item.to_string(), value, false);
+        // Models that do not call `indexed` and `log_entry` put these facts into the text.
+        field.index = conventions::index_of(&field.item);
+        let (content, term) = conventions::log_entry(&field.value);
+        (field.content_bytes, field.term) = (content.len(), term);
+        field.is_committed = field.content_bytes < field.value.len();
+    }
+
+    /// One of several numbered values of a field: the `high watermark` of partition 2.
+    pub fn indexed(&mut self, name: &'static str, index: u64, value: impl Display) {
+        self.add(name, index.to_string(), value, false).index = Some(index);
+    }
+
+    pub fn log_entry(&mut self, name: &'static str, entry: LogEntry, content: impl Display) {
+        let field = self.add(name, entry.name.unwrap_or_else(|| entry.index.to_string()), content, false);
+        (field.index, field.term, field.is_committed) = (Some(entry.index), entry.term, entry.is_committed);
+        if entry.is_committed {
+            field.value.push_str(COMMITTED);
+        }
+    }
+
+    /// Adds the value of a stored object.
+    pub fn object(&mut self, key: Option<Key>, value: impl Display) {
+        let item = key.map_or_else(|| "object".to_string(), |key| format!("x{key}"));
+        self.add("value", item, value, false);
+    }
+
+    /// Iterates over the fields in order as (name, item, value). The item is empty for a single-valued field.
+    pub fn fields(&self) -> impl Iterator<Item = (&'static str, &str, &str)> {
+        self.fields.iter().map(|field| (field.name, field.item.as_str(), field.value.as_str()))
+    }
+
+    /// The fields in their order.
+    #[must_use]
+    pub fn as_slice(&self) -> &[Field] {
+        &self.fields
+    }
+
+    /// Iterates over the names of the fields added with `headline`, in order.
+    pub fn headlines(&self) -> impl Iterator<Item = &'static str> {
+        self.fields.iter().filter(|field| field.is_headline).map(|field| field.name)
+    }
+
+    fn add(
+        &mut self,
+        name: &'static str,
+        item: String,
+        value: impl Display,
+        is_headline: bool,
+    ) -> &mut Field {
+        let mut text = TruncatingWriter(String::new());
+        // An error only means that the value was truncated.
+        let _ = write!(text, "{value}");
+        let (content_bytes, last) = (text.0.len(), self.fields.len());
+        self.fields.push(Field { name, item, value: text.0, is_headline, content_bytes, ..Field::default() });
+        &mut self.fields[last]
+    }
+}
+
+/// A string writer that truncates at [`VALUE_MAX`] bytes and then appends an ellipsis.
+struct TruncatingWriter(String);
+
+impl Write for TruncatingWriter {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        if self.0.len() + text.len() <= VALUE_MAX {
+            self.0.push_str(text);
+            return Ok(());
+        }
+        let fits = |end: &usize| self.0.len() + end <= VALUE_MAX;
+        let end = text.char_indices().map(|(at, _)| at).take_while(fits).last().unwrap_or(0);
+        self.0.push_str(&text[..end]);
+        self.0.push('…');
+        Err(fmt::Error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{LogEntry, StateSnapshot, VALUE_MAX};
+
+    #[test]
+    fn a_log_entry_is_committed_whatever_its_text() {
+        let mut glance = StateSnapshot::default();
+        glance.log_entry("log", LogEntry::new(7, false), "t9 done ✓");
+        glance.log_entry("log", LogEntry::new(8, true).term(2).named("2/8"), "é".repeat(VALUE_MAX));
+        let [open, committed] = glance.as_slice() else { panic!("two fields") };
+        assert_eq!((open.is_committed, open.term, open.content()), (false, None, "t9 done ✓"));
+        assert_eq!((committed.is_committed, committed.index, committed.term), (true, Some(8), Some(2)));
+        assert_eq!(committed.value, format!("{} ✓", committed.content()));
+    }
+
+    #[test]
+    fn an_item_in_the_conventional_form_is_a_log_entry() {
+        let (mut typed, mut conventional) = (StateSnapshot::default(), StateSnapshot::default());
+        typed.log_entry("log", LogEntry::new(7, true).term(2), "t2 empty");
+        conventional.item("log", 7, "t2 empty ✓");
+        assert_eq!(typed.as_slice(), conventional.as_slice());
+    }
+
+    #[test]
+    fn long_values_are_cut_at_a_character() {
+        let mut glance = StateSnapshot::default();
+        glance.put("text", "é".repeat(VALUE_MAX));
+        glance.put("short", "é");
+        let value = &glance.fields[0].value;
+        assert!(value.ends_with("é…") && value.len() <= VALUE_MAX + "…".len(), "{value}");
+        assert_eq!(glance.fields[1].value, "é");
+    }
+}

@@ -1,0 +1,211 @@
+//! Classes of roles, and how a record carries them.
+
+use super::{Terminology, conventions};
+use crate::records::{Measure, Record};
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+/// The function of a role in its protocol. Records store the discriminants, so they must not change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RoleClass {
+    /// None of the other classes.
+    Other = 0,
+    /// Leads the replicas of the data. The leadership metrics count this class.
+    Leader = 1,
+    /// Manages other nodes, as a chain's master does. It counts as the leader in a run without a `Leader`.
+    Coordinator = 2,
+    /// Has a function that one node holds at a time, but does not lead: a chain's tail.
+    Singleton = 3,
+    /// Holds a lock, and normally releases it soon.
+    LockHolder = 4,
+    /// Asks whether it could win an election, without starting a new epoch.
+    PreCandidate = 5,
+    /// Campaigns for leadership.
+    Candidate = 6,
+    /// Takes part in choosing a leader without campaigning, as in a view change.
+    Electing = 7,
+    /// Follows a leader, or serves requests as one of many.
+    Follower = 8,
+    /// Has no work.
+    Idle = 9,
+    /// Is not ready yet.
+    Starting = 10,
+    /// Finishes its work before it stops.
+    Leaving = 11,
+    /// Replaces instances. An error budget attributes the failures of that time to the deployment.
+    Deploying = 12,
+}
+
+/// A protocol's name for its epochs. Records store the discriminants, so they must not change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EpochName {
+    /// "epoch", as in Zab.
+    #[default]
+    Epoch = 0,
+    /// "term", as in Raft.
+    Term = 1,
+    /// "view", as in PBFT.
+    View = 2,
+    /// "ballot", as in Paxos.
+    Ballot = 3,
+    /// "token", as with fenced locks.
+    Token = 4,
+}
+
+/// The classes of the roles in a record. The default knows only conventional names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Roles {
+    declared: Vec<(String, RoleClass)>,
+    epoch: EpochName,
+}
+
+// `Record` cannot gain a field without breaking its users, so it stores declarations as measures with reserved names.
+/// The prefix of the measure with a role's class. The role's name follows.
+const CLASS_OF: &str = "squall: class of ";
+const EPOCH_NAME: &str = "squall: epoch name";
+
+impl RoleClass {
+    const ALL: [RoleClass; 13] = [
+        RoleClass::Other,
+        RoleClass::Leader,
+        RoleClass::Coordinator,
+        RoleClass::Singleton,
+        RoleClass::LockHolder,
+        RoleClass::PreCandidate,
+        RoleClass::Candidate,
+        RoleClass::Electing,
+        RoleClass::Follower,
+        RoleClass::Idle,
+        RoleClass::Starting,
+        RoleClass::Leaving,
+        RoleClass::Deploying,
+    ];
+
+    /// Whether it is `Leader` or `Coordinator`.
+    #[must_use]
+    pub fn leads(self) -> bool {
+        matches!(self, RoleClass::Leader | RoleClass::Coordinator)
+    }
+
+    /// Whether the node takes part in an election.
+    #[must_use]
+    pub fn is_in_election(self) -> bool {
+        matches!(self, RoleClass::PreCandidate | RoleClass::Candidate | RoleClass::Electing)
+    }
+
+    /// Whether one node has the role at a time, so that the role identifies the node.
+    #[must_use]
+    pub fn is_exclusive(self) -> bool {
+        self.leads() || matches!(self, RoleClass::Singleton | RoleClass::LockHolder)
+    }
+}
+
+impl EpochName {
+    const ALL: [EpochName; 5] =
+        [EpochName::Epoch, EpochName::Term, EpochName::View, EpochName::Ballot, EpochName::Token];
+
+    /// The name as a word.
+    #[must_use]
+    pub fn word(self) -> &'static str {
+        match self {
+            EpochName::Epoch => "epoch",
+            EpochName::Term => "term",
+            EpochName::View => "view",
+            EpochName::Ballot => "ballot",
+            EpochName::Token => "token",
+        }
+    }
+}
+
+impl Roles {
+    /// The classes of a record's roles.
+    #[must_use]
+    pub fn of(record: &Record) -> Roles {
+        let declared = record.measures.iter().filter_map(|(name, series)| {
+            let (role, code) = (name.strip_prefix(CLASS_OF)?, series.first()?.value);
+            Some((role.to_string(), RoleClass::ALL.into_iter().find(|class| *class as i64 == code)?))
+        });
+        let code = record.measures.get(EPOCH_NAME).and_then(|series| series.first()).map(|only| only.value);
+        let epoch = EpochName::ALL.into_iter().find(|name| Some(*name as i64) == code);
+        Roles { declared: declared.collect(), epoch: epoch.unwrap_or_else(|| conventional_epoch(record)) }
+    }
+
+    /// The conventional meaning of these roles, in their order of appearance.
+    pub fn conventional<'a>(roles: impl Iterator<Item = &'a str>) -> Roles {
+        Roles { declared: Vec::new(), epoch: conventions::epoch_name(roles) }
+    }
+
+    /// Stores a model's declarations in a record. It omits those that equal the convention.
+    pub fn store(terminology: &Terminology, record: &mut Record) {
+        if record.statuses.is_empty() {
+            return;
+        }
+        let series = |value: i64| vec![Measure { at: Time::ZERO, node: Peer::node(0), value }];
+        for (role, class) in &terminology.roles {
+            if *class != conventions::role_class(role) {
+                record.measures.insert(format!("{CLASS_OF}{role}"), series(*class as i64));
+            }
+        }
+        if let Some(epoch) = terminology.epoch.filter(|epoch| *epoch != conventional_epoch(record)) {
+            record.measures.insert(EPOCH_NAME.to_string(), series(epoch as i64));
+        }
+    }
+
+    /// Whether a name in [`Record::measures`] is one that [`Roles::store`] writes, and so not a node's measurement.
+    #[must_use]
+    pub fn is_declaration(measure: &str) -> bool {
+        measure == EPOCH_NAME || measure.starts_with(CLASS_OF)
+    }
+
+    #[must_use]
+    pub fn class_of(&self, role: &str) -> RoleClass {
+        let declared = self.declared.iter().find(|(name, _)| name == role);
+        declared.map_or_else(|| conventions::role_class(role), |(_, class)| *class)
+    }
+
+    /// The protocol's name for its epochs.
+    #[must_use]
+    pub fn epoch(&self) -> EpochName {
+        self.epoch
+    }
+}
+
+fn conventional_epoch(record: &Record) -> EpochName {
+    conventions::epoch_name(record.statuses.iter().map(|change| change.role.as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{EpochName, RoleClass, Roles, Terminology};
+    use crate::records::{Record, StatusChange};
+    use crate::types::peer::Peer;
+    use crate::types::time::Time;
+
+    fn record(role: &str) -> Record {
+        let status = StatusChange { at: Time::ZERO, node: Peer::node(0), role: role.into(), epoch: 1 };
+        Record { statuses: vec![status], ..Record::default() }
+    }
+
+    #[test]
+    fn a_record_carries_every_class_and_epoch_name() {
+        for (class, epoch) in RoleClass::ALL.into_iter().zip(EpochName::ALL.into_iter().cycle()) {
+            let mut record = record("leader");
+            Roles::store(&Terminology::new().role("leader", class).epoch(epoch), &mut record);
+            let roles = Roles::of(&record);
+            assert_eq!((roles.class_of("leader"), roles.epoch()), (class, epoch));
+            assert!(record.measures.keys().all(|name| Roles::is_declaration(name)));
+        }
+    }
+
+    #[test]
+    fn conventional_declarations_leave_a_record_unchanged() {
+        let mut stored = record("primary");
+        Roles::store(
+            &Terminology::new().role("primary", RoleClass::Leader).epoch(EpochName::View),
+            &mut stored,
+        );
+        assert_eq!(stored, record("primary"));
+    }
+}

@@ -1,0 +1,322 @@
+//! Descriptions of settings, derived from their types. A field's comment is its only description: `squall explain`, completion
+//! and the book's tables all print it.
+//!
+//! ```
+//! use sim_core::types::describe::Describe;
+//! use sim_core::types::time::SimDuration;
+//!
+//! #[derive(serde::Deserialize, Describe)]
+//! struct Beacon {
+//!     /// Time between two signals.
+//!     #[serde(rename = "every")]
+//!     period: Option<SimDuration>,
+//! }
+//!
+//! let field = Beacon::SHAPE.member("every").expect("a field");
+//! assert_eq!((field.text, field.shape.to_string().as_str()), ("Time between two signals.", "Option<SimDuration>"));
+//! ```
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+pub use squall_derive::Describe;
+
+/// A type that can appear in scenario files and that documents its own syntax.
+#[diagnostic::on_unimplemented(note = "add `Describe` to the type's `#[derive(…)]`, beside `Deserialize`")]
+pub trait Describe {
+    /// The syntax of this type's values in a scenario file.
+    const SHAPE: Shape;
+}
+
+/// The syntax of a value in a scenario file.
+#[derive(Clone, Copy, Debug)]
+pub enum Shape {
+    /// A scalar: the type's name, and a description of what to write, including units.
+    Plain(&'static str, &'static str),
+    /// An optional value.
+    Optional(&'static Shape),
+    /// A list of values.
+    List(&'static Shape),
+    /// A map: the shapes of the key and of the value.
+    Map(&'static [Shape; 2]),
+    /// A tuple. Empty for a unit variant.
+    Tuple(&'static [Shape]),
+    /// The named fields of an enum variant.
+    Fields(&'static [Member]),
+    /// A struct or an enum.
+    Named(fn() -> Description),
+}
+
+/// The name, doc comment and members of a struct or enum.
+#[derive(Clone, Debug)]
+pub struct Description {
+    /// The type's name.
+    pub name: &'static str,
+    /// The type's doc comment.
+    pub text: &'static str,
+    /// True if the members are enum variants rather than fields.
+    pub is_enum: bool,
+    /// The type's fields or variants.
+    pub members: Cow<'static, [Member]>,
+}
+
+/// A struct field or an enum variant.
+#[derive(Clone, Copy, Debug)]
+pub struct Member {
+    /// Its standard name in files. See also [`Member::aliases`].
+    pub name: &'static str,
+    /// The member's doc comment.
+    pub text: &'static str,
+    /// The shape of the field's value or of the variant's content.
+    pub shape: Shape,
+    /// True if the field has a default value.
+    pub has_default: bool,
+}
+
+impl Description {
+    /// Creates a description with a static list of members.
+    #[must_use]
+    pub const fn new(
+        name: &'static str,
+        text: &'static str,
+        is_enum: bool,
+        members: &'static [Member],
+    ) -> Self {
+        Description { name, text, is_enum, members: Cow::Borrowed(members) }
+    }
+
+    /// The name that serde has for the type, if it is not `name`.
+    #[must_use]
+    pub fn alias(&self) -> Option<&'static str> {
+        aliases_in(self.text).next()
+    }
+
+    /// Returns true if both describe the same type. Names alone are ambiguous: several models have a type `Reads`.
+    #[must_use]
+    pub fn is_same(&self, other: &Description) -> bool {
+        let name = |member: &Member| member.name;
+        (self.name, self.text) == (other.name, other.text)
+            && self.members.iter().map(name).eq(other.members.iter().map(name))
+    }
+}
+
+impl Member {
+    /// The member with this standard name or alias.
+    #[must_use]
+    pub fn find(members: &[Member], name: &str) -> Option<Member> {
+        let by_alias = || members.iter().find(|member| member.is_named(name));
+        members.iter().find(|member| member.name == name).or_else(by_alias).copied()
+    }
+
+    /// Further names that files accept for it.
+    pub fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
+        aliases_in(self.text)
+    }
+
+    /// Whether this is its standard name or one of its aliases.
+    #[must_use]
+    pub fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.aliases().any(|alias| alias == name)
+    }
+
+    /// Returns true if a scenario file may omit the field.
+    #[must_use]
+    pub fn is_optional(&self) -> bool {
+        self.has_default || matches!(self.shape, Shape::Optional(_))
+    }
+
+    /// Returns true if `#[describe(size)]` marks the member as an amount of a resource, such as nodes or cores.
+    #[must_use]
+    pub fn is_size(&self) -> bool {
+        self.text.ends_with("Counts as a size in comparisons.")
+    }
+}
+
+/// The aliases that the derive macro lists at the end of a comment. They have no field, because other crates build [`Member`]
+/// and [`Description`] by literals.
+fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
+    let list = text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
+    list.into_iter().flat_map(|(list, _)| list.split("`, `"))
+}
+
+impl Shape {
+    /// The shape of a unit variant.
+    pub const NOTHING: Shape = Shape::Tuple(&[]);
+
+    /// Returns the element shape, after unwrapping all options and lists.
+    #[must_use]
+    pub fn item(self) -> Shape {
+        match self {
+            Shape::Optional(inner) | Shape::List(inner) => inner.item(),
+            _ => self,
+        }
+    }
+
+    /// Returns true for a list or an optional list.
+    #[must_use]
+    pub fn is_list(self) -> bool {
+        match self {
+            Shape::Optional(inner) => inner.is_list(),
+            _ => matches!(self, Shape::List(_)),
+        }
+    }
+
+    /// Returns the description of the struct or enum, after unwrapping all options and lists.
+    #[must_use]
+    pub fn description(self) -> Option<Description> {
+        if let Shape::Named(describe) = self.item() { Some(describe()) } else { None }
+    }
+
+    /// Returns the fields or variants, after unwrapping all options and lists.
+    #[must_use]
+    pub fn members(self) -> Cow<'static, [Member]> {
+        match self.item() {
+            Shape::Fields(fields) => Cow::Borrowed(fields),
+            other => other.description().map(|own| own.members).unwrap_or_default(),
+        }
+    }
+
+    /// The field or variant with this standard name or alias.
+    #[must_use]
+    pub fn member(self, name: &str) -> Option<Member> {
+        Member::find(&self.members(), name)
+    }
+}
+
+/// Formats the shape as a Rust type. A top-level tuple has no parentheses.
+impl fmt::Display for Shape {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let inner = |shape: &Shape| match shape {
+            Shape::Tuple(_) => format!("({shape})"),
+            _ => shape.to_string(),
+        };
+        match self {
+            Shape::Plain(name, _) => f.write_str(name),
+            Shape::Optional(value) => write!(f, "Option<{}>", inner(value)),
+            Shape::List(item) => write!(f, "Vec<{}>", inner(item)),
+            Shape::Map([key, value]) => write!(f, "Map<{}, {}>", inner(key), inner(value)),
+            Shape::Tuple(all) => f.write_str(&all.iter().map(inner).collect::<Vec<_>>().join(", ")),
+            Shape::Fields(_) => Ok(()),
+            Shape::Named(describe) => f.write_str(describe().name),
+        }
+    }
+}
+
+/// Implements [`Describe`] for scalar types.
+macro_rules! plain {
+    ($($name:ident)+: $words:expr) => {
+        $(impl $crate::types::describe::Describe for $name {
+            const SHAPE: $crate::types::describe::Shape = $crate::types::describe::Shape::Plain(stringify!($name), $words);
+        })+
+    };
+}
+pub(crate) use plain;
+
+plain!(bool: "true or false");
+plain!(f32 f64: "number");
+plain!(char str String: "text");
+plain!(u8 u16 u32 u64 usize: "whole number from 0");
+plain!(i8 i16 i32 i64: "whole number");
+
+impl<T: Describe + ?Sized> Describe for Box<T> {
+    const SHAPE: Shape = T::SHAPE;
+}
+
+impl<T: Describe + ?Sized> Describe for Arc<T> {
+    const SHAPE: Shape = T::SHAPE;
+}
+
+/// Implements [`Describe`] for containers and tuples.
+macro_rules! holders {
+    ($(<$($inner:ident),*> $holder:ty => $shape:expr;)+) => {
+        $(impl<$($inner: Describe),*> Describe for $holder {
+            const SHAPE: Shape = $shape;
+        })+
+    };
+}
+
+holders! {
+    <T> Option<T> => Shape::Optional(&T::SHAPE);
+    <T> Vec<T> => Shape::List(&T::SHAPE);
+    <T> BTreeSet<T> => Shape::List(&T::SHAPE);
+    <K, V> BTreeMap<K, V> => Shape::Map(&[K::SHAPE, V::SHAPE]);
+    <K, V> IndexMap<K, V> => Shape::Map(&[K::SHAPE, V::SHAPE]);
+    <A, B> (A, B) => Shape::Tuple(&[A::SHAPE, B::SHAPE]);
+    <A, B, C> (A, B, C) => Shape::Tuple(&[A::SHAPE, B::SHAPE, C::SHAPE]);
+    <A, B, C, D> (A, B, C, D) => Shape::Tuple(&[A::SHAPE, B::SHAPE, C::SHAPE, D::SHAPE]);
+}
+
+#[cfg(test)]
+#[expect(dead_code, reason = "the types are described, never read")]
+mod tests {
+    use serde::Deserialize;
+
+    use super::Describe;
+
+    /// A plan,
+    /// in steps.
+    #[derive(Deserialize, Describe)]
+    struct Plan {
+        #[serde(rename = "do")]
+        first: Step,
+        #[serde(default)]
+        more: Vec<(u32, Step)>,
+        r#type: Option<bool>,
+        #[serde(skip)]
+        cache: (),
+    }
+
+    #[derive(Deserialize, Describe)]
+    enum Step {
+        Rest,
+        Pair(u8, String),
+        Repeat {
+            /// The repeated step.
+            step: Box<Step>,
+        },
+    }
+
+    #[test]
+    fn fields_have_the_names_that_serde_reads() {
+        let plan = Plan::SHAPE.description().expect("a struct");
+        assert_eq!((plan.name, plan.text, plan.is_enum), ("Plan", "A plan, in steps.", false));
+        let line = |field: &super::Member| format!("{}: {} {}", field.name, field.shape, field.is_optional());
+        let lines: Vec<String> = plan.members.iter().map(line).collect();
+        assert_eq!(lines, ["do: Step false", "more: Vec<(u32, Step)> true", "type: Option<bool> true"]);
+    }
+
+    #[derive(Deserialize, Describe)]
+    struct Pool {
+        /// Number of workers.
+        #[serde(alias = "workers", alias = "threads")]
+        #[describe(prefer_alias)]
+        #[describe(size)]
+        hands: u32,
+        #[serde(rename = "capacity", alias = "room")]
+        room: u32,
+        spare: u32,
+    }
+
+    #[test]
+    fn a_member_has_one_standard_name_and_is_found_by_its_aliases() {
+        let names = |member: &super::Member| (member.name, member.aliases().collect::<Vec<_>>());
+        assert_eq!(
+            Pool::SHAPE.members().iter().map(names).collect::<Vec<_>>(),
+            [("workers", vec!["hands", "threads"]), ("capacity", vec!["room"]), ("spare", vec![])]
+        );
+        assert!(Pool::SHAPE.member("hands").is_some_and(|field| field.name == "workers" && field.is_size()));
+        assert!(Pool::SHAPE.member("hand").is_none());
+    }
+
+    #[test]
+    fn a_type_may_contain_itself() {
+        let contents: Vec<String> = Step::SHAPE.members().iter().map(|own| own.shape.to_string()).collect();
+        assert_eq!(contents, ["", "u8, String", ""]);
+        let inner = Step::SHAPE.member("Repeat").and_then(|own| own.shape.member("step")).expect("a field");
+        assert_eq!(inner.text, "The repeated step.");
+        assert!(inner.shape.member("Repeat").is_some());
+    }
+}

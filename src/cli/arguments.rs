@@ -1,0 +1,79 @@
+//! Command-line arguments shared by several commands.
+
+use clap::{Args, ValueHint};
+use sim_core::Bytes;
+
+/// The scenario to run, with overrides and limits.
+#[derive(Debug, Args)]
+pub struct ScenarioArgs {
+    /// Library scenario, such as raft/healthy, or scenario file
+    #[arg(value_name = "SCENARIO", value_hint = ValueHint::FilePath, add = crate::cli::complete::scenarios())]
+    pub scenario: String,
+    /// Override a field, as in cluster.nodes=7 or run.duration=5s; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
+    pub set: Vec<String>,
+    /// Resource limits for each run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+}
+
+/// Resource limits for each run.
+#[derive(Debug, Args)]
+pub struct LimitArgs {
+    /// Stop a run after N events [default: no limit]
+    #[arg(long, value_name = "N")]
+    pub max_events: Option<u64>,
+    /// Stop a run when its record, pending events and disks take SIZE of memory [default: 2GB]
+    #[arg(long, value_name = "SIZE")]
+    pub max_memory: Option<Bytes>,
+}
+
+impl LimitArgs {
+    /// Appends the limits to `overrides`, so that printed replay commands include them.
+    pub fn set(&self, overrides: &mut Vec<String>) {
+        overrides.extend(self.max_events.map(|events| format!("run.limits.events={events}")));
+        overrides.extend(self.max_memory.map(|size| format!("run.limits.memory={size}")));
+    }
+}
+
+/// A half-open range of seeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Seeds {
+    /// First seed.
+    pub from: u64,
+    /// End of the range, exclusive.
+    pub until: u64,
+}
+
+/// Parses `N` (seeds 1 to N) or `A..B` (excluding B).
+pub fn seeds(text: &str) -> Result<Seeds, String> {
+    let number = |part: &str| {
+        part.trim()
+            .replace('_', "")
+            .parse::<u64>()
+            .map_err(|_| format!("\"{part}\" is not a seed; use a number from 0 to 2^64 - 1"))
+    };
+    let seeds = match text.split_once("..") {
+        Some((from, until)) => Seeds { from: number(from)?, until: number(until)? },
+        None => Seeds { from: 1, until: number(text)?.checked_add(1).ok_or("too many seeds")? },
+    };
+    if seeds.from >= seeds.until {
+        Err(format!("\"{text}\" contains no seeds; use N from 1, or A..B with A < B"))
+    } else {
+        Ok(seeds)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Seeds, seeds};
+
+    #[test]
+    fn seeds_are_a_number_or_a_range() {
+        assert_eq!(seeds("1_000"), Ok(Seeds { from: 1, until: 1001 }));
+        assert_eq!(seeds("5..8"), Ok(Seeds { from: 5, until: 8 }));
+        for wrong in ["0", "8..8", "9..3", "x", "1..", "-1", "18446744073709551615", "1...3"] {
+            assert!(seeds(wrong).is_err(), "{wrong}");
+        }
+    }
+}

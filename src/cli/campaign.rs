@@ -1,0 +1,170 @@
+//! Helpers shared by `explore`, `compare`, `sweep`, `advise` and `metastable`: the `--out` folder, resuming from stored
+//! runs, and reporting panics.
+
+use std::ops::Range;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::atomic::AtomicBool;
+
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::campaigns::{Campaign, Candidate, RunKey, RunTable};
+use scenarios::format::escape::quoted;
+use scenarios::runner::replay::command;
+use scenarios::{ScenarioError, ValidScenario, program};
+
+use crate::cli::error::{self, CliError, cli_error};
+use crate::out_dir::{atomic_write, deferred_errors, overwrite_guard};
+use crate::terminal::progress::ProgressMeter;
+
+/// Returns the error for a file that squall did not write but would overwrite.
+pub fn overwrite_error(path: &Path) -> CliError {
+    cli_error(format!(
+        "{}: squall did not write this file and would overwrite it; choose another --out",
+        path.display()
+    ))
+}
+
+/// Opens and locks the `--out` folder for a command whose only output is files.
+///
+/// # Errors
+/// Fails if the folder cannot be written, or if squall would overwrite a file that it did not create.
+pub fn folder(out: Option<&Path>) -> Result<Option<Folder>, CliError> {
+    out.map(|dir| lock_folder(dir, Folder::open)?).transpose()
+}
+
+/// Opens the `--out` folder for a command that also prints its result. If the folder cannot be written, returns `None`
+/// and defers the error. Callers must write only to the returned folder.
+///
+/// A shard's only output is files, so for a shard the error is immediate. A shard also waits for the lock, because a
+/// cluster may restart it while its previous process is still exiting.
+///
+/// # Errors
+/// Fails if another process is writing to the folder, probably for the same job.
+pub fn folder_or_defer(out: Option<&Path>, shard: Option<SeedShard>) -> Result<Option<Folder>, CliError> {
+    let Some(dir) = out else { return Ok(None) };
+    match shard {
+        Some(_) => lock_folder(dir, Folder::open_when_free)?.map(Some),
+        None => Ok(deferred_errors::defer_and_warn(lock_folder(dir, Folder::open)?)),
+    }
+}
+
+/// Creates and locks `dir`. The outer error means that another process holds the lock; the inner error, that the folder
+/// cannot be written.
+fn lock_folder(
+    dir: &Path,
+    open: fn(&Path) -> Result<Folder, ScenarioError>,
+) -> Result<Result<Folder, CliError>, CliError> {
+    if let Err(trouble) = atomic_write::make_dir(dir) {
+        return Ok(Err(trouble));
+    }
+    if let Some(path) = overwrite_guard::find_foreign_file(dir) {
+        return Ok(Err(overwrite_error(&path)));
+    }
+    let folder = match open(dir) {
+        Ok(folder) => folder,
+        Err(busy @ ScenarioError::Folder(_)) => return Err(busy.into()),
+        Err(error) => return Ok(Err(error.into())),
+    };
+    if !folder.is_locked() {
+        say!("squall: {}: this file system has no locks; run only one squall here at a time", dir.display());
+    }
+    Ok(Ok(folder))
+}
+
+/// Creates a campaign that resumes from the runs stored in the folder. `mine` returns true for the scenario hashes of
+/// this campaign. If the folder's log is unusable, a shard fails and any other campaign runs in memory.
+pub fn open<'a>(
+    (folder, shard): (Option<&'a Folder>, Option<SeedShard>),
+    log: &'static str,
+    (jobs, meter, stop): (usize, &'a ProgressMeter, &'a AtomicBool),
+    mine: impl Fn(&str) -> bool,
+) -> Result<Campaign<'a>, CliError> {
+    let in_memory = || Campaign::new(jobs, meter, stop);
+    let Some(folder) = folder else { return Ok(in_memory()) };
+    let stored = in_memory().keep_in(folder, log, &canonical_command());
+    let campaign = match shard {
+        Some(_) => stored?,
+        None => deferred_errors::defer_and_warn(stored).unwrap_or_else(in_memory),
+    };
+    let (known, others) = campaign.log().map_or((0, 0), |log| log.found().sizes(mine));
+    let dir = folder.path().display();
+    if known > 0 {
+        say!("squall: reusing {known} finished runs already in {dir}");
+    }
+    if others > 0 {
+        say!("squall: keeping {others} runs of other scenarios or builds in {dir}");
+    }
+    Ok(campaign)
+}
+
+/// Closes a campaign and writes its result into the folder. Returns the folder's path if everything was written, and defers the
+/// error otherwise.
+pub fn finish<'a>(
+    campaign: &mut Campaign,
+    folder: Option<&'a Folder>,
+    write: impl FnOnce(&Folder) -> Result<(), CliError>,
+) -> Option<&'a Path> {
+    let folder = folder.filter(|_| campaign.log().is_some())?;
+    deferred_errors::defer(campaign.close())?;
+    deferred_errors::defer(write(folder)).map(|()| folder.path())
+}
+
+/// Returns the total number of runs (candidates × seeds) and the candidates' scenario hashes.
+pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>) {
+    let runs = (seeds.end - seeds.start).saturating_mul(candidates.len() as u64);
+    (runs, candidates.iter().map(|own| own.loaded.hash.clone()).collect::<Vec<_>>())
+}
+
+/// Returns this process's command line, without the options that do not affect results.
+fn canonical_command() -> String {
+    let mut words = vec![program().to_string()];
+    let mut typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    while let Some(word) = typed.next() {
+        let name = word.split('=').next().unwrap_or_default();
+        if ["--jobs", "--out", "--shard"].contains(&name) {
+            if name == word {
+                typed.next();
+            }
+        } else if word != "--json" {
+            words.push(quoted(&word));
+        }
+    }
+    words.join(" ")
+}
+
+/// Reports runs that hit a resource limit (their results are incomplete) and runs that panicked. Returns exit code 3 if
+/// any panicked.
+pub fn report_incomplete(candidates: &[Candidate], worlds: &RunTable) -> Option<ExitCode> {
+    let loaded = |key: RunKey| &candidates[key.candidate].loaded;
+    if let Some((key, reason)) = worlds.limited().next() {
+        let (count, own) = (worlds.limited().count(), loaded(key));
+        let replay = command("run", &own.name, &own.overrides, key.seed);
+        say!(
+            "squall: {count} run{} cut short; the first {reason}\n  {replay}",
+            if count == 1 { "" } else { "s" }
+        );
+    }
+    report_panics(worlds.panics().map(|(key, reason)| (loaded(key), key.seed, reason)))
+}
+
+/// Maximum number of panics listed. The rest are only counted.
+const PANICS_SHOWN: usize = 3;
+
+/// Reports runs that panicked and so have no result. Returns exit code 3 if there are any.
+pub fn report_panics<'a>(
+    panics: impl Iterator<Item = (&'a ValidScenario, u64, &'a str)>,
+) -> Option<ExitCode> {
+    let mut count = 0;
+    for (loaded, seed, message) in panics {
+        count += 1;
+        if count <= PANICS_SHOWN {
+            let replay = command("run", &loaded.name, &loaded.overrides, seed);
+            say!("squall: a run panicked, which is {}: {message}\n  {replay}", error::panic_blame());
+        }
+    }
+    if count > PANICS_SHOWN {
+        say!("squall: {} more runs panicked", count - PANICS_SHOWN);
+    }
+    (count > 0).then(|| ExitCode::from(3))
+}

@@ -1,0 +1,59 @@
+//! Detects nondeterminism by rerunning each failure that a command finds, and one seed of any custom model.
+//!
+//! On a mismatch, these functions print a report and return exit code 3.
+
+use std::process::ExitCode;
+
+use scenarios::format::schema::registry;
+use scenarios::runner::determinism::{self, Nondeterminism};
+use scenarios::{Capsule, Exploration, ValidScenario};
+
+use crate::cli::arguments::ScenarioArgs;
+use crate::cli::error::{CliError, cli_error};
+use crate::findings::findings;
+
+/// Maximum number of a campaign's scenarios that are checked for determinism.
+const SCENARIOS_MAX: usize = 8;
+
+/// Checks one seed of a campaign's scenarios for determinism. If there are many, checks an evenly spaced sample that
+/// includes the first and the last.
+pub fn check_sample<'a>(
+    scenarios: impl IntoIterator<Item = &'a ValidScenario>,
+    seed: u64,
+) -> Option<ExitCode> {
+    let all: Vec<&ValidScenario> = scenarios.into_iter().collect();
+    let count = all.len().min(SCENARIOS_MAX);
+    let mut chosen = (0..count).map(|index| all[index * (all.len() - 1) / (count - 1).max(1)]);
+    report(chosen.try_for_each(|loaded| determinism::sample(loaded, seed)))
+}
+
+/// Reruns each capsule and checks that it gives the same result.
+pub fn confirm<'a>(capsules: impl IntoIterator<Item = &'a Capsule>) -> Option<ExitCode> {
+    report(capsules.into_iter().try_for_each(determinism::confirm))
+}
+
+/// Reruns an exploration's failures to confirm them, unless its model is built in.
+pub fn confirm_exploration(loaded: &ValidScenario, found: &Exploration) -> Option<ExitCode> {
+    if registry::is_built_in(&loaded.scenario.model) {
+        return None;
+    }
+    confirm(findings(loaded, found).iter().map(|finding| &finding.capsule))
+}
+
+/// If `result` is an error, prints it and returns exit code 3.
+pub fn report(result: Result<(), Nondeterminism>) -> Option<ExitCode> {
+    say!("squall: {}", result.err()?);
+    Some(ExitCode::from(3))
+}
+
+/// Handles a command that needs a failing run but got none, for the reason `why`. If this same build stored the run as
+/// failing, reports nondeterminism instead.
+pub fn no_failure(args: &ScenarioArgs, seed: u64, why: &str) -> Result<ExitCode, CliError> {
+    let stored = crate::commands::replay::load_run(&args.scenario, &args.set).ok().filter(|capsule| {
+        let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);
+        is_own && capsule.seed == seed && capsule.fingerprint.is_some()
+    });
+    let code = confirm(&stored).ok_or_else(|| cli_error(why))?;
+    say!("squall: if you have changed the capsule, remove its line `fingerprint`");
+    Ok(code)
+}

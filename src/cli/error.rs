@@ -1,0 +1,44 @@
+//! The error that ends a command, and its exit code.
+
+use std::fmt::Display;
+use std::process::ExitCode;
+
+use scenarios::{ScenarioError, program};
+
+/// An error that stops a command before it has a result.
+#[derive(Debug)]
+pub enum CliError {
+    /// The command cannot run; exits with code 2.
+    CannotRun(anyhow::Error),
+}
+
+impl CliError {
+    /// Prints the error and returns the exit code.
+    pub fn report(self) -> ExitCode {
+        let CliError::CannotRun(error) = self;
+        say!("squall: {}", crate::cli::usage_errors::with_typo_hint(&format!("{error:#}")));
+        ExitCode::from(2)
+    }
+}
+
+impl From<ScenarioError> for CliError {
+    fn from(error: ScenarioError) -> CliError {
+        CliError::CannotRun(error.into())
+    }
+}
+
+impl From<anyhow::Error> for CliError {
+    fn from(error: anyhow::Error) -> CliError {
+        CliError::CannotRun(error)
+    }
+}
+
+/// Returns a phrase that says whose bug a panic is: squall's, or possibly a custom model's.
+pub fn panic_blame() -> &'static str {
+    if program() == "squall" { "a fault in squall itself" } else { "a fault in a model or in squall" }
+}
+
+/// Creates a command error from a message.
+pub fn cli_error(message: impl Display) -> CliError {
+    CliError::CannotRun(anyhow::anyhow!("{message}"))
+}

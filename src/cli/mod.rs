@@ -1,0 +1,131 @@
+//! The list of commands and the top-level help. Each command's file declares its own arguments.
+
+pub(crate) mod arguments;
+pub(crate) mod campaign;
+pub(crate) mod complete;
+pub(crate) mod determinism_guard;
+pub(crate) mod error;
+pub(crate) mod memory_guard;
+pub(crate) mod signals;
+pub(crate) mod usage_errors;
+
+use clap::{Parser, Subcommand};
+
+use crate::commands::advise::AdviseArgs;
+use crate::commands::check::CheckArgs;
+use crate::commands::cluster::arguments::ClusterArgs;
+use crate::commands::compare::CompareArgs;
+use crate::commands::completions::CompletionsArgs;
+use crate::commands::diagnose::DiagnoseArgs;
+use crate::commands::explain::ExplainArgs;
+use crate::commands::explore::ExploreArgs;
+use crate::commands::export::ExportArgs;
+use crate::commands::hunt::HuntArgs;
+use crate::commands::list::ListArgs;
+use crate::commands::merge::MergeArgs;
+use crate::commands::metastable::MetastableArgs;
+use crate::commands::new::NewArgs;
+use crate::commands::play::PlayArgs;
+use crate::commands::replay::ReplayArgs;
+use crate::commands::report::ReportArgs;
+use crate::commands::run::RunArgs;
+use crate::commands::show::ShowArgs;
+use crate::commands::shrink::ShrinkArgs;
+use crate::commands::sweep::SweepArgs;
+
+/// A deterministic simulator for distributed systems.
+#[derive(Debug, Parser)]
+#[command(name = "squall", version, about, long_about = LONG, after_help = AFTER, max_term_width = 110)]
+pub struct Cli {
+    /// The subcommand to run.
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+const LONG: &str = "A deterministic simulator for distributed systems.\n\n\
+    A scenario describes a system: model, cluster, network, clients, faults and checks. A run is a pure function of \
+    the scenario and a seed. It gives the same bytes on every machine.";
+
+const AFTER: &str = "Start with:\n  squall list scenarios\n  squall run raft/minority-partition --out out\n\n\
+    Exit codes: 0 expected result, 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.";
+
+/// The subcommands of `squall`.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Run a scenario once and print its verdict and metrics
+    Run(RunArgs),
+    /// Step through a run in the browser
+    Play(PlayArgs),
+    /// Run a scenario with many seeds in parallel; print failures and metric distributions
+    Explore(ExploreArgs),
+    /// Compare candidates on the same seeds and recommend one
+    Compare(CompareArgs),
+    /// Recommend an architecture for given requirements
+    Advise(AdviseArgs),
+    /// Sweep a scenario's parameter space: best point, Pareto front, sensitivity
+    Sweep(SweepArgs),
+    /// Find the smallest trigger that a scenario does not recover from, and the loads at which that can happen
+    Metastable(MetastableArgs),
+    /// Check recorded histories: Jepsen EDN, JSON lines, Porcupine logs
+    Check(CheckArgs),
+    /// Merge the shards of an exploration, comparison, sweep or hunt
+    Merge(MergeArgs),
+    /// Run an exploration, comparison, sweep or hunt on Slurm, HyperQueue or Kubernetes
+    Cluster(ClusterArgs),
+    /// Replay a run event by event
+    Replay(ReplayArgs),
+    /// Write a run in the format of another tool: Perfetto, OpenTelemetry, ShiViz, Mermaid, Prometheus …
+    Export(ExportArgs),
+    /// Hunt for rare failures under random faults, guided by the coverage of earlier runs
+    Hunt(HuntArgs),
+    /// Shrink a failing run to the smallest scenario that still fails the same check
+    Shrink(ShrinkArgs),
+    /// Find out why a run fails: its causes, when it became inevitable, and which faults it needs
+    Diagnose(DiagnoseArgs),
+    /// List models, faults, checks, scenarios, comparisons, metrics or the fields of a scenario
+    List(ListArgs),
+    /// Print the file of a library scenario or comparison
+    Show(ShowArgs),
+    /// Explain a model, fault, check, metric or field
+    Explain(ExplainArgs),
+    /// Copy a library scenario to a new file, or create a crate for your own protocol
+    New(NewArgs),
+    /// Regenerate the charts and the HTML report in a directory written by `run --out`
+    Report(ReportArgs),
+    /// Print a shell completion script
+    Completions(CompletionsArgs),
+    /// Print the manual page
+    Man,
+}
+
+impl Command {
+    /// Converts `--max-events` and `--max-memory` into setting overrides.
+    pub fn apply_limits(&mut self) {
+        let (limits, set) = match self {
+            Command::Run(RunArgs { scenario, .. })
+            | Command::Play(PlayArgs { scenario, .. })
+            | Command::Explore(ExploreArgs { scenario, .. })
+            | Command::Sweep(SweepArgs { scenario, .. })
+            | Command::Hunt(HuntArgs { scenario, .. })
+            | Command::Shrink(ShrinkArgs { scenario, .. })
+            | Command::Diagnose(DiagnoseArgs { scenario, .. })
+            | Command::Metastable(MetastableArgs { scenario, .. }) => (&scenario.limits, &mut scenario.set),
+            Command::Compare(CompareArgs { limits, set, .. })
+            | Command::Replay(ReplayArgs { limits, set, .. })
+            | Command::Export(ExportArgs { limits, set, .. }) => (&*limits, set),
+            _ => return,
+        };
+        limits.set(set);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Cli;
+    use clap::CommandFactory;
+
+    #[test]
+    fn the_grammar_is_sound() {
+        Cli::command().debug_assert();
+    }
+}

@@ -1,0 +1,40 @@
+//! Handles Ctrl-C and SIGTERM, which schedulers send to end a job. The first signal stops gracefully with the results
+//! so far; the second exits immediately.
+
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::cli::error::{CliError, cli_error};
+
+pub use scenarios::runner::panics::quietly;
+
+static STOP: AtomicBool = AtomicBool::new(false);
+
+/// Installs the signal handler and returns the flag that it sets.
+pub fn on_ctrl_c() -> Result<&'static AtomicBool, CliError> {
+    on_ctrl_c_with("finishing the current runs")
+}
+
+/// Like `on_ctrl_c`, but prints `what` on the first signal.
+pub fn on_ctrl_c_with(what: &'static str) -> Result<&'static AtomicBool, CliError> {
+    ctrlc::set_handler(move || {
+        if STOP.swap(true, Ordering::Relaxed) {
+            std::process::exit(130);
+        }
+        say!("squall: {what}; press Ctrl-C again to stop now");
+    })
+    .map_err(|error| cli_error(format!("cannot handle Ctrl-C: {error}")))?;
+    Ok(&STOP)
+}
+
+/// Prints how to resume an interrupted command, and returns exit code 1.
+pub fn stopped_code() -> ExitCode {
+    say!("squall: stopped early; with --out, the same command resumes from here");
+    ExitCode::from(1)
+}
+
+/// Returns a shard's exit code. A failed check counts as success, so that the scheduler does not retry the shard. An
+/// interrupted shard fails, so that it is retried.
+pub fn shard_code(stopped: bool) -> ExitCode {
+    if stopped { stopped_code() } else { ExitCode::SUCCESS }
+}

@@ -1,0 +1,34 @@
+//! Improves command-line error messages: points out Unicode look-alike characters in arguments, and shortens long
+//! quoted arguments.
+
+use std::path::Path;
+
+use clap::Parser as _;
+
+use crate::cli::Cli;
+
+/// Parses the process's arguments. Prints help, the version or a usage error and exits, as clap does.
+pub fn parse() -> Cli {
+    Cli::try_parse().unwrap_or_else(|error| {
+        let text = error.render().to_string();
+        let is_help = error.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
+        let message = with_typo_hint(text.trim_end());
+        if !error.use_stderr() || is_help || message == text.trim_end() {
+            error.exit()
+        }
+        say!("{message}");
+        std::process::exit(error.exit_code())
+    })
+}
+
+/// Shortens an error message. If the message contains a look-alike character from an argument, appends a help line that
+/// names the character.
+pub fn with_typo_hint(message: &str) -> String {
+    let arguments = std::env::args_os().skip(1).filter(|argument| !Path::new(argument).exists());
+    let typed: String = arguments.map(|argument| argument.to_string_lossy().into_owned()).collect();
+    let help = typed.chars().find_map(|c| files::lookalike(c).filter(|_| message.contains(c)));
+    match help {
+        Some(help) if !message.contains(&help) => format!("{}\nhelp: {help}", files::abridged(message)),
+        _ => files::abridged(message),
+    }
+}

@@ -1,0 +1,243 @@
+//! `squall advise`: recommends an architecture for a set of requirements, and prints the evidence.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+use scenarios::campaigns::folder::Folder;
+use scenarios::format::escape::file_argument;
+use scenarios::studies::advise::summary::{consistency_name, format_cost, format_ms};
+use scenarios::studies::advise::{
+    Advice, Architecture, AuditResult, Requirements, STARTER, Study, Verification,
+};
+use scenarios::{ScenarioError, program};
+use serde_json::json;
+use sim_core::records::fingerprint::content_hash;
+use sim_core::types::number::counted;
+
+use crate::cli::arguments::{Seeds, seeds};
+use crate::cli::campaign;
+use crate::cli::error::{CliError, cli_error};
+use crate::cli::signals::{self, on_ctrl_c};
+use crate::out_dir::deferred_errors;
+use crate::terminal::progress::ProgressMeter;
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
+use crate::terminal::{self, phrases};
+
+/// Options of `advise`.
+#[derive(Debug, Args)]
+pub struct AdviseArgs {
+    /// Requirements file: consistency, load, nodes, regions, failures to survive. Without FILE, squall prints a
+    /// template
+    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub file: Option<String>,
+    /// Override a requirement, as in downtime=5s; repeatable
+    #[arg(long = "set", value_name = "FIELD=VALUE", requires = "file")]
+    pub set: Vec<String>,
+    /// Number of seeds, starting at 1, or a range A..B that excludes B. A candidate must meet the requirements with
+    /// every seed
+    #[arg(long, value_name = "N|A..B", default_value = "20", value_parser = seeds)]
+    pub seeds: Seeds,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+    /// Store finished runs, the result, and each candidate's scenario and comparison files in DIR; an interrupted
+    /// command resumes from there
+    #[arg(long, value_name = "DIR", requires = "file", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Print one JSON document
+    #[arg(long, requires = "file")]
+    pub json: bool,
+}
+
+/// Runs `squall advise`.
+pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
+    let Some(file) = &args.file else {
+        terminal::print(STARTER)?;
+        say!("squall: save this text to a file, edit it, and run `{} advise FILE`", program());
+        return Ok(ExitCode::SUCCESS);
+    };
+    let text =
+        files::read(Path::new(file)).map_err(|why| ScenarioError::Unreadable { path: file.clone(), why })?;
+    let study = Study::of(Requirements::parse(&text, file, &args.set)?, args.seeds.from..args.seeds.until)?;
+    let (count, until) = (study.plan.candidates.len(), args.seeds.until - 1);
+    say!("squall: up to {count} candidates with seeds {} to {until}", args.seeds.from);
+    let (stopping, meter) = (on_ctrl_c()?, ProgressMeter::new("runs"));
+    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    // Accept all stored runs, because the candidates needed are not known in advance.
+    let mut runs = campaign::open((folder.as_ref(), None), LOG, (args.jobs, &meter, stopping), |_| true)?;
+    let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
+    let verifications: Vec<Verification> =
+        (0..advice.labels.len()).filter_map(|candidate| study.verification(candidate, &worlds)).collect();
+    let mut document = advice.to_json(&study);
+    document["verification"] =
+        json!(verifications.iter().find(|own| own.candidate == document["recommended"]));
+    document["refuted"] = json!(verifications.iter().filter(|own| !own.holds).collect::<Vec<_>>());
+    let written = campaign::finish(&mut runs, folder.as_ref(), |folder| {
+        folder.write("advise.json", format!("{document:#}\n").as_bytes())?;
+        study.all_files(&advice)?.iter().try_for_each(|(name, text)| write_unless_edited(folder, name, text))
+    });
+    if args.json {
+        terminal::print_json(&document)?;
+    } else {
+        terminal::print(&summary(&study, &advice, &verifications))?;
+        terminal::print(&next_step(args, written))?;
+    }
+    if let Some(code) = campaign::report_incomplete(&study.plan.candidates, &worlds) {
+        return Ok(code);
+    }
+    let code = || ExitCode::from(u8::from(advice.choice.is_none()));
+    Ok(if advice.stopped { signals::stopped_code() } else { code() })
+}
+
+/// File name of the run log in the `--out` folder. It is separate because these runs take measurements that other
+/// commands do not.
+const LOG: &str = "advise.jsonl";
+
+/// Appends a checksum comment to a scenario file, so that later edits can be detected.
+fn with_checksum(text: &str) -> String {
+    format!(
+        "{text}// `squall advise` replaces this file unless you edit it. Checksum: {:016x}\n",
+        content_hash(text)
+    )
+}
+
+/// Writes a scenario file, unless the user has edited the existing file. That case is reported as an error after the
+/// result.
+fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), CliError> {
+    if let Some(found) = folder.read(name)? {
+        let found = String::from_utf8_lossy(&found);
+        let last_line = found.trim_end().rfind('\n').map_or(0, |newline| newline + 1);
+        if with_checksum(&found[..last_line]) != found {
+            let path = folder.path().join(name);
+            let why = "this file exists and has been edited; move it, or choose another --out";
+            deferred_errors::defer(Err::<(), _>(cli_error(format!("{}: {why}", path.display()))));
+            return Ok(());
+        }
+    }
+    Ok(folder.write(name, with_checksum(text).as_bytes())?)
+}
+
+/// Returns a hint on how to rerun the scenarios behind the recommendation.
+fn next_step(args: &AdviseArgs, written: Option<&Path>) -> String {
+    let command = |dir: &Path, name| {
+        format!("{} compare {}", program(), file_argument(&dir.join(name).display().to_string()))
+    };
+    match written {
+        Some(dir) => format!(
+            "\nTo rerun the failure tests: {}\nThe load tests: {}\n",
+            command(dir, "compare.ron"),
+            command(dir, "compare-load.ron")
+        ),
+        None if args.out.is_none() => "\nFor the scenarios behind these figures, add --out DIR.\n".into(),
+        None => String::new(),
+    }
+}
+
+/// Formats the recommendation, the evidence, why other candidates fail, and which requirements would change the result.
+fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> String {
+    let runs = advice.comparison.seeds.len();
+    if runs == 0 {
+        return "no result: no seed finished for all candidates\n".into();
+    }
+    let mut text = String::new();
+    if advice.stopped {
+        text.push_str("stopped early: the results cover only the seeds before the first unfinished one\n\n");
+    }
+    text.push_str(&match advice.choice {
+        Some(best) => format!(
+            "Choose {}: {}.\nOf the candidates that meet every requirement in all {runs} runs, it is the cheapest, and the \
+             fastest of the cheapest.\nProducts: {}.\n",
+            advice.labels[best],
+            study.designs[best].0.about,
+            study.designs[best].0.products.join("; ")
+        ),
+        None => format!("No candidate meets every requirement in all {runs} runs: none is recommended.\n"),
+    });
+    text.push_str(&table(advice));
+    text.extend(verifications.iter().map(format_verification));
+    if advice.choice.is_some_and(|best| verifications.iter().all(|own| own.candidate != advice.labels[best]))
+    {
+        text.push_str("\nThe recommendation is not verified: the second reading did not finish.\n");
+    }
+    let changes = advice.changes.iter().map(|change| advice.change(study, change)).collect();
+    let products = |(architecture, _): &(Architecture, u32)| {
+        format!("{}: {}", architecture.name, architecture.products.join("; "))
+    };
+    let mut products: Vec<String> = study.designs.iter().map(products).collect();
+    products.dedup();
+    for (heading, lines) in [
+        ("Requirements that are not met", advice.rejections(study)),
+        ("Requirements that would change the answer", changes),
+        ("Products that work this way (their timeouts differ from the simulated ones)", products),
+        ("Assumptions", study.assumptions()),
+    ] {
+        if !lines.is_empty() {
+            let lines: Vec<String> = lines.iter().map(|line| item(line)).collect();
+            text.push_str(&format!("\n{heading}:\n{}\n", lines.join("\n")));
+        }
+    }
+    text
+}
+
+/// Formats a list item with a hanging indent.
+fn item(line: &str) -> String {
+    phrases::wrapped(line, "    ").replacen("  ", "", 1)
+}
+
+fn format_verification(found: &Verification) -> String {
+    let heading = format!(
+        "\n{} by a second reading of its histories, without the metrics: {} ({}, {})\n",
+        if found.holds { "Verified" } else { "Rejected" },
+        found.candidate,
+        counted(found.runs, "run"),
+        counted(found.operations, "operation"),
+    );
+    let mut table = Table::new(2, &[Left(4), Left(11), Left(15), Left(0)]);
+    for AuditResult { requirement, found, required, holds, .. } in &found.readings {
+        table.row([if *holds { "ok" } else { "FAIL" }, requirement, found, &format!("required: {required}")]);
+    }
+    heading + &table.render()
+}
+
+fn table(advice: &Advice) -> String {
+    let mut table = Table::new(0, &[Left(0), Right(9), Right(8), Right(10), Right(11), Left(12), Right(9)]);
+    table.row(["", "reads p99", "writes", "no service", "lost writes", "consistency", "cost/hour"]);
+    for (index, (label, own)) in advice.labels.iter().zip(&advice.evidence).enumerate() {
+        let mark = match () {
+            () if advice.choice == Some(index) => "*",
+            () if own.misses.is_empty() => " ",
+            () => "-",
+        };
+        let [reads, writes] = own.latency_ms.map(format_ms);
+        let lost = own.lost.map_or("–".into(), |lost| format!("{lost:.0}"));
+        let consistency = consistency_name(own.consistency).to_string();
+        table.row([
+            format!("{mark} {label}"),
+            reads,
+            writes,
+            format_ms(own.outage_ms),
+            lost,
+            consistency,
+            format_cost(own.cost),
+        ]);
+    }
+    format!("\n{}", table.render())
+        + "  * recommended, - does not meet the requirements. Latencies are means over runs without a\n  failure; all else is the worst run.\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use scenarios::campaigns::RunTable;
+
+    use super::{Requirements, STARTER, Study, summary};
+
+    #[test]
+    fn without_a_finished_seed_nothing_is_said_of_candidates() {
+        let needs = Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|why| panic!("{why}"));
+        let study = Study::of(needs, 1..2).unwrap_or_else(|why| panic!("{why}"));
+        let text = summary(&study, &study.judge(&RunTable::default(), true), &[]);
+        assert_eq!(text, "no result: no seed finished for all candidates\n");
+    }
+}

@@ -1,0 +1,158 @@
+//! `squall cluster`: splits a command into shards and runs them through a job scheduler.
+//!
+//! All coordination goes through one shared folder, which holds the job's files (`job`), each shard's output and the
+//! result. The scheduler starts shards, and restarts them if a machine dies. Progress is read from the folder alone
+//! (`watch`).
+
+pub(crate) mod arguments;
+mod engine;
+#[cfg(feature = "reports")]
+mod fleet;
+mod hyperqueue;
+mod job;
+mod kubernetes;
+mod shell;
+mod slurm;
+mod watch;
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use clap::Parser as _;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::escape::quoted;
+use scenarios::studies::shard::Manifest;
+use sim_core::types::number::counted;
+
+use crate::cli::error::{CliError, cli_error};
+use crate::cli::signals::on_ctrl_c_with;
+use crate::cli::{Cli, Command};
+use crate::commands::{compare, merge, sweep};
+use crate::out_dir::deferred_errors;
+use arguments::{ClusterArgs, ClusterCommand, RawArgs};
+use engine::{Queue, Scheduler};
+use job::{Job, State};
+
+/// Runs a command on a cluster, or reports on earlier jobs.
+pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
+    let (name, RawArgs { words }) = match &args.what {
+        ClusterCommand::Explore(words) => ("explore", words),
+        ClusterCommand::Compare(words) => ("compare", words),
+        ClusterCommand::Sweep(words) => ("sweep", words),
+        ClusterCommand::Hunt(words) => ("hunt", words),
+        #[cfg(feature = "reports")]
+        ClusterCommand::Report(report) => return fleet::report(report),
+        #[cfg(not(feature = "reports"))]
+        ClusterCommand::Report(_) => return crate::out_dir::charts::unavailable(),
+    };
+    // Remove `--json` from the shards' arguments, because this process prints the result.
+    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    let (options, rest) = words.split_at(end);
+    let json = options.iter().any(|word| word == "--json");
+    let words: Vec<String> = options.iter().filter(|word| *word != "--json").chain(rest).cloned().collect();
+    let planned = plan_command(name, &words)?;
+    if args.stop_after.is_some() && name != "explore" {
+        return Err(cli_error(format!(
+            "--stop-after requires explore: the shards of {name} are judged together"
+        )));
+    }
+    let engine = Scheduler::named(args)?.or_else(Scheduler::installed).ok_or_else(|| {
+        cli_error(
+            "neither sbatch, hq nor kubectl is installed here; name the engine with --on to write its files",
+        )
+    })?;
+    let job = Job::new(args, engine, name, &words, &planned)?;
+    let known = job.write()?;
+    if engine == Scheduler::Kubernetes && Path::new(&job.paths().1).is_absolute() {
+        say!("squall: --dir is outside the current directory, so the pods will not find it on the volume");
+    }
+    if job.missing().is_empty() {
+        say!("squall: all shards in {} have ended", job.dir.display());
+        deferred_errors::defer(job.save_state(&known.ended()));
+        return merge::merge(&job.merge_args(json));
+    }
+    if args.write || !engine.is_installed() {
+        say!("squall: wrote {}", job.dir.join(engine.file()).display());
+        if !args.write {
+            say!("squall: {} is not installed here", engine.program());
+        }
+        let (there, submit) = (quoted(&job.dir.display().to_string()), engine.submit_command(args));
+        say!("squall: submit the job with: cd {there} && {submit}");
+        say!("squall: then merge its shards with: {}", job.merge_command());
+        return Ok(ExitCode::SUCCESS);
+    }
+    let (queue, state) = submit_or_attach(&job, known)?;
+    let stop = on_ctrl_c_with("no longer watching; the job goes on, and the same command returns to it")?;
+    let end = watch::watch(&job, &queue, &state.id, args.stop_after, stop)?;
+    if let watch::WatchResult::Left = end {
+        return Ok(ExitCode::from(1));
+    }
+    deferred_errors::defer(job.save_state(&state.ended()));
+    match (end, &planned.manifest) {
+        (watch::WatchResult::Enough, Some(whole)) => merge::merge_partial(whole, &job.merge_args(json)),
+        _ => merge::merge(&job.merge_args(json)),
+    }
+}
+
+/// Submits the job, or reattaches to it if it is still active in the scheduler.
+fn submit_or_attach(job: &Job<'_>, known: State) -> Result<(Queue, State), CliError> {
+    if let Some(queue) = known.queue.clone().filter(|queue| known.ended == 0 && queue.matches(job))
+        && queue.is_active(&known.id)?
+    {
+        say!("squall: returning to {}", queue.describe(&known.id));
+        return Ok((queue, known));
+    }
+    let (queue, id) = job.engine.submit(job)?;
+    say!("squall: {} in {} as {}", counted(job.shards, "shard"), job.dir.display(), queue.describe(&id));
+    let state = known.submitted(queue.clone(), id);
+    job.save_state(&state)?;
+    Ok((queue, state))
+}
+
+/// Facts about a command that are known before it runs.
+#[derive(Default)]
+struct CommandPlan {
+    /// Hashes of the command's scenarios.
+    scenarios: Vec<String>,
+    /// Total number of runs, if known.
+    runs: Option<u64>,
+    /// The manifest of the whole job; only for `explore`.
+    manifest: Option<Manifest>,
+}
+
+/// Parses and plans the command as its shards will, so that errors are reported before submission.
+fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
+    let jobs = if name == "hunt" { None } else { Some("--jobs=1") };
+    let own = ["squall", name, "--shard=0/1", "--out=shard"].into_iter().chain(jobs);
+    let mut command = match Cli::try_parse_from(own.chain(words.iter().map(String::as_str))) {
+        Ok(cli) => cli.command,
+        Err(error) => {
+            // clap's error may name options that were added above, so explain where they come from.
+            let _ = error.print();
+            return Err(cli_error(format!(
+                "each shard of `cluster {name}` has --shard, --out and --jobs of its own; --cpus sets the jobs"
+            )));
+        }
+    };
+    command.apply_limits();
+    let mut planned = CommandPlan::default();
+    match &command {
+        Command::Explore(args) => {
+            let (scenario, seeds) = (&args.scenario.scenario, args.seeds.from..args.seeds.until);
+            let loaded = scenarios::load(scenario, &args.scenario.set)?;
+            planned.runs = Some(seeds.end - seeds.start);
+            planned.scenarios.push(loaded.hash.clone());
+            planned.manifest = Some(Manifest::explore(scenario, &loaded, seeds, SeedShard::WHOLE));
+        }
+        Command::Compare(args) => (planned.runs, planned.scenarios) = compare::planned(args)?,
+        Command::Sweep(args) => {
+            let (runs, scenarios) = sweep::planned(args)?;
+            (planned.runs, planned.scenarios) = (Some(runs), scenarios);
+        }
+        Command::Hunt(args) => {
+            planned.scenarios.push(scenarios::load(&args.scenario.scenario, &args.scenario.set)?.hash);
+        }
+        _ => {}
+    }
+    Ok(planned)
+}

@@ -1,0 +1,335 @@
+//! `squall compare`: runs candidates on the same seeds and reports which is better, by how much, and with what
+//! confidence.
+
+mod junit;
+pub(crate) mod phase_table;
+
+use std::fmt::Write as _;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::WORLDS;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::studies::compare::dominance::MARGIN;
+use scenarios::studies::compare::file::sources;
+use scenarios::studies::compare::{
+    Candidate, Comparison, Gate, Metric, Plan, RunTable, candidates, reject_duplicates,
+};
+use scenarios::studies::options::goal::Requirement;
+use scenarios::studies::options::metric::direction_name;
+use scenarios::studies::options::vary::Vary;
+use scenarios::studies::shard::{MANIFEST, Manifest};
+use sim_core::Ratio;
+use sim_core::types::number::{mean_with_interval, number};
+
+use crate::cli::arguments::{LimitArgs, Seeds, seeds};
+use crate::cli::error::{CliError, cli_error};
+use crate::cli::signals::{self, on_ctrl_c, quietly};
+use crate::cli::{campaign, determinism_guard};
+use crate::out_dir::{charts, deferred_errors};
+use crate::terminal::progress::ProgressMeter;
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
+use crate::terminal::{self, phrases};
+
+/// Options of `compare`.
+#[derive(Debug, Args)]
+pub struct CompareArgs {
+    /// Scenarios to compare, or one comparison such as compare/jitter: library names or files. A single scenario is
+    /// compared with the variants that its header comment suggests
+    #[arg(value_name = "SCENARIO", required = true, value_hint = ValueHint::FilePath, add = crate::cli::complete::comparisons())]
+    pub scenarios: Vec<String>,
+    /// Override a field in every candidate, as in cluster.nodes=7; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
+    pub set: Vec<String>,
+    /// Resource limits for each run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+    /// Create a candidate for each value of a field; repeat for a grid over several fields
+    #[arg(long, value_name = "PATH=V1,V2,…", add = crate::cli::complete::fields())]
+    pub vary: Vec<Vary>,
+    /// Metrics to compare; write least:NAME or most:NAME for a metric without a known direction [default: the comparison's,
+    /// else all]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics())]
+    pub metric: Vec<String>,
+    /// Bound that the recommended candidate must meet, as in availability>=99.9%; repeatable. The first --metric ranks the
+    /// candidates that meet every bound
+    #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
+    pub require: Vec<Requirement>,
+    /// Largest regression allowed from the baseline, as in latency_ms_p99<=+5% or availability>=-0.001; repeatable. Exits 1 if
+    /// a candidate regresses by more, else 0
+    #[arg(long = "gate", value_name = "METRIC<=+BOUND", conflicts_with = "shard", add = crate::cli::complete::metrics())]
+    pub gate: Vec<Gate>,
+    /// Write each --gate as a test case to FILE, in the JUnit format of CI systems
+    #[arg(long, value_name = "FILE", requires = "gate", value_hint = ValueHint::FilePath)]
+    pub junit: Option<PathBuf>,
+    /// Baseline candidate, by its label or its position from 1 [default: the comparison's, else the first]
+    #[arg(long, value_name = "LABEL|N")]
+    pub baseline: Option<String>,
+    /// Number of seeds, starting at 1, or a range A..B that excludes B. With --precision: the seeds of the first stage
+    /// [default: the comparison's, else 100]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds)]
+    pub seeds: Option<Seeds>,
+    /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none [default:
+    /// the comparison's, else 0%]
+    #[arg(long, value_name = "SHARE")]
+    pub precision: Option<Ratio>,
+    /// Recommend a smaller or cheaper candidate if it is worse than the best by at most SHARE [default: the comparison's, else 2%]
+    #[arg(long, value_name = "SHARE")]
+    pub margin: Option<Ratio>,
+    /// Maximum number of seeds with --precision
+    #[arg(long, value_name = "N", default_value_t = 100_000)]
+    pub seeds_max: u64,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+    /// Run shard I of N, counted from 0; `squall merge` combines the shards. Exits 0 even if a check fails
+    #[arg(long, value_name = "I/N", requires = "out")]
+    pub shard: Option<SeedShard>,
+    /// Store finished runs, the result and the charts in DIR; an interrupted comparison resumes from there
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Also write trade-off charts for slides to DIR/slides, with large text, in light and dark themes
+    #[arg(long, requires = "out", conflicts_with = "shard")]
+    pub slides: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Runs `squall compare`.
+pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
+    let plan = plan(args)?;
+    if let Some(code) =
+        determinism_guard::check_sample(plan.candidates.iter().map(|own| &own.loaded), plan.seeds.start)
+    {
+        return Ok(code);
+    }
+    quietly(|| plan.check_metrics())?;
+    let labels: Vec<&str> = plan.candidates.iter().map(|candidate| candidate.label.as_str()).collect();
+    let until = plan.precision.map_or(String::new(), |share| format!(" and more, until ±{}%", 100.0 * share));
+    say!(
+        "squall: {} candidates with seeds {} to {}{until}: {}",
+        labels.len(),
+        plan.seeds.start,
+        plan.seeds.end - 1,
+        labels.join(" | ")
+    );
+    let stopping = on_ctrl_c()?;
+    let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
+    let meter = ProgressMeter::new("runs");
+    let mine = |hash: &str| plan.candidates.iter().any(|own| own.loaded.hash == hash);
+    let mut campaign =
+        campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
+    let (result, worlds) = meter.follow(|| plan.run(&mut campaign));
+    let manifest = Manifest::compare(&args.scenarios, &args.set, &args.vary, &plan);
+    let result = manifest.named(&plan, result).gated(&args.gate, &worlds);
+    if let Some(folder) = folder.as_ref().filter(|_| plan.part != SeedShard::WHOLE) {
+        campaign.close()?;
+        folder.write(MANIFEST, manifest.to_text().as_bytes())?;
+        return Ok(signals::shard_code(result.stopped));
+    }
+    campaign::finish(&mut campaign, folder.as_ref(), |own| write_result(own, &result, args.slides));
+    if let Some(path) = &args.junit {
+        deferred_errors::defer(junit::write(path, &result));
+    }
+    print(&result, args.json)?;
+    Ok(exit_code(&plan, &result, &worlds))
+}
+
+/// Returns the exit code: 3 if a run panicked, 1 if runs are missing or a candidate fails a gate. Without gates, also 1
+/// if a result is unexpected or no candidate meets the bounds.
+pub fn exit_code(plan: &Plan, result: &Comparison, worlds: &RunTable) -> ExitCode {
+    if let Some(code) = campaign::report_incomplete(&plan.candidates, worlds) {
+        return code;
+    }
+    if result.stopped {
+        return signals::stopped_code();
+    }
+    let is_well = match result.passages.as_slice() {
+        [] => result.is_as_expected() && !result.breaks_bounds(),
+        passages => passages.iter().all(|own| own.passes),
+    };
+    ExitCode::from(u8::from(!is_well))
+}
+
+/// Returns the total number of runs (`None` with `--precision`, which adds runs as needed) and the candidates' scenario
+/// hashes.
+pub fn planned(args: &CompareArgs) -> Result<(Option<u64>, Vec<String>), CliError> {
+    let plan = plan(args)?;
+    let (runs, hashes) = campaign::extent(&plan.candidates, &plan.seeds);
+    Ok((plan.precision.is_none().then_some(runs), hashes))
+}
+
+/// Builds the plan from the command line, with defaults from the comparison file.
+fn plan(args: &CompareArgs) -> Result<Plan, CliError> {
+    let (sources, settings) = sources(&args.scenarios)?;
+    let candidates = candidates(&sources, &args.set, &args.vary)?;
+    // Allow identical candidates with `--gate`: a CI job may test a change that does not affect the scenario.
+    if args.gate.is_empty() {
+        reject_duplicates(&candidates)?;
+    }
+    // `--gate` needs an explicit candidate, not the variants that the scenario's header comment suggests.
+    let is_alone = sources.len() == 1 && args.vary.is_empty() && sources[0].vary.is_empty();
+    if is_alone && !args.gate.is_empty() {
+        return Err(cli_error(
+            "--gate requires a baseline and a candidate: squall compare BASELINE CANDIDATE --gate …",
+        ));
+    }
+    if candidates.len() < 2 {
+        return Err(cli_error(
+            "`compare` requires at least two candidates, and the comment of this scenario suggests no change; name two scenarios, or add --vary path=v1,v2",
+        ));
+    }
+    let seeds = match (args.seeds, settings.seeds) {
+        (Some(requested), _) => requested.from..requested.until,
+        (None, count) => 1..count.unwrap_or(DEFAULT_SEEDS).saturating_add(1),
+    };
+    let mut metrics = if args.metric.is_empty() { settings.metrics } else { metrics(&args.metric)? };
+    for gate in &args.gate {
+        if !metrics.iter().any(|metric| metric.name == gate.metric) {
+            metrics.push(Metric::known(&gate.metric));
+        }
+    }
+    let bounds = if args.require.is_empty() { settings.bounds } else { args.require.clone() };
+    if !bounds.is_empty() && metrics.is_empty() {
+        return Err(cli_error("--require requires --metric"));
+    }
+    let precision =
+        args.precision.map(|share| share.get()).or(settings.precision).filter(|share| *share > 0.0);
+    if precision.is_some() && metrics.is_empty() {
+        return Err(cli_error("--precision requires --metric"));
+    }
+    if precision.is_some() && seeds.end - seeds.start < FIRST_STAGE_MIN {
+        return Err(cli_error(format!(
+            "--precision requires --seeds {FIRST_STAGE_MIN} or more; with fewer, the interval may cover less than 95%"
+        )));
+    }
+    if precision.is_some() && args.seeds_max < seeds.end - seeds.start {
+        return Err(cli_error(format!(
+            "--seeds-max {} is below the number of --seeds; raise it",
+            args.seeds_max
+        )));
+    }
+    Ok(Plan {
+        baseline: baseline(&candidates, args.baseline.as_deref().or(settings.baseline.as_deref()))?,
+        candidates,
+        metrics,
+        bounds,
+        seeds,
+        precision,
+        seeds_max: args.seeds_max,
+        part: args.shard.unwrap_or(SeedShard::WHOLE),
+        margin: args.margin.map(|share| share.get()).or(settings.margin).unwrap_or(MARGIN),
+    })
+}
+
+/// Default number of seeds.
+const DEFAULT_SEEDS: u64 = 100;
+/// Minimum number of seeds in the first stage with `--precision`.
+const FIRST_STAGE_MIN: u64 = 40;
+
+/// Parses the `--metric` arguments, rejecting empty and duplicate names.
+fn metrics(requested: &[String]) -> Result<Vec<Metric>, CliError> {
+    let mut list: Vec<Metric> = Vec::new();
+    for text in requested {
+        let metric: Metric = text.parse().unwrap_or_else(|never| match never {});
+        if metric.name.is_empty() {
+            return Err(cli_error("--metric has an empty name; use --metric NAME,NAME"));
+        }
+        if list.iter().any(|other| other.name == metric.name) {
+            return Err(cli_error(format!("--metric names {} twice; remove one", metric.name)));
+        }
+        list.push(metric);
+    }
+    Ok(list)
+}
+
+/// Writes `compare.json` and the comparison's report to `folder`.
+pub fn write_result(folder: &Folder, result: &Comparison, slides: bool) -> Result<(), CliError> {
+    folder.write("compare.json", format!("{:#}\n", result.to_json()).as_bytes())?;
+    charts::write_comparison(result, folder.path(), slides)
+}
+
+/// Prints a comparison as text or JSON.
+pub fn print(result: &Comparison, json: bool) -> Result<(), CliError> {
+    if json { terminal::print_json(&result.to_json()) } else { terminal::print(&summary(result)) }
+}
+
+fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, CliError> {
+    let Some(name) = named else { return Ok(0) };
+    if let Some(index) = candidates.iter().position(|candidate| candidate.label == name) {
+        return Ok(index);
+    }
+    // If `--vary` split the named baseline into variants, use its first variant.
+    let begins = |label: &str| label.strip_prefix(name).is_some_and(|rest| rest.starts_with(' '));
+    if let Some(index) = candidates.iter().position(|candidate| begins(&candidate.label)) {
+        return Ok(index);
+    }
+    match name.parse::<usize>() {
+        Ok(index) if (1..=candidates.len()).contains(&index) => Ok(index - 1),
+        _ => {
+            let labels: Vec<&str> = candidates.iter().map(|candidate| candidate.label.as_str()).collect();
+            Err(cli_error(format!(
+                "no candidate is called \"{name}\"; use one of \"{}\"",
+                labels.join("\", \"")
+            )))
+        }
+    }
+}
+
+/// Formats a comparison as a table per metric, followed by the conclusions.
+fn summary(result: &Comparison) -> String {
+    let mut text = String::new();
+    // Writing to a string does not fail.
+    let _ =
+        writeln!(text, "{} seeds, each run with all {} candidates", result.seeds.len(), result.labels.len());
+    if result.stopped {
+        let _ =
+            writeln!(text, "stopped early: the results cover only the seeds before the first unfinished one");
+    }
+    if let Some(table) = phase_table::table(result) {
+        let sentence = phrases::wrapped(&phase_table::trade_off(&table), "");
+        let (words, count) = (phase_table::format_table(&table), result.metrics.len());
+        let _ = write!(
+            text,
+            "\n{words}\n{sentence}\n\n{count} metrics in detail: add --metric NAME, or --json\n"
+        );
+        return text;
+    }
+    for (name, metric) in &result.metrics {
+        let better = match direction_name(metric.better) {
+            "unknown" => String::new(),
+            way => format!(" ({way} is better)"),
+        };
+        let _ = writeln!(text, "\n{name}{better}");
+        let mut table = Table::new(2, &[Left(0), Right(11), Right(10), Right(10), Right(0)]);
+        table.row(["candidate", "mean", "p50", "p99", "difference from baseline", "less / more"]);
+        for (c, label) in result.labels.iter().enumerate() {
+            let own = &metric.candidates[c];
+            let [mean, p50, p99] = [own.mean, own.p50, own.p99].map(number);
+            let (difference, worlds) = if c == result.baseline {
+                ("baseline".to_string(), String::new())
+            } else {
+                let d = &metric.differences[c];
+                let sign = if d.mean > 0.0 { "+" } else { "" };
+                (
+                    format!("{sign}{}", mean_with_interval(d.mean, d.ci95, d.worlds, number)),
+                    format!("{} / {}", d.smaller, d.greater),
+                )
+            };
+            table.row([label, &mean, &p50, &p99, &difference, &worlds]);
+        }
+        text.push_str(&table.render());
+    }
+    let _ = writeln!(text);
+    for sentence in &result.conclusions {
+        let _ = writeln!(text, "{sentence}");
+    }
+    if let Some(command) = result.metastable_command() {
+        let _ = writeln!(text, "With more load or longer faults: {command}");
+    }
+    text
+}

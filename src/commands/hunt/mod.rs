@@ -1,0 +1,332 @@
+//! `squall hunt`: a search for rare failures.
+
+mod capsules;
+mod output;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use clap::builder::PossibleValue;
+use clap::{Args, ValueEnum, ValueHint};
+use scenarios::campaigns::log::Log;
+use scenarios::campaigns::manifest::{RUN_MANIFEST, RunManifest};
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::schema::Expect;
+use scenarios::studies::hunt::exhaustive::{self, Search};
+use scenarios::studies::hunt::shard::{HUNTS, seeds_of};
+use scenarios::studies::hunt::{Cause, Strategy, hunt};
+use scenarios::studies::regressions::{Failing, Regressions, ReplayResult};
+use scenarios::studies::shard::{MANIFEST, Manifest};
+use scenarios::{Bug, Hunt, ValidScenario};
+use sim_core::{Fingerprint, SimDuration};
+
+use crate::cli::arguments::ScenarioArgs;
+use crate::cli::error::{CliError, cli_error};
+use crate::cli::signals::on_ctrl_c;
+use crate::cli::{campaign, determinism_guard};
+use crate::findings::stale_warning;
+use crate::out_dir::deferred_errors;
+use crate::terminal;
+use capsules::HuntOutput;
+use output::{RegressionFile, Report, SearchScope};
+
+/// Parses `--runs`. A seed range such as `1..100`, which other commands accept, gets a specific error message.
+fn runs(text: &str) -> Result<u64, String> {
+    let reason = if text.contains("..") {
+        "this is a number of runs; --seed sets the first seed"
+    } else {
+        "not a whole number"
+    };
+    text.parse().map_err(|_| reason.into())
+}
+
+/// Options of `hunt`.
+#[derive(Debug, Args)]
+pub struct HuntArgs {
+    /// The scenario to run.
+    #[command(flatten)]
+    pub scenario: ScenarioArgs,
+    /// Number of runs, rounded up to whole rounds
+    #[arg(long, visible_alias = "seeds", value_name = "N", value_parser = runs, default_value = "10000")]
+    pub runs: u64,
+    /// Stop after this much wall-clock time, as in 60s, at the end of a round
+    #[arg(long = "for", value_name = "TIME")]
+    pub time: Option<SimDuration>,
+    /// First seed; the same seed and number of runs give the same result [default: the capsule's seed, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Use only this search strategy, instead of alternating between all of them
+    #[arg(long, value_name = "STRATEGY")]
+    pub by: Option<StrategyArg>,
+    /// Try every run that differs from the run of --seed in at most N lost, delayed or duplicated messages and
+    /// restarts. Only for a few nodes and operations: each extra change multiplies the number of runs by several
+    /// hundred
+    #[arg(long, value_name = "N", conflicts_with_all = ["by", "runs", "shard"])]
+    pub exhaustive: Option<u32>,
+    /// Stop at the first failure
+    #[arg(long)]
+    pub first: bool,
+    /// Write the shortest run of each failure to DIR, as capsules that every command accepts as scenarios
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Run shard I of N, counted from 0, as a separate hunt with its own seeds; `squall merge` combines the shards.
+    /// Exits 0 even if it finds a failure
+    #[arg(long, value_name = "I/N", requires = "out", conflicts_with = "first")]
+    pub shard: Option<SeedShard>,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+}
+
+/// A hunt strategy as a command-line value.
+#[derive(Clone, Copy, Debug)]
+pub struct StrategyArg(Strategy);
+
+impl ValueEnum for StrategyArg {
+    fn value_variants<'a>() -> &'a [StrategyArg] {
+        const ALL: [StrategyArg; Strategy::ALL.len()] = {
+            let [a, b, c, d] = Strategy::ALL;
+            [StrategyArg(a), StrategyArg(b), StrategyArg(c), StrategyArg(d)]
+        };
+        &ALL
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        let (name, about) = self.0.name_and_help();
+        Some(PossibleValue::new(name).help(about))
+    }
+}
+
+/// Runs `squall hunt`.
+pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
+    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let seed = args.seed.or(loaded.seed).unwrap_or(1);
+    if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
+        return Ok(code);
+    }
+    if let (Some(part), Some(dir)) = (args.shard, &args.out) {
+        return shard(args, seed, part, dir, &loaded);
+    }
+    say!("squall: {} from seed {}", loaded.name, seed);
+    let stop = on_ctrl_c()?;
+    #[expect(clippy::disallowed_methods, reason = "the user asks for an end by the clock")]
+    let started = Instant::now();
+    let longest = args.time.map(|time| Duration::from_nanos(time.0));
+    let mut regressions = Regressions::beside(&loaded)?;
+    let failing =
+        regressions.as_ref().map(|regressions| rerun_regressions(regressions, &loaded)).unwrap_or_default();
+    let mut findings = Findings::open(args.out.as_deref());
+    let mut keep_going = |found: &Hunt| {
+        if found.bugs.len() > findings.confirmed.len() {
+            findings.update(&found.bugs);
+        }
+        let is_late = longest.is_some_and(|longest| started.elapsed() >= longest);
+        let is_whole = args.exhaustive.is_none() && found.runs >= args.runs;
+        let is_enough = args.first && found.bugs.len() + failing.len() > 0;
+        findings.nondeterminism.is_none() && !(is_whole || is_late || is_enough)
+    };
+    let by = args.by.map(|StrategyArg(strategy)| strategy);
+    let (found, extent) = match args.exhaustive {
+        None => hunt(&loaded, by, seed, stop, &mut keep_going).map(|found| (found, SearchScope::Sample)),
+        Some(changes) => exhaustive::search(&loaded, seed, changes, stop, &mut keep_going).map(
+            |Search { found, orders, is_complete }| {
+                (found, SearchScope::Near { changes, orders, is_complete })
+            },
+        ),
+    }
+    .map_err(cli_error)?;
+    findings.update(&found.bugs);
+    if let Some(code) = findings.nondeterminism {
+        return Ok(code);
+    }
+    let beside = regressions.as_mut().map(|regressions| {
+        let names = save_regressions(regressions, &loaded, &found, &failing);
+        RegressionFile { path: regressions.path().display().to_string(), names, failing: failing.len() }
+    });
+    let files = findings.files();
+    let report =
+        Report { name: &args.scenario.scenario, loaded: &loaded, found: &found, files: &files, extent };
+    if args.json {
+        terminal::print_json(&report.document(&failing))?;
+    } else {
+        let again = args
+            .time
+            .filter(|_| args.exhaustive.is_none())
+            .map(|_| format!("again: --seed {} --runs {}\n", seed, found.runs));
+        terminal::print(&(report.summary(beside) + &again.unwrap_or_default()))?;
+    }
+    if stop.load(Ordering::Relaxed) {
+        say!("squall: stopped early");
+        return Ok(ExitCode::FAILURE);
+    }
+    Ok(if failing.is_empty() { exit_code(&found) } else { ExitCode::FAILURE })
+}
+
+/// The failures of a hunt in progress. Each is rerun to confirm it, then written to disk, then printed.
+struct Findings<'a> {
+    folder: Option<HuntOutput<'a>>,
+    /// For each failure, the fingerprint of the run that was confirmed.
+    confirmed: Vec<Option<Fingerprint>>,
+    /// The exit code, set if a failure did not reproduce.
+    nondeterminism: Option<ExitCode>,
+}
+
+impl<'a> Findings<'a> {
+    fn open(out: Option<&'a Path>) -> Findings<'a> {
+        let folder = out.and_then(|dir| deferred_errors::defer_and_warn(HuntOutput::open(dir)));
+        Findings { folder, confirmed: Vec::new(), nondeterminism: None }
+    }
+
+    fn update(&mut self, bugs: &[Bug]) {
+        let is_new =
+            |(index, bug): &(usize, &Bug)| self.confirmed.get(*index) != Some(&bug.capsule.fingerprint);
+        let new = bugs.iter().enumerate().filter(is_new).map(|(_, bug)| &bug.capsule);
+        self.nondeterminism = self.nondeterminism.or_else(|| determinism_guard::confirm(new));
+        if self.nondeterminism.is_some() {
+            return;
+        }
+        self.write(bugs);
+        for bug in &bugs[self.confirmed.len()..] {
+            let Bug { check, anomaly, first, detail, .. } = bug;
+            say!(
+                "squall: {check}, {anomaly}: first in run {first}; with seed {}: {detail}",
+                bug.capsule.seed
+            );
+        }
+        self.confirmed = bugs.iter().map(|bug| bug.capsule.fingerprint).collect();
+    }
+
+    fn write(&mut self, bugs: &[Bug]) {
+        self.folder.take_if(|folder| deferred_errors::defer(folder.save(bugs)).is_none());
+    }
+
+    fn files(&self) -> Vec<String> {
+        self.folder.as_ref().map(HuntOutput::names).unwrap_or_default()
+    }
+}
+
+/// Reruns the scenario's saved regression runs, prints their results, and returns those that still fail.
+fn rerun_regressions(regressions: &Regressions, loaded: &ValidScenario) -> Vec<Failing> {
+    let ReplayResult { failing, stale } = regressions.repeat();
+    let passing = regressions.len() - failing.len() - stale.len();
+    if passing > 0 {
+        let changed = regressions.changed_settings(loaded);
+        let under =
+            if changed.is_empty() { String::new() } else { format!(", with other settings ({changed})") };
+        say!("squall: {}: kept runs that pass{under}: {passing}", regressions.path().display());
+    }
+    stale.iter().for_each(|(name, reason)| say!("squall: {}", stale_warning(name, reason)));
+    for run in &failing {
+        let how = run.result().map_or("fails".into(), |check| format!("{}: {}", check.name, check.detail));
+        say!("squall: {}: {how}", run.name);
+    }
+    failing
+}
+
+/// Runs one shard of a hunt and stores its results for `squall merge`.
+fn shard(
+    args: &HuntArgs,
+    seed: u64,
+    part: SeedShard,
+    dir: &Path,
+    loaded: &ValidScenario,
+) -> Result<ExitCode, CliError> {
+    let whole = seed..seed.saturating_add(args.runs);
+    let seeds = seeds_of(part, &whole);
+    say!("squall: {} from seed {}", loaded.name, seeds.start);
+    let stop = on_ctrl_c()?;
+    let Some(folder) = campaign::folder_or_defer(Some(dir), args.shard)? else {
+        return Ok(ExitCode::SUCCESS);
+    };
+    let log = Log::open(&folder, HUNTS)?;
+    let mut recipe = RunManifest::read(&folder)?;
+    recipe.add(loaded);
+    folder.write(RUN_MANIFEST, recipe.to_text().as_bytes())?;
+    if log.found().get::<Hunt>(&loaded.hash, seeds.start).is_none() {
+        #[expect(clippy::disallowed_methods, reason = "the user asks for an end by the clock")]
+        let started = Instant::now();
+        let is_late = || args.time.is_some_and(|time| started.elapsed() >= Duration::from_nanos(time.0));
+        let mut keep_going = |found: &Hunt| found.runs < seeds.end - seeds.start && !is_late();
+        let by = args.by.map(|StrategyArg(strategy)| strategy);
+        let found = hunt(loaded, by, seeds.start, stop, &mut keep_going).map_err(cli_error)?;
+        if stop.load(Ordering::Relaxed) {
+            say!("squall: stopped early; the same command repeats this shard");
+            return Ok(ExitCode::FAILURE);
+        }
+        if let Some(code) = determinism_guard::confirm(found.bugs.iter().map(|bug| &bug.capsule)) {
+            return Ok(code);
+        }
+        log.add(&loaded.hash, seeds.start, &found);
+    }
+    log.close()?;
+    folder
+        .write(MANIFEST, Manifest::hunt(&args.scenario.scenario, loaded, whole, part).to_text().as_bytes())?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints the merged result of a sharded hunt, and writes its failures to `out`.
+pub fn print_merged(
+    loaded: &ValidScenario,
+    found: &Hunt,
+    out: Option<&Path>,
+    json: bool,
+) -> Result<(), CliError> {
+    let mut findings = Findings::open(out);
+    findings.write(&found.bugs);
+    let report =
+        Report { name: &loaded.name, loaded, found, files: &findings.files(), extent: SearchScope::Sample };
+    if json { terminal::print_json(&report.document(&[])) } else { terminal::print(&report.summary(None)) }
+}
+
+/// Returns exit code 1 if a run failed or if no run completed, otherwise 0.
+pub fn exit_code(found: &Hunt) -> ExitCode {
+    let runs = |cause| found.unjudged.get(&cause).map_or(0, |unjudged| unjudged.runs);
+    let none_ended = found.runs > 0 && runs(Cause::Invalid) + runs(Cause::Limit) == found.runs;
+    ExitCode::from(u8::from(!found.bugs.is_empty() || none_ended))
+}
+
+/// Saves new, unexpected failures as regression runs. Returns the saved name of each failure, or `None` if it was
+/// skipped.
+fn save_regressions(
+    regressions: &mut Regressions,
+    loaded: &ValidScenario,
+    found: &Hunt,
+    failing: &[Failing],
+) -> Vec<Option<String>> {
+    let expected = match &loaded.scenario.expect {
+        Expect::Violates { check, .. } => Some(check),
+        Expect::Holds => None,
+    };
+    let is_known = |bug: &Bug| failing.iter().any(|run| run.is_like(&bug.check, &bug.anomaly));
+    let mut names = Vec::new();
+    for bug in &found.bugs {
+        if Some(&bug.check) == expected {
+            say!(
+                "squall: {}, {}: not kept, because the file expects \"{}\" to fail",
+                bug.check,
+                bug.anomaly,
+                bug.check
+            );
+        }
+        if is_known(bug) || Some(&bug.check) == expected {
+            names.push(None);
+            continue;
+        }
+        match regressions.keep(bug.capsule.clone()) {
+            Ok(name) => names.push(Some(name)),
+            Err(reason) => {
+                let path = regressions.path().display();
+                deferred_errors::defer::<()>(Err(cli_error(format!(
+                    "{path}: cannot keep the failures: {reason}"
+                ))));
+                break;
+            }
+        }
+    }
+    names
+}

@@ -1,0 +1,175 @@
+//! The result of `squall hunt`, as text and as JSON.
+
+use std::fmt::Write as _;
+
+use scenarios::format::escape::file_argument;
+use scenarios::studies::hunt::{Cause, Changed, Unjudged, judges};
+use scenarios::studies::regressions::Failing;
+use scenarios::{Bug, Hunt, ValidScenario, program};
+use serde_json::{Value, json};
+use sim_core::types::number::{counted, number};
+
+use crate::terminal::phrases;
+
+/// A finished hunt.
+pub struct Report<'a> {
+    /// The scenario's name or path, as given on the command line.
+    pub name: &'a str,
+    pub loaded: &'a ValidScenario,
+    pub found: &'a Hunt,
+    /// Path of each failure's capsule; empty without `--out`.
+    pub files: &'a [String],
+    pub extent: SearchScope,
+}
+
+/// How a hunt chose its runs.
+pub enum SearchScope {
+    /// Random sampling.
+    Sample,
+    /// Exhaustive search of the runs within `changes` changes of one base run.
+    Near { changes: u32, orders: usize, is_complete: bool },
+}
+
+/// State of the scenario's regression file after a hunt.
+pub struct RegressionFile {
+    pub path: String,
+    /// For each failure of the hunt, its name in the file if it was added.
+    pub names: Vec<Option<String>>,
+    /// Number of previously saved runs that still fail.
+    pub failing: usize,
+}
+
+// Writing to a string does not fail.
+impl Report<'_> {
+    pub fn summary(&self, regressions: Option<RegressionFile>) -> String {
+        let Report { name, found, files, .. } = self;
+        if found.runs == 0 && regressions.as_ref().is_some_and(|regressions| regressions.failing > 0) {
+            return format!("{name}: no new runs, because an earlier failure is still there\n");
+        }
+        let (runs, kinds) = (counted(found.runs, "run"), counted(found.bugs.len() as u64, "kind"));
+        let mut text = format!("{name}: {runs}, {kinds} of failure\n");
+        for (index, bug) in found.bugs.iter().enumerate() {
+            let kept = regressions.as_ref().and_then(|regressions| regressions.names.get(index)?.as_ref());
+            text.push_str(&self.failure(bug, files.get(index).or(kept)));
+        }
+        if !found.bugs.is_empty() && files.is_empty() && regressions.is_none() {
+            text.push_str("  --out DIR writes these runs, faults included\n");
+        }
+        let new = regressions.as_ref().map_or(0, |regressions| regressions.names.iter().flatten().count());
+        if let Some(RegressionFile { path, failing, .. }) =
+            regressions.filter(|regressions| new + regressions.failing > 0)
+        {
+            let new = counted(new as u64, "new failure");
+            let _ = writeln!(text, "{path}: {new} kept, {failing} earlier ones still fail");
+        }
+        text + &self.scope() + &self.coverage()
+    }
+
+    fn failure(&self, bug: &Bug, file: Option<&String>) -> String {
+        let Bug { check, anomaly, first, detail, .. } = bug;
+        let mut text =
+            format!("  {check}, {anomaly}: in {}, first in run {first}\n", counted(bug.count, "run"));
+        let _ = writeln!(text, "    shortest run, with seed {}: {detail}", bug.capsule.seed);
+        let changed = bug.changed(&self.loaded.scenario);
+        if changed.is_empty() {
+            text.push_str("    no setting changed\n");
+        }
+        for Changed { setting, from, to, .. } in changed {
+            let _ = match from {
+                Some(from) => writeln!(text, "    changed {setting} from {from} to {to}"),
+                None => writeln!(text, "    added to {setting}: {to}"),
+            };
+        }
+        if let Some(file) = file {
+            let _ = writeln!(text, "    {} shrink {}", program(), file_argument(file));
+        }
+        text
+    }
+
+    /// Formats the settings that the hunt changed, the checks that it skipped, and the runs without a verdict.
+    fn scope(&self) -> String {
+        let mut text = String::new();
+        let changed = self.found.changed.iter();
+        let changed: Vec<String> =
+            changed.map(|(setting, runs)| format!("{setting} in {}", counted(*runs, "run"))).collect();
+        if !changed.is_empty() {
+            let _ = writeln!(text, "changed settings: {}", changed.join(", "));
+        }
+        let skipped = self.skipped_checks();
+        if !skipped.is_empty() {
+            let _ = writeln!(
+                text,
+                "checks skipped, because random faults may break them: {}",
+                skipped.join(", ")
+            );
+        }
+        for (cause, Unjudged { runs, first, detail, .. }) in &self.found.unjudged {
+            let why = match cause {
+                Cause::Invalid => "the changes made the scenario invalid",
+                Cause::Limit => "stopped at a limit",
+                _ => "no check could decide",
+            };
+            let _ = writeln!(text, "no verdict in {}: {why}\n  run {first}: {detail}", counted(*runs, "run"));
+        }
+        text
+    }
+
+    fn skipped_checks(&self) -> Vec<String> {
+        let names = self.loaded.scenario.all_checks().map(|check| check.name());
+        names.filter(|name| !judges(self.loaded, name)).collect()
+    }
+
+    fn coverage(&self) -> String {
+        let found = self.found;
+        match self.extent {
+            SearchScope::Sample => {
+                phrases::behaviours(found.behaviours, found.chance_of_new, found.runs, "run") + "\n"
+            }
+            SearchScope::Near { changes, orders, is_complete } => {
+                let whole = if is_complete { "every run was tried" } else { "not every run was tried" };
+                let orders = number(orders as f64);
+                format!(
+                    "{whole} that differs from seed {} in at most {changes} messages or restarts, around {orders} orders of events\n",
+                    found.seed
+                )
+            }
+        }
+    }
+
+    pub fn document(&self, failing: &[Failing]) -> Value {
+        let Report { name, loaded, found, files, extent } = self;
+        let bug = |(index, bug): (usize, &Bug)| {
+            json!({
+                "check": bug.check,
+                "anomaly": bug.anomaly,
+                "detail": bug.detail,
+                "runs": bug.count,
+                "first": bug.first,
+                "seed": bug.capsule.seed,
+                "file": files.get(index),
+                "changed": bug.changed(&loaded.scenario),
+            })
+        };
+        let kept = |run: &Failing| {
+            let (check, detail) = run.result().map(|check| (check.name, check.detail)).unzip();
+            json!({ "file": run.name, "check": check, "detail": detail })
+        };
+        let mut document = json!({
+            "schema": 1,
+            "scenario": name,
+            "seed": found.seed,
+            "runs": found.runs,
+            "failures": found.bugs.iter().enumerate().map(bug).collect::<Value>(),
+            "kept": failing.iter().map(kept).collect::<Value>(),
+            "behaviours": found.behaviours,
+            "chance_of_new": found.chance_of_new,
+            "changed": found.changed,
+            "skipped_checks": self.skipped_checks(),
+            "unjudged": found.unjudged,
+        });
+        if let SearchScope::Near { changes, orders, is_complete } = extent {
+            document["exhaustive"] = json!({ "changes": changes, "orders": orders, "complete": is_complete });
+        }
+        document
+    }
+}

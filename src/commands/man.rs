@@ -1,0 +1,27 @@
+//! `squall man`: prints the manual page.
+
+use std::process::ExitCode;
+
+use clap::CommandFactory;
+
+use crate::cli::Cli;
+use crate::cli::error::{CliError, cli_error};
+use crate::terminal;
+
+/// Prints the manual page, followed by a page for each subcommand.
+pub fn man() -> Result<ExitCode, CliError> {
+    let mut page = Vec::new();
+    let command = Cli::command();
+    let render = |command: clap::Command, page: &mut Vec<u8>| {
+        clap_mangen::Man::new(command)
+            .render(page)
+            .map_err(|why| cli_error(format!("cannot generate the manual page: {why}")))
+    };
+    render(command.clone(), &mut page)?;
+    for sub in command.get_subcommands() {
+        let name = format!("squall-{}", sub.get_name());
+        render(sub.clone().name(name), &mut page)?;
+    }
+    terminal::print(&String::from_utf8_lossy(&page))?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,88 @@
+//! `squall merge`: combines the shards of a job. The result is byte-identical to running the job on one machine.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::Log;
+use scenarios::campaigns::manifest::{RUN_MANIFEST, RunManifest};
+use scenarios::studies::shard::{self, Manifest, Merged, MergedResult};
+
+use crate::cli::campaign;
+use crate::cli::error::CliError;
+use crate::commands::{compare, explore, hunt, sweep};
+use crate::out_dir::deferred_errors;
+
+/// Options of `merge`.
+#[derive(Debug, Args)]
+pub struct MergeArgs {
+    /// Directories written by `explore`, `compare`, `sweep` or `hunt` with --shard and --out
+    #[arg(value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
+    pub dirs: Vec<PathBuf>,
+    /// Write the merged result to DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Merges directories of shards.
+pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
+    let merged = shard::merge(&args.dirs)?;
+    finish(&merged, args)?;
+    Ok(match &merged.found {
+        MergedResult::Exploration(_, found) => explore::exit_code(found),
+        MergedResult::Comparison(plan, found, worlds) => compare::exit_code(plan, found, worlds),
+        MergedResult::Sweep(plan, found, worlds) => sweep::exit_code(plan, found, worlds),
+        MergedResult::Hunt(_, found) => hunt::exit_code(found),
+    })
+}
+
+/// Merges the finished runs of an exploration that was cancelled early. Returns exit code 1, because the result is
+/// incomplete.
+pub fn merge_partial(whole: &Manifest, args: &MergeArgs) -> Result<ExitCode, CliError> {
+    finish(&shard::merge_stopped(whole, &args.dirs)?, args)?;
+    Ok(ExitCode::from(1))
+}
+
+/// Writes and prints a merged result.
+fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
+    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let written =
+        folder.as_ref().and_then(|dir| deferred_errors::defer(write(dir, merged)).map(|()| dir.path()));
+    match &merged.found {
+        MergedResult::Exploration(loaded, found) => {
+            explore::print(loaded, found, written, args.json)?;
+        }
+        MergedResult::Comparison(_, found, _) => compare::print(found, args.json)?,
+        MergedResult::Sweep(plan, found, _) => sweep::print(plan, found, args.json)?,
+        MergedResult::Hunt(loaded, found) => {
+            if let Some(build) = found.bugs.iter().find_map(|bug| bug.capsule.build.as_ref()) {
+                say!(
+                    "squall: squall {build} found these failures; run their capsules to see whether they still fail"
+                );
+            }
+            hunt::print_merged(loaded, found, written, args.json)?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes a merged result to `folder`, keeping the runs already stored there.
+fn write(folder: &Folder, merged: &Merged) -> Result<(), CliError> {
+    let log = Log::open(folder, merged.log)?;
+    let mut recipe = RunManifest::read(folder)?;
+    recipe.add_all(merged.recipe.clone());
+    folder.write(RUN_MANIFEST, recipe.to_text().as_bytes())?;
+    log.add_lines(&merged.lines);
+    log.close()?;
+    match &merged.found {
+        MergedResult::Exploration(loaded, found) => explore::write_result(folder, loaded, found),
+        MergedResult::Comparison(_, found, _) => compare::write_result(folder, found, false),
+        MergedResult::Sweep(plan, found, _) => sweep::write_result(folder, plan, found),
+        // `hunt::print_merged` writes a hunt's files, because it prints their names.
+        MergedResult::Hunt(..) => Ok(()),
+    }
+}

@@ -1,0 +1,91 @@
+//! The subcommands of `squall`, one module each with its arguments.
+//!
+//! Results go to standard output; progress and wall-clock times go to standard error. Exit codes: 0 expected result,
+//! 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.
+
+pub(crate) mod advise;
+pub(crate) mod check;
+pub(crate) mod cluster;
+pub(crate) mod compare;
+pub(crate) mod completions;
+pub(crate) mod diagnose;
+pub(crate) mod explain;
+pub(crate) mod explore;
+pub(crate) mod export;
+pub(crate) mod hunt;
+pub(crate) mod list;
+mod man;
+pub(crate) mod merge;
+pub(crate) mod metastable;
+pub(crate) mod new;
+pub(crate) mod play;
+pub(crate) mod replay;
+pub(crate) mod report;
+pub(crate) mod run;
+pub(crate) mod show;
+pub(crate) mod shrink;
+pub(crate) mod sweep;
+
+use std::process::ExitCode;
+
+use clap::CommandFactory;
+use scenarios::program;
+use scenarios::runner::parallel::with_jobs;
+
+use crate::cli::error::{self, CliError};
+use crate::cli::{Cli, Command, usage_errors};
+use crate::out_dir::deferred_errors;
+
+/// Parses this process's arguments and runs the command. Add custom models with [`add!`](crate::add) first.
+#[must_use]
+pub fn command_line() -> ExitCode {
+    // If a shell is requesting completions, this prints them and exits.
+    clap_complete::CompleteEnv::with_factory(Cli::command).complete();
+    let cli = usage_errors::parse();
+    let mut command = cli.command;
+    command.apply_limits();
+    let result = std::panic::catch_unwind(|| dispatch(command));
+    let lacks_files = deferred_errors::report();
+    match result {
+        Ok(Ok(_)) if lacks_files => ExitCode::from(2),
+        Ok(Ok(code)) => code,
+        Ok(Err(trouble)) => trouble.report(),
+        // The panic hook has already printed the message and location.
+        Err(_) => {
+            match error::panic_blame() {
+                ours if program() == "squall" => {
+                    say!("squall: this is {ours}; please report it with the command you ran")
+                }
+                either => say!("squall: the run panicked, which is {either}; the message above says where"),
+            }
+            ExitCode::from(3)
+        }
+    }
+}
+
+fn dispatch(command: Command) -> Result<ExitCode, CliError> {
+    match command {
+        Command::Run(args) => run::run(&args),
+        Command::Play(args) => play::play(&args),
+        Command::Explore(args) => explore::explore(&args),
+        Command::Compare(args) => compare::compare(&args),
+        Command::Advise(args) => advise::advise(&args),
+        Command::Sweep(args) => sweep::sweep(&args),
+        Command::Metastable(args) => metastable::metastable(&args),
+        Command::Check(args) => check::run(&args),
+        Command::Merge(args) => merge::merge(&args),
+        Command::Replay(args) => replay::replay(&args),
+        Command::Export(args) => export::export(&args),
+        Command::Hunt(args) => with_jobs(args.jobs, || hunt::run(&args)),
+        Command::Cluster(args) => cluster::cluster(&args),
+        Command::Shrink(args) => with_jobs(args.jobs, || shrink::run(&args)),
+        Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
+        Command::List(args) => list::list(&args),
+        Command::Show(args) => show::show(&args),
+        Command::Explain(args) => explain::explain(&args),
+        Command::New(args) => new::new(&args),
+        Command::Report(args) => report::report(&args),
+        Command::Completions(args) => completions::completions(&args),
+        Command::Man => man::man(),
+    }
+}

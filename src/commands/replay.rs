@@ -1,0 +1,266 @@
+//! `squall replay`: prints a run event by event, or reruns a folder's runs and compares them with the stored results.
+
+use std::io::Write;
+use std::path::Path;
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::manifest::RUN_MANIFEST;
+use scenarios::debug::causal_history::past;
+use scenarios::format::capsule::CAPSULE;
+use scenarios::format::limits::CHECK;
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, chain, command, json, write_trace};
+use scenarios::studies::verify::{VerifyResult, repeat_across_builds};
+use scenarios::{Capsule, CheckResult, Outcome};
+use sim_core::{SimDuration, Time};
+
+use crate::cli::arguments::LimitArgs;
+use crate::cli::error::{CliError, cli_error};
+use crate::cli::signals::on_ctrl_c;
+use crate::out_dir;
+use crate::out_dir::overwrite_guard::RECORD;
+use crate::terminal::progress::ProgressMeter;
+use crate::terminal::{self, IgnoreBrokenPipe, stdout_error};
+
+/// Options of `replay`.
+#[derive(Debug, Args)]
+pub struct ReplayArgs {
+    /// Scenario, capsule file, or directory written by --out. For a directory, squall replays its runs and prints any differences
+    #[arg(value_name = "SCENARIO|CAPSULE|DIR", value_hint = ValueHint::FilePath)]
+    pub scenario: String,
+    /// Override a field, as in cluster.nodes=7; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
+    pub set: Vec<String>,
+    /// Resource limits for the run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+    /// Seed [default: the capsule's or the scenario's, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Print events from this time on, as in 2.5s
+    #[arg(long, value_name = "TIME")]
+    pub from: Option<String>,
+    /// Stop at this time
+    #[arg(long, value_name = "TIME")]
+    pub until: Option<String>,
+    /// Print only the state of each node at this time, in the terms of its protocol. For Raft: role, term, log and configuration
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["from", "until"])]
+    pub at: Option<String>,
+    /// Print only the causal chain of one event, starting at the root cause. LINE is the event's number in the whole
+    /// trace, the `id` in --json. Without LINE: the operation that a failed check reports
+    #[arg(long, value_name = "LINE", num_args = 0..=1, conflicts_with_all = ["from", "until", "at"])]
+    pub why: Option<Option<u64>>,
+    /// Print one JSON object per event; with --at, one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Runs `squall replay`.
+pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
+    let dir = Some(Path::new(&args.scenario)).filter(|path| path.is_dir());
+    let is_run = dir.is_some_and(|dir| dir.join(CAPSULE).exists() || dir.join(RECORD).exists());
+    let is_part = args.at.is_some() || args.from.is_some() || args.until.is_some() || args.why.is_some();
+    let is_one = args.seed.is_some() || is_part;
+    let has_campaign = dir.is_some_and(|dir| dir.join(RUN_MANIFEST).exists());
+    if let Some(dir) = dir.filter(|_| !is_run && !is_one) {
+        return verify_folder(args, dir).map(ExitCode::from);
+    }
+    let asks_for_run = is_run && (!has_campaign || args.set.is_empty());
+    let stored = dir.filter(|_| asks_for_run).map(|dir| stored_run(dir, &args.set)).transpose()?;
+    // A folder may hold both a single run and a campaign. Any seed other than the single run's refers to the campaign.
+    let is_kept = |own: &Capsule| !has_campaign || args.seed.is_none_or(|seed| seed == own.seed);
+    let stored = stored.filter(is_kept);
+    let is_run = stored.is_some();
+    let capsule = match (stored, dir, args.seed) {
+        (Some(stored), ..) => stored,
+        (None, Some(dir), Some(seed)) => {
+            scenarios::studies::verify::capsule(&Folder::to_read(dir), seed, &args.set)?
+        }
+        (None, Some(dir), None) => {
+            return Err(cli_error(format!(
+                "{}: this directory contains many runs; choose one with --seed N",
+                dir.display()
+            )));
+        }
+        (None, None, _) => open(&args.scenario, &args.set)?,
+    };
+    let seed = args.seed.unwrap_or(capsule.seed);
+    say!("squall: {} with seed {seed}", capsule.loaded.name);
+    if let Some(line) = args.why {
+        let lines = past(&capsule.loaded, seed, line).map_err(cli_error)?;
+        let text =
+            if args.json { lines.iter().map(|line| json(line) + "\n").collect() } else { chain(&lines) };
+        terminal::print(&text)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    if let Some(at) = &args.at {
+        let seen = scenarios::debug::inspect::inspect(&capsule.loaded, seed, parse_time(at)?);
+        if args.json {
+            crate::terminal::print_json(&seen.json())?;
+        } else {
+            crate::terminal::print(&seen.to_string())?;
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut out = std::io::BufWriter::new(IgnoreBrokenPipe(std::io::stdout().lock()));
+    let options = ReplayOptions {
+        form: if args.json { TraceFormat::JsonLines } else { TraceFormat::Text },
+        from: args.from.as_deref().map_or(Ok(Time::ZERO), parse_time)?,
+        until: args.until.as_deref().map_or(Ok(Time::NEVER), parse_time)?,
+    };
+    let outcome = write_trace(&capsule.loaded, seed, &options, &mut out).map_err(stdout_error)?;
+    out.flush().map_err(stdout_error)?;
+    if args.until.is_some() {
+        return Ok(ExitCode::SUCCESS);
+    }
+    outcome.unapplied(&capsule.loaded).iter().for_each(|why| say!("squall: {why}"));
+    print_checks(&capsule, &outcome);
+    let differs = seed == capsule.seed && !matches_stored(&capsule, &outcome, dir.filter(|_| is_run))?;
+    let code = if differs { 3 } else { u8::from(!outcome.as_expected) };
+    match dir.filter(|_| has_campaign && !is_one && !args.json) {
+        Some(dir) => Ok(ExitCode::from(code.max(verify_folder(args, dir)?))),
+        None => Ok(ExitCode::from(code)),
+    }
+}
+
+/// Prints the failed checks, and a notice if the capsule's own check passes in this run.
+fn print_checks(capsule: &Capsule, outcome: &Outcome) {
+    let ended = |check: &&CheckResult| check.verdict.is_fail() || check.name == CHECK;
+    for check in outcome.checks.iter().filter(ended) {
+        say!("squall: {}: {}", check.name, check.detail);
+    }
+    // The user may have edited the capsule to see whether it still fails.
+    let stored =
+        capsule.check.as_ref().and_then(|name| outcome.checks.iter().find(|check| check.name == *name));
+    if let Some(check) = stored.filter(|check| !check.verdict.is_fail()) {
+        say!("squall: {} does not fail in this run: {}", check.name, check.detail);
+    }
+}
+
+/// Compares a run with its stored fingerprint and results, and prints any differences. Returns true if they match, or
+/// if only another build's measurements differ.
+fn matches_stored(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Result<bool, CliError> {
+    let Some(expected) = capsule.fingerprint else { return Ok(true) };
+    let got = outcome.record.fingerprint;
+    let mut different = match dir {
+        Some(dir) if dir.join(RECORD).exists() => out_dir::differences(dir, outcome)?,
+        _ => Vec::new(),
+    };
+    if expected != got {
+        different.insert(0, format!("fingerprint was {expected}, is {got}"));
+    }
+    if different.is_empty() {
+        say!("squall: this run matches the stored one, fingerprint {got}");
+        return Ok(true);
+    }
+    match &capsule.build {
+        Some(build) => say!("squall: another build stored this run: squall {build}"),
+        None if dir.is_none() => {
+            say!("squall: if you have changed the capsule, remove its line `fingerprint`");
+        }
+        None => {}
+    }
+    // Another build may have corrected a metric or verdict. Equal fingerprints mean that the run itself is unchanged.
+    let is_remeasured = expected == got && capsule.build.is_some();
+    let how = if is_remeasured {
+        "has the stored events, and other results"
+    } else {
+        "differs from the stored one"
+    };
+    say!("squall: this run {how}: {}", different[0]);
+    different.iter().skip(1).take(DIFFERENCES_SHOWN).for_each(|line| say!("  {line}"));
+    Ok(is_remeasured)
+}
+
+/// Maximum number of differences listed.
+const DIFFERENCES_SHOWN: usize = 10;
+
+/// Loads the capsule of the run stored in `dir`.
+fn stored_run(dir: &Path, set: &[String]) -> Result<Capsule, CliError> {
+    let path = dir.join(CAPSULE);
+    if !set.is_empty() {
+        return Err(cli_error("--set cannot change a stored run; remove it, or replay the scenario file"));
+    }
+    if !path.exists() {
+        let (dir, command) = (dir.display(), out_dir::replay_command(dir)?);
+        return Err(cli_error(format!(
+            "{dir} has no {CAPSULE}: an earlier version of squall wrote it. With the scenario file of that time, run: {command}"
+        )));
+    }
+    let text = files::read(&path).map_err(|why| cli_error(format!("{}: {why}", path.display())))?;
+    Ok(Capsule::parse(&text, &path.display().to_string())?)
+}
+
+/// Reruns all runs of a campaign folder and compares them with the stored results. Returns the exit code.
+fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
+    if !args.set.is_empty() {
+        return Err(cli_error("--set requires --seed: together they select one run of the directory"));
+    }
+    let (meter, stopping) = (ProgressMeter::new("runs"), on_ctrl_c()?);
+    let mut campaign = Campaign::new(0, &meter, stopping);
+    let found = meter.follow(|| repeat_across_builds(&Folder::to_read(dir), &mut campaign));
+    let (found, remeasured) = found?;
+    if let Some(first) = remeasured.first() {
+        let (count, build) = (remeasured.len(), first.build.as_deref().unwrap_or_default());
+        say!("squall: {count} runs have the stored events, but squall {build} measured them differently");
+        say!("  seed {}: {}", first.seed, first.what);
+    }
+    if args.json {
+        let mut document = found.to_json();
+        document["remeasured"] = remeasured.len().into();
+        terminal::print_json(&document)?;
+    } else if found.differences.is_empty() && !remeasured.is_empty() {
+        terminal::print(&format!("{} runs replayed: all have the stored events\n", found.runs))?;
+    } else {
+        terminal::print(&summary(&found))?;
+    }
+    if !found.differences.is_empty() {
+        return Ok(3);
+    }
+    Ok(u8::from(campaign.is_stopped()))
+}
+
+fn summary(found: &VerifyResult) -> String {
+    let mut text = match found.differences.len() {
+        0 => format!("{} runs replayed: all match the stored ones\n", found.runs),
+        count => format!("{count} of {} runs differ from the stored ones\n", found.runs),
+    };
+    for own in found.differences.iter().take(DIFFERENCES_SHOWN) {
+        let by = own.build.as_ref().map_or(String::new(), |build| format!(" (stored by squall {build})"));
+        let replay = command("replay", &own.scenario, &own.overrides, own.seed);
+        text.push_str(&format!("  {}{by}\n    {replay}\n", own.what));
+    }
+    if found.differences.len() > DIFFERENCES_SHOWN {
+        text.push_str(&format!("  … and {} more\n", found.differences.len() - DIFFERENCES_SHOWN));
+    }
+    if found.lost > 0 {
+        text.push_str(&format!("{} more runs have no stored scenario\n", found.lost));
+    }
+    text
+}
+
+/// Loads a single run as a capsule, from a run folder, a capsule file or a scenario.
+pub fn load_run(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
+    let dir = Path::new(scenario);
+    if dir.is_dir() { stored_run(dir, set) } else { open(scenario, set) }
+}
+
+/// Loads a capsule file, or wraps a scenario in a capsule.
+fn open(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
+    if let Ok(text) = files::read(Path::new(scenario))
+        && Capsule::is_capsule(&text)
+        && set.is_empty()
+    {
+        return Ok(Capsule::parse(&text, scenario)?);
+    }
+    let loaded = scenarios::load(scenario, set)?;
+    Ok(Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: None, build: None })
+}
+
+/// Parses a simulated time from the command line, such as `2.5s`.
+pub fn parse_time(text: &str) -> Result<Time, CliError> {
+    let span: SimDuration = text.parse().map_err(cli_error)?;
+    Ok(Time::ZERO + span)
+}

@@ -1,0 +1,34 @@
+//! `squall report`: regenerates a run's charts and HTML report from its stored record.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+
+use crate::cli::campaign;
+use crate::cli::error::CliError;
+use crate::{out_dir, terminal};
+
+/// Options of `report`.
+#[derive(Debug, Args)]
+pub struct ReportArgs {
+    /// Directory written by `run --out`
+    #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub dir: PathBuf,
+    /// Also write charts for slides to DIR/slides, with large text, in light and dark themes
+    #[arg(long)]
+    pub slides: bool,
+}
+
+/// Runs `squall report`.
+pub fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
+    // Lock only an existing directory. Otherwise, reading the record reports the error.
+    let _folder = args.dir.is_dir().then(|| campaign::folder(Some(&args.dir))).transpose()?;
+    let mut written = out_dir::regenerate_report(&args.dir)?;
+    if args.slides {
+        written.extend(out_dir::write_slides(&args.dir)?);
+    }
+    let names: Vec<String> = written.iter().map(|path| format!("{}\n", path.display())).collect();
+    terminal::print(&names.concat())?;
+    Ok(ExitCode::SUCCESS)
+}

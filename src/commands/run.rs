@@ -1,0 +1,170 @@
+//! `squall run`: runs a scenario once, prints its verdict and metrics, and optionally writes a report.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::{Args, ValueHint};
+use reports::pages::atomic_write::PAGE;
+use scenarios::campaigns::folder::Folder;
+use scenarios::runner::objectives::{Objective, objectives};
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
+use scenarios::runner::{PartialRun, determinism, run_interruptible};
+use scenarios::{Outcome, RunOptions, ValidScenario};
+use sim_core::SimDuration;
+
+use crate::cli::arguments::ScenarioArgs;
+use crate::cli::error::CliError;
+use crate::cli::signals::on_ctrl_c_with;
+use crate::cli::{campaign, determinism_guard};
+use crate::out_dir::{self, atomic_write, deferred_errors};
+use crate::terminal;
+use crate::terminal::run_progress::{self, StopConditions};
+use crate::terminal::summary::{SummaryOptions, summary};
+
+/// Options of `run`.
+#[derive(Debug, Args)]
+pub struct RunArgs {
+    /// The scenario to run.
+    #[command(flatten)]
+    pub scenario: ScenarioArgs,
+    /// Seed [default: the scenario's, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Write every event to FILE, one JSON object per line
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub trace: Option<PathBuf>,
+    /// Write the run's record, charts and HTML report to DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Also write charts for slides to DIR/slides, with large text, in light and dark themes
+    #[arg(long, requires = "out")]
+    pub slides: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// Print all metrics
+    #[arg(long)]
+    pub metrics: bool,
+    /// Run twice and compare the runs event by event
+    #[arg(long)]
+    pub check_determinism: bool,
+    /// Stop the run after this much wall-clock time, as in 10min; its verdict is then `unknown`. --out still writes the
+    /// partial results
+    #[arg(long, value_name = "TIME", conflicts_with = "trace")]
+    pub max_time: Option<SimDuration>,
+}
+
+/// Warns about parts of the scenario that had no effect. For a scenario with a fixed seed, such as a capsule, this
+/// includes faults that were never injected.
+fn warn_unapplied(loaded: &ValidScenario, outcome: &Outcome) {
+    let idle = if loaded.seed.is_some() { outcome.idle_faults(loaded) } else { Vec::new() };
+    outcome.unapplied(loaded).iter().chain(&idle).for_each(|reason| say!("squall: {reason}"));
+}
+
+/// Runs a scenario once.
+pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
+    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    loaded.notes.iter().for_each(|note| say!("squall: {note}"));
+    let seed = args.seed.unwrap_or_else(|| loaded.seed());
+    say!("squall: {} with seed {seed}", loaded.name);
+    if args.check_determinism
+        && let Some(code) = determinism_guard::report(determinism::verify(&loaded, seed))
+    {
+        return Ok(code);
+    }
+    // Hold the folder's lock until the command ends, so that no other process writes to it.
+    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let out = folder.as_ref().map(Folder::path);
+    #[expect(clippy::disallowed_methods, reason = "wall-clock figures go to standard error only")]
+    let started = Instant::now();
+    let (outcome, part) = match args.trace.as_deref().and_then(|path| traced(&loaded, seed, path)) {
+        Some(outcome) => (outcome, None),
+        None => run_progress::with_progress(&loaded, stop_conditions(args)?, |pulse| {
+            run_interruptible(&loaded, seed, &RunOptions::default(), pulse)
+        }),
+    };
+    let wall = started.elapsed().as_secs_f64();
+    let simulated = outcome.record.ended.as_secs_f64();
+    let pace = simulated / wall.max(1e-9);
+    // A run stopped by the wall clock reports no events, because its progress depends on the machine.
+    if outcome.record.events > 0 {
+        say!(
+            "squall: {simulated:.1} s simulated in {wall:.3} s ({pace:.0} times real time), including checks"
+        );
+    }
+    if let Some(part) = &part {
+        say!("squall: {}", partial_run_note(part, out));
+    }
+    warn_unapplied(&loaded, &outcome);
+    let code = if outcome.as_expected { ExitCode::SUCCESS } else { ExitCode::from(1) };
+    let (document, text) = if args.json {
+        (Some(document(&loaded, &outcome)), String::new())
+    } else {
+        let options = SummaryOptions { compared: args.check_determinism, all_metrics: args.metrics };
+        (None, summary(&loaded, &outcome, &options))
+    };
+    let write = |dir: &Path| {
+        let mut written = match part {
+            Some(part) => out_dir::write_partial_run(part, dir)?,
+            None => out_dir::write_run(&loaded, outcome, None, dir)?,
+        };
+        if args.slides {
+            written.extend(out_dir::write_slides(dir)?);
+        }
+        Ok::<_, CliError>(written)
+    };
+    let written = out.and_then(|dir| Some(pictures_line(&deferred_errors::defer(write(dir))?, dir)));
+    match document {
+        Some(document) => terminal::print_json(&document)?,
+        None => terminal::print(&(text + &written.unwrap_or_default()))?,
+    }
+    Ok(code)
+}
+
+/// Runs the scenario and writes its trace. Returns `None` if a failed write ended the run.
+fn traced(loaded: &ValidScenario, seed: u64, path: &Path) -> Option<Outcome> {
+    let (options, mut outcome) = (ReplayOptions::whole(TraceFormat::JsonLines), None);
+    deferred_errors::defer(atomic_write::write_atomic_with(path, |out| {
+        outcome = Some(write_trace(loaded, seed, &options, out)?);
+        Ok(())
+    }));
+    outcome
+}
+
+/// Returns the run's JSON document, with error budgets if the scenario has objectives.
+fn document(loaded: &ValidScenario, outcome: &Outcome) -> serde_json::Value {
+    let mut document = outcome.to_json();
+    let budgets = objectives(&loaded.scenario, &outcome.record);
+    if !budgets.is_empty() {
+        document["objectives"] = budgets.iter().map(Objective::to_json).collect();
+    }
+    document
+}
+
+/// Returns the run's external stop conditions: `--max-time`, and Ctrl-C if `--out` can store the partial run.
+fn stop_conditions(args: &RunArgs) -> Result<StopConditions, CliError> {
+    let stop = match args.out {
+        Some(_) => Some(on_ctrl_c_with("writing the run so far")?),
+        None => None,
+    };
+    Ok(StopConditions { longest: args.max_time.map(|longest| Duration::from_nanos(longest.0)), stop })
+}
+
+/// Formats how far an interrupted run got, and where its partial results are stored.
+fn partial_run_note(part: &PartialRun, out: Option<&Path>) -> String {
+    let at = part.outcome.record.ended.as_secs_f64();
+    let events = part.loaded.scenario.run.limits.events.unwrap_or(0);
+    let kept = match out {
+        Some(dir) => format!("{} has the run so far", dir.display()),
+        None => "--out DIR keeps the run so far".into(),
+    };
+    format!("stopped after {at:.1} s simulated; {kept}, and --max-events {events} repeats it")
+}
+
+/// Formats the list of written files, with the report page last.
+fn pictures_line(written: &[PathBuf], dir: &Path) -> String {
+    let names: Vec<String> = written.iter().skip(1).map(|path| path.display().to_string()).collect();
+    let page = dir.join(PAGE);
+    format!("pictures     {}\n             report page: {}\n", names.join(", "), page.display())
+}

@@ -1,0 +1,229 @@
+//! `squall shrink`: reduces a failing run to the smallest scenario that still fails the same check.
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use checks::verdict::Verdict;
+use clap::{Args, ValueHint};
+use scenarios::debug::shrink::{LATENCIES, STEPS, ShrinkProgress, Size, shrink};
+use scenarios::format::escape::{file_argument, visible};
+use scenarios::{Capsule, Scenario, Shrunk, program};
+use sim_core::Load;
+use sim_core::types::number::{counted, number};
+
+use crate::cli::arguments::ScenarioArgs;
+use crate::cli::determinism_guard;
+use crate::cli::error::{CliError, cli_error};
+use crate::cli::signals::on_ctrl_c;
+use crate::out_dir::{atomic_write, deferred_errors};
+use crate::terminal;
+use crate::terminal::progress_format::now;
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
+
+/// Options of `shrink`.
+#[derive(Debug, Args)]
+pub struct ShrinkArgs {
+    /// The scenario to run.
+    #[command(flatten)]
+    pub scenario: ScenarioArgs,
+    /// Seed that fails [default: the scenario's, else 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Check that must keep failing, or `panic` [default: the first that fails]
+    #[arg(long, value_name = "NAME")]
+    pub check: Option<String>,
+    /// Write the smallest run to FILE, a capsule that every command accepts as a scenario
+    #[arg(short, long = "out", value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub out: Option<PathBuf>,
+    /// Print a Rust test that repeats the smallest run, ready to paste
+    #[arg(long, conflicts_with = "json")]
+    pub test: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+}
+
+/// Typical fraction of the total time elapsed at the start of each shrink step, for estimating the time left. 0 means
+/// that it varies too much.
+const ELAPSED_AT_STEP: [f64; STEPS.len()] = [0.0, 0.0, 0.0, 0.65, 0.9];
+
+/// Runs `squall shrink`.
+pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
+    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let seed = args.seed.unwrap_or(loaded.seed());
+    let out =
+        args.out.as_deref().filter(|path| deferred_errors::defer_and_warn(check_writable(path)).is_some());
+    say!("squall: {} with seed {seed}", loaded.name);
+    if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
+        return Ok(code);
+    }
+    let stop = on_ctrl_c()?;
+    let started = now();
+    let on_progress = |progress: ShrinkProgress<'_>| match progress {
+        ShrinkProgress::Step(step) => {
+            let took = started.elapsed().as_secs_f64();
+            let left = match ELAPSED_AT_STEP[step] {
+                0.0 => String::new(),
+                done => format!(", about {:.0} s left", (took * (1.0 - done) / done).ceil()),
+            };
+            say!("squall: {took:.0} s, step {} of {}{left}: {}", step + 1, STEPS.len(), STEPS[step]);
+        }
+        ShrinkProgress::Smaller(smaller) => say!("squall:   {}", describe_size(smaller)),
+    };
+    let shrunk = match shrink(&loaded, seed, args.check.as_deref(), &on_progress, stop) {
+        Ok(shrunk) => shrunk,
+        Err(reason) => return determinism_guard::no_failure(&args.scenario, seed, &reason),
+    };
+    if let Some(code) = determinism_guard::confirm([&shrunk.capsule]) {
+        return Ok(code);
+    }
+    say!("squall: {} runs in {:.1} s", shrunk.runs, started.elapsed().as_secs_f64());
+    let text = shrunk.capsule.to_text();
+    let out = out
+        .filter(|path| deferred_errors::defer(atomic_write::write_atomic(path, text.as_bytes())).is_some());
+    if args.json {
+        terminal::print_json(&document(&shrunk, &text))?;
+    } else if args.test {
+        terminal::print(&regression_test(&shrunk, &text))?;
+    } else {
+        terminal::print(&summary(&shrunk, &text, out))?;
+    }
+    if shrunk.is_stopped {
+        say!("squall: stopped early: this is the smallest run so far; shrink it to go on");
+    }
+    Ok(if shrunk.is_stopped { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+}
+
+/// Checks that a capsule can be written to `path`: its folder must exist, and an existing file must be empty or a
+/// capsule.
+fn check_writable(path: &Path) -> Result<(), CliError> {
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+    if folder.is_some_and(|folder| !folder.is_dir()) {
+        return Err(cli_error(format!("{}: there is no such folder", visible(&path.display().to_string()))));
+    }
+    if path.is_dir() {
+        let reason = "this is a folder; name a file in it";
+        return Err(cli_error(format!("{}: {reason}", visible(&path.display().to_string()))));
+    }
+    match std::fs::read(path) {
+        Ok(found) if !found.is_empty() && !Capsule::is_capsule(&String::from_utf8_lossy(&found)) => {
+            let reason = "this file is not a capsule; choose another name";
+            Err(cli_error(format!("{}: {reason}", visible(&path.display().to_string()))))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Summarizes a scenario's size for progress messages: nodes, operations, faults and duration.
+fn describe_size(scenario: &Scenario) -> String {
+    let steps = scenario.clients.iter().map(|group| match &group.load {
+        Load::Script(steps) => Some(steps.len()),
+        _ => None,
+    });
+    let operations = match steps.sum::<Option<usize>>() {
+        Some(count) => format!("{count} operations"),
+        None => "a workload".into(),
+    };
+    let (nodes, faults) = (scenario.cluster.nodes, scenario.faults.len());
+    format!(
+        "{nodes} nodes, {operations}, {}, {}",
+        counted(faults as u64, "fault line"),
+        scenario.run.duration
+    )
+}
+
+/// Returns the components of a run's size, with their labels.
+fn parts(size: &Size) -> [(&'static str, u64); 5] {
+    [
+        ("nodes", u64::from(size.nodes)),
+        ("operations", size.operations as u64),
+        ("faults", size.faults as u64),
+        ("lost messages", size.messages),
+        ("events", size.events),
+    ]
+}
+
+fn document(shrunk: &Shrunk, text: &str) -> serde_json::Value {
+    let size = |size: &Size| {
+        let named = parts(size).map(|(name, count)| (name.replace(' ', "_"), count.into()));
+        serde_json::Value::Object(named.into_iter().collect())
+    };
+    serde_json::json!({
+        "schema": 1,
+        "scenario": shrunk.capsule.loaded.name,
+        "seed": shrunk.capsule.seed,
+        "check": shrunk.check,
+        "before": size(&shrunk.before),
+        "after": size(&shrunk.after),
+        "fails_with_latencies": { "of": LATENCIES, "count": shrunk.survived },
+        "runs": shrunk.runs,
+        "stopped": shrunk.is_stopped,
+        "capsule": text,
+    })
+}
+
+/// Generates the Rust source of a regression test, which fails until the check passes.
+fn regression_test(shrunk: &Shrunk, capsule: &str) -> String {
+    let detail = shrunk.outcome.checks.iter().find(|check| check.name == shrunk.check);
+    let detail =
+        detail.map_or(String::new(), |check| check.detail.split_whitespace().collect::<Vec<_>>().join(" "));
+    let name: String = shrunk
+        .check
+        .to_lowercase()
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '_' })
+        .collect();
+    let (seed, model) = (shrunk.capsule.seed, shrunk.capsule.loaded.scenario.model.type_path());
+    // Drop the capsule's header comment, which only explains how to replay the file.
+    let capsule: String =
+        capsule.lines().skip_while(|line| line.starts_with("//")).map(|line| format!("{line}\n")).collect();
+    let mut hashes = "#".to_string();
+    while capsule.contains(&format!("\"{hashes}")) {
+        hashes.push('#');
+    }
+    format!(
+        "/// {detail}\n#[test]\nfn {name}_with_seed_{seed}() {{\n    \
+         squall::testing::check_capsule::<{model}>(\n        r{hashes}\"\n{capsule}\"{hashes},\n    );\n}}\n"
+    )
+}
+
+fn summary(shrunk: &Shrunk, capsule: &str, out: Option<&Path>) -> String {
+    let mut text = String::new();
+    let failed = shrunk.outcome.checks.iter().find(|check| check.name == shrunk.check);
+    // Writing to a string does not fail.
+    if let Some(check) = failed {
+        let _ = writeln!(text, "{}: {}", check.name, check.detail);
+        if let Verdict::Fail(witness) = &check.verdict {
+            witness.story.iter().for_each(|step| text.push_str(&format!("  {step}\n")));
+        }
+    }
+    let mut table = Table::new(0, &[Left(14), Right(11)]);
+    table.row(["", "before", "after"]);
+    for ((name, before), (_, after)) in parts(&shrunk.before).into_iter().zip(parts(&shrunk.after)) {
+        table.row([name, &number(before as f64), &number(after as f64)]);
+    }
+    let _ = write!(text, "\n{}", table.render());
+    if !shrunk.is_stopped {
+        let (latencies, of) =
+            (LATENCIES.map(|factor| format!("{}%", factor * 100.0)).join(", "), LATENCIES.len());
+        let _ =
+            writeln!(text, "\nwith {latencies} of the latencies, {} of {of} runs fail too", shrunk.survived);
+    }
+    match out {
+        Some(path) => {
+            let file = file_argument(&path.display().to_string());
+            let _ = writeln!(text, "\nWritten: {}", visible(&path.display().to_string()));
+            for (what, command) in [("step by step", "replay"), ("why it fails", "diagnose")] {
+                let _ = writeln!(text, "{what} {} {command} {file}", program());
+            }
+            let _ = writeln!(text, "as a test    {} shrink {file} --test", program());
+        }
+        None => text.push_str(&format!("\n{capsule}")),
+    }
+    text
+}

@@ -1,0 +1,46 @@
+//! Writes charts and HTML reports. `no_charts.rs` replaces this module in a build without the feature `reports`.
+
+mod studies;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use checks::verdict::Witness;
+use reports::Run;
+use reports::charts::WITNESS_PLOTS;
+use reports::data::violation_context::ViolationContext;
+use reports::pages::player::Player;
+use reports::pages::write_reports;
+pub use reports::pages::write_reports::is_picture;
+
+pub use self::studies::{write_comparison, write_exploration, write_metastable, write_sweep};
+use super::overwrite_guard::{SVG_SIGNATURE, has_signature};
+use crate::cli::campaign::overwrite_error;
+use crate::cli::error::CliError;
+
+/// Writes a run's charts and report. Returns the paths, `report.html` first.
+pub fn write_run(run: &Run<'_>, player: Option<&Player<'_>>, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    let written = match player {
+        Some(player) => write_reports::write_player(run, player, dir),
+        None => reports::write_run(run, dir),
+    };
+    Ok(written.context("cannot write the pictures")?)
+}
+
+pub fn write_slides(run: &Run<'_>, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    Ok(write_reports::write_slides(run, dir).context("cannot write the slides")?)
+}
+
+/// Writes the diagrams of a violation to files whose names begin with `stem`.
+pub fn write_witness(
+    context: &ViolationContext<'_>,
+    witness: &Witness,
+    dir: &Path,
+    stem: &str,
+) -> Result<Vec<PathBuf>, CliError> {
+    let mut paths = WITNESS_PLOTS.iter().map(|(kind, _)| dir.join(format!("{stem}-{kind}.svg")));
+    if let Some(path) = paths.find(|path| path.exists() && !has_signature(path, SVG_SIGNATURE)) {
+        return Err(overwrite_error(&path));
+    }
+    Ok(write_reports::write_violation(context, witness, dir, stem).context("cannot write the pictures")?)
+}

@@ -1,0 +1,212 @@
+//! The pictures and pages of campaigns: explorations, comparisons, sweeps and searches for a tipping point.
+
+use std::path::Path;
+
+use anyhow::Context;
+use reports::data::comparison::{ComparedMetric, ComparedPolicy};
+use reports::data::stability::TriggerThreshold;
+use reports::pages::write_reports;
+use reports::{Distributions, Failure, MetricOverSeeds};
+use scenarios::format::escape::{file_argument, quoted};
+use scenarios::studies::compare::{Comparison, MetricComparison};
+use scenarios::studies::metastable::setup::Setup;
+use scenarios::studies::metastable::{Region, StabilityMap, Threshold};
+use scenarios::studies::options::parameter::Values;
+use scenarios::studies::sweep::{Plan, Sweep};
+use scenarios::{Exploration, ValidScenario, program};
+
+use crate::cli::error::CliError;
+use crate::commands::metastable::region_name;
+
+/// Writes an exploration's charts and report to `dir`.
+pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path) -> Result<(), CliError> {
+    let finished: Vec<_> =
+        found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect();
+    let metric = |name: &String| {
+        let values =
+            finished.iter().map(|(_, summary)| summary.metrics.get(name).copied().unwrap_or(f64::NAN));
+        MetricOverSeeds { name: name.clone(), values: values.collect() }
+    };
+    let mut failures = Vec::new();
+    for (index_of, (run, summary)) in finished.iter().enumerate() {
+        for check in summary.failed.iter().filter(|check| check.is_fail()) {
+            failures.push(Failure {
+                run: index_of,
+                check: check.name.clone(),
+                detail: check.detail.clone(),
+                replay: found.replay_command(run.seed),
+            });
+        }
+    }
+    let sets: String = loaded.overrides.iter().map(|set| format!(" --set {}", quoted(set))).collect();
+    let bounds = found.runs.first().zip(found.runs.last());
+    let seeds = bounds.map_or_else(String::new, |(first, last)| format!("{}..{}", first.seed, last.seed + 1));
+    let distributions = Distributions {
+        scenario: found.scenario.clone(),
+        seeds: finished.iter().map(|(run, _)| run.seed).collect(),
+        failures,
+        metrics: found.metrics.keys().map(metric).collect(),
+        curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
+        replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
+    };
+    reports::write_exploration(&distributions, dir).context("cannot write the pictures")?;
+    Ok(())
+}
+
+/// Writes a comparison's charts and report to `dir`, and also slides if `slides` is set.
+pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<(), CliError> {
+    let phases = crate::commands::compare::phase_table::table(found);
+    let metric = |(name, metric): (&String, &MetricComparison)| {
+        let policy = |index_of: usize| {
+            let (difference, own) = (metric.differences[index_of], &metric.candidates[index_of]);
+            ComparedPolicy {
+                values: metric.values[index_of].clone(),
+                mean: own.mean,
+                difference: difference.mean,
+                ci95: difference.ci95,
+                ci95_unpaired: difference.ci95_unpaired,
+                smaller: difference.smaller,
+                greater: difference.greater,
+                p_adjusted: metric.p_adjusted[index_of],
+            }
+        };
+        ComparedMetric {
+            name: name.clone(),
+            better: metric.better,
+            policies: (0..found.labels.len()).map(policy).collect(),
+        }
+    };
+    let input = reports::data::comparison::Comparison {
+        title: found.title.clone(),
+        labels: found.labels.clone(),
+        baseline: found.baseline,
+        worlds: found.seeds.len() as u64,
+        metrics: found.metrics.iter().map(metric).collect(),
+        conclusions: match &phases {
+            Some(table) => vec![crate::commands::compare::phase_table::trade_off(table)],
+            None => answer_first(&found.conclusions),
+        },
+        origin: origin(found),
+        replay: found.command.clone(),
+        phases,
+    };
+    write_reports::write_comparison(&input, dir).context("cannot write the pictures")?;
+    if slides {
+        let written = write_reports::write_comparison_slides(&input, &dir.join("slides"))
+            .context("cannot write the slides")?;
+        if written == 0 {
+            say!(
+                "squall: no slides: these candidates show no trade-off between consistency, availability and latency"
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Moves the last conclusion, which is the recommendation, to the front.
+fn answer_first(conclusions: &[String]) -> Vec<String> {
+    let (others, answer) = conclusions.split_at(conclusions.len().saturating_sub(1));
+    answer.iter().chain(others).cloned().collect()
+}
+
+/// Formats a comparison's provenance: the seed range and squall's version.
+fn origin(found: &Comparison) -> String {
+    let seeds = found.seeds.first().zip(found.seeds.last());
+    let seeds = seeds.map_or(String::new(), |(first, last)| format!("seeds {first} to {last} · "));
+    format!("{seeds}squall {}", env!("CARGO_PKG_VERSION"))
+}
+
+/// Writes a sweep's charts and report to `dir`.
+pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliError> {
+    let metrics = plan.metrics();
+    let point = |own: &scenarios::studies::sweep::analyze::PointResult| reports::data::sweep::Point {
+        label: own.label.clone(),
+        values: own.values.clone(),
+        coordinates: own.coordinates.clone(),
+        means: metrics
+            .iter()
+            .map(|name| own.metrics.get(name).map_or((f64::NAN, f64::NAN), |m| (m.mean, m.ci95)))
+            .collect(),
+        keeps: own.breaks.is_empty(),
+        worlds: own.worlds,
+    };
+    let index_of = |name: &String| metrics.iter().position(|own| own == name).unwrap_or(0);
+    let input = reports::data::sweep::Sweep {
+        title: plan.scenario.clone(),
+        parameters: plan
+            .parameters
+            .iter()
+            .map(|parameter| reports::data::sweep::Parameter {
+                path: parameter.path.clone(),
+                log: matches!(&parameter.values, Values::Range(range) if range.log),
+            })
+            .collect(),
+        grid: plan.spec.latin.is_none(),
+        points: found.points.iter().map(point).collect(),
+        best: found.best,
+        pareto: plan
+            .pareto
+            .as_ref()
+            .map(|(a, b)| [(index_of(&a.metric), a.minimize), (index_of(&b.metric), b.minimize)]),
+        front: found.front.clone(),
+        sensitivity: found
+            .sensitivity
+            .iter()
+            .map(|(metric, own)| reports::data::sweep::Sensitivity {
+                metric: metric.clone(),
+                r_squared: own.r_squared,
+                parameters: own.coefficients.iter().copied().zip(own.first_order.iter().copied()).collect(),
+            })
+            .collect(),
+        conclusions: found.conclusions.clone(),
+        metrics,
+    };
+    write_reports::write_sweep(&input, dir).context("cannot write the pictures")?;
+    Ok(())
+}
+
+/// Writes a metastability search's stability map and report to `dir`.
+pub fn write_metastable(setup: &Setup, found: &StabilityMap, dir: &Path) -> Result<(), CliError> {
+    let name = |value: &Option<(f64, String)>| {
+        value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
+    };
+    let tipping = |threshold: &Threshold| match *threshold {
+        Threshold::Overloaded => TriggerThreshold::Overloaded,
+        Threshold::Never => TriggerThreshold::Never,
+        Threshold::Shortest { stuck_ns, .. } => TriggerThreshold::Shortest { stuck: stuck_ns },
+        Threshold::Between { recovers_ns, stuck_ns, .. } => {
+            TriggerThreshold::Between { recovers: recovers_ns, stuck: stuck_ns }
+        }
+    };
+    let load = |(load, region): &(Option<(f64, String)>, Region)| reports::data::stability::LoadPoint {
+        label: name(load),
+        region: region_name(*region).to_string(),
+        sizes: found
+            .columns
+            .iter()
+            .filter(|column| column.load == *load)
+            .map(|column| tipping(&column.threshold))
+            .collect(),
+    };
+    let sizes = setup
+        .size
+        .as_ref()
+        .map(|(_, values)| values.iter().map(|(_, text)| text.clone()).collect::<Vec<_>>());
+    let size = setup
+        .size
+        .as_ref()
+        .map_or(String::new(), |(path, _)| format!(", size {path} (left to right in each column)"));
+    let input = reports::data::stability::Stability {
+        title: setup.scenario.clone(),
+        trigger: format!("trigger {}{size}", scenarios::catalog::field_paths::standard(&setup.duration_path)),
+        recovered: setup.recovered.text.clone(),
+        load: setup.load.as_ref().map_or("load unchanged".to_string(), |(path, _)| path.clone()),
+        shortest_ns: setup.duration.low,
+        longest_ns: setup.duration.high,
+        sizes: sizes.unwrap_or_default(),
+        loads: found.regions.iter().map(load).collect(),
+        conclusions: found.conclusions.clone(),
+    };
+    write_reports::write_stability(&input, dir).context("cannot write the pictures")?;
+    Ok(())
+}

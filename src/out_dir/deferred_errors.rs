@@ -1,0 +1,38 @@
+//! Collects errors from writing output files. The command still prints its result, then these errors, and exits with
+//! code 2.
+
+use std::sync::{Mutex, PoisonError};
+
+use crate::cli::error::CliError;
+
+static ERRORS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+/// Returns the value of a successful write. On failure, stores the error for [`report`] and returns `None`.
+pub fn defer<T>(written: Result<T, impl Into<CliError>>) -> Option<T> {
+    let CliError::CannotRun(error) = match written {
+        Ok(value) => return Some(value),
+        Err(error) => error.into(),
+    };
+    let (message, mut errors) = (format!("{error:#}"), ERRORS.lock().unwrap_or_else(PoisonError::into_inner));
+    if !errors.contains(&message) {
+        errors.push(message);
+    }
+    None
+}
+
+/// Like [`defer`], but also warns immediately. Use it for checks before a long job starts, so that the user can
+/// interrupt the job.
+pub fn defer_and_warn<T>(opened: Result<T, impl Into<CliError>>) -> Option<T> {
+    let opened = opened.map_err(Into::into);
+    if let Err(CliError::CannotRun(error)) = &opened {
+        say!("squall: continuing without files: {error:#}");
+    }
+    defer(opened)
+}
+
+/// Prints the stored errors, and returns whether there were any.
+pub fn report() -> bool {
+    let errors = std::mem::take(&mut *ERRORS.lock().unwrap_or_else(PoisonError::into_inner));
+    errors.iter().for_each(|message| say!("squall: {message}"));
+    !errors.is_empty()
+}

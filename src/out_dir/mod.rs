@@ -1,0 +1,225 @@
+//! The files of a run's `--out`: the record with its verdicts, the history, the pictures and the page.
+
+pub(crate) mod atomic_write;
+#[cfg_attr(not(feature = "reports"), path = "no_charts.rs")]
+pub(crate) mod charts;
+pub(crate) mod deferred_errors;
+pub(crate) mod overwrite_guard;
+mod service_csv;
+
+use std::path::{Path, PathBuf};
+
+use checks::histories::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
+use checks::verdict::Verdict;
+use reports::pages::player::source::Source;
+use reports::pages::player::{Player, PlayerData};
+use reports::{Finding, Run};
+use scenarios::format::capsule::CAPSULE;
+use scenarios::format::limits::CHECK;
+use scenarios::format::schema::registry;
+use scenarios::runner::recording::{self, Annotations, Recording};
+use scenarios::runner::replay::command;
+use scenarios::runner::{PartialRun, run};
+use scenarios::{Capsule, Outcome, RunOptions, ValidScenario};
+use serde::{Deserialize, Serialize};
+use sim_core::{History, Record, Time};
+
+use crate::cli::error::{CliError, cli_error};
+use overwrite_guard::{HISTORY_EDN, HISTORY_JSON, RECORD};
+
+type Recorded = (Recording, Annotations);
+
+/// The contents of `record.json`: everything needed to regenerate a run's report.
+#[derive(Serialize, Deserialize)]
+struct StoredRun {
+    schema: u32,
+    record: Record,
+    checks: Vec<StoredCheck>,
+    metrics: Vec<(String, f64)>,
+    replay: String,
+    #[serde(default)]
+    about: String,
+    #[serde(default)]
+    as_expected: Option<bool>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredCheck {
+    name: String,
+    verdict: Verdict,
+    detail: String,
+}
+
+/// Writes a run's record, charts and player to `dir`. Returns the paths, `report.html` first. The player's recording
+/// starts at `from`, or at an automatically chosen time.
+pub fn write_run(
+    loaded: &ValidScenario,
+    outcome: Outcome,
+    from: Option<Time>,
+    dir: &Path,
+) -> Result<Vec<PathBuf>, CliError> {
+    let recording = recording::record_annotated(loaded, &outcome, from);
+    write_recorded(loaded, outcome, recording.as_ref(), dir)
+}
+
+/// Like `write_run`, for a run that was interrupted. Omits the player, which would require repeating the run.
+pub fn write_partial_run(part: PartialRun, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    write_recorded(&part.loaded, part.outcome, None, dir)
+}
+
+fn write_recorded(
+    loaded: &ValidScenario,
+    outcome: Outcome,
+    recording: Option<&Recorded>,
+    dir: &Path,
+) -> Result<Vec<PathBuf>, CliError> {
+    atomic_write::make_dir(dir)?;
+    let cut = outcome.checks.iter().find(|check| check.name == CHECK).map(|check| check.detail.clone());
+    let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
+    // Leave this unknown if the expectation concerns most runs, because one run cannot decide that.
+    let as_expected = Some(outcome.as_expected).filter(|_| outcome.rare_pass_note(loaded).is_none());
+    let checks = outcome.checks.into_iter();
+    let stored = StoredRun {
+        schema: 1,
+        checks: checks.map(|c| StoredCheck { name: c.name, verdict: c.verdict, detail: c.detail }).collect(),
+        metrics: outcome.metrics.into_iter().collect(),
+        replay,
+        about: loaded.scenario.about.trim().to_string(),
+        as_expected,
+        record: outcome.record,
+    };
+    let (seed, fingerprint) = (stored.record.seed, Some(stored.record.fingerprint));
+    let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check: None, build: None };
+    atomic_write::write_atomic(&dir.join(CAPSULE), capsule.to_text().as_bytes())?;
+    atomic_write::write_atomic_with(&dir.join(RECORD), |out| Ok(serde_json::to_writer(out, &stored)?))?;
+    let tables = service_csv::write(loaded, &stored.record, dir)?;
+    let histories = write_history(&stored.record.history, cut.as_deref(), dir)?;
+    let mut written = write_report(stored, recording.map(|recording| (recording, loaded)), dir)?;
+    written.extend(tables);
+    written.extend([dir.join(RECORD), dir.join(CAPSULE)]);
+    written.extend(histories);
+    Ok(written)
+}
+
+/// Writes the client history as EDN and JSON Lines, for external checkers. `cut` is the reason why the run ended early,
+/// if it did.
+fn write_history(history: &History, cut: Option<&str>, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    let (names, edn, json) = (KeyNames::default(), dir.join(HISTORY_EDN), dir.join(HISTORY_JSON));
+    atomic_write::write_atomic_with(&edn, |mut out| write_jepsen_edn_of(history, &names, cut, &mut out))?;
+    atomic_write::write_atomic_with(&json, |mut out| write_json_lines_of(history, &names, cut, &mut out))?;
+    Ok(vec![edn, json])
+}
+
+/// Compares `outcome` with the run stored in `dir`. Returns a line for each verdict or metric that differs.
+pub fn differences(dir: &Path, outcome: &Outcome) -> Result<Vec<String>, CliError> {
+    let stored = read(dir)?;
+    let mut lines = Vec::new();
+    for then in &stored.checks {
+        let now = outcome.checks.iter().find(|check| check.name == then.name).map(|own| own.verdict.word());
+        if now != Some(then.verdict.word()) {
+            let (name, was) = (&then.name, then.verdict.word());
+            lines.push(format!("{name} was {was}, is {}", now.unwrap_or("missing")));
+        }
+    }
+    for (name, was) in &stored.metrics {
+        match outcome.metrics.get(name) {
+            Some(now) if now == was => {}
+            Some(now) => lines.push(format!("{name} was {was}, is {now}")),
+            None => lines.push(format!("{name} was {was}, is missing")),
+        }
+    }
+    Ok(lines)
+}
+
+/// Returns the replay command stored in `record.json`, for old folders that have no capsule.
+pub fn replay_command(dir: &Path) -> Result<String, CliError> {
+    Ok(read(dir)?.replay)
+}
+
+fn read(dir: &Path) -> Result<StoredRun, CliError> {
+    let path = dir.join(RECORD);
+    if !path.exists() {
+        let dir = dir.display();
+        return Err(cli_error(format!("{dir} has no {RECORD}; `squall run SCENARIO --out DIR` writes one")));
+    }
+    let text = std::fs::read(&path).map_err(|error| cli_error(format!("{}: {error}", path.display())))?;
+    serde_json::from_slice(&text)
+        .map_err(|error| cli_error(format!("{}: not a run record: {error}", path.display())))
+}
+
+/// Regenerates the charts and report of the run stored in `dir`.
+pub fn regenerate_report(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    let path = dir.join(RECORD);
+    if !path.exists()
+        && let Some((other, _)) = overwrite_guard::RESULTS.iter().find(|(name, _)| dir.join(name).exists())
+    {
+        return Err(cli_error(format!(
+            "{}: {other} is here, but no run record; to regenerate the page, repeat the command that wrote this directory",
+            dir.display()
+        )));
+    }
+    let stored = read(dir)?;
+    let recorded = record_again(&stored, dir);
+    write_report(stored, recorded.as_ref().map(|(recording, loaded)| (recording, loaded)), dir)
+}
+
+/// Reruns a stored run to record it for the player. Returns `None` if this build produces a different run.
+fn record_again(stored: &StoredRun, dir: &Path) -> Option<(Recorded, ValidScenario)> {
+    let text = files::read(&dir.join(CAPSULE)).ok()?;
+    let capsule = Capsule::parse(&text, CAPSULE).ok()?;
+    let outcome = run(&capsule.loaded, capsule.seed, &RunOptions::default());
+    if outcome.record.fingerprint != stored.record.fingerprint {
+        say!("squall: this build runs the scenario differently; the page has no player");
+        return None;
+    }
+    let recording = recording::record_annotated(&capsule.loaded, &outcome, None)?;
+    Some((recording, capsule.loaded))
+}
+
+/// Writes slides for the run stored in `dir`.
+pub fn write_slides(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    let stored = read(dir)?;
+    let findings = findings(stored.checks);
+    let run = Run { findings: &findings, metrics: &stored.metrics, ..Run::of(&stored.record) };
+    charts::write_slides(&run, &dir.join("slides"))
+}
+
+fn findings(checks: Vec<StoredCheck>) -> Vec<Finding> {
+    let finding =
+        |check: StoredCheck| Finding { check: check.name, verdict: check.verdict, detail: check.detail };
+    checks.into_iter().map(finding).collect()
+}
+
+fn write_report(
+    stored: StoredRun,
+    recorded: Option<(&Recorded, &ValidScenario)>,
+    dir: &Path,
+) -> Result<Vec<PathBuf>, CliError> {
+    let findings = findings(stored.checks);
+    let run = Run {
+        record: &stored.record,
+        findings: &findings,
+        metrics: &stored.metrics,
+        replay: &stored.replay,
+        about: &stored.about,
+        as_expected: stored.as_expected,
+        is_slide: false,
+    };
+    match recorded {
+        Some(((recording, annotations), loaded)) => {
+            let played = PlayerData {
+                recording,
+                notes: &loaded.opening().paragraphs("run", &loaded.name),
+                fault_lines: &loaded.scenario.fault_ids(),
+                duration: loaded.scenario.run.duration,
+            };
+            let source =
+                Source { text: &loaded.text, overrides: &loaded.overrides, build: scenarios::build() };
+            let player = Player::new(played, annotations);
+            // The in-browser engine has only the built-in models, so it cannot rerun custom ones.
+            let player = if registry::is_extended() { player } else { player.live(&source) };
+            charts::write_run(&run, Some(&player), dir)
+        }
+        None => charts::write_run(&run, None, dir),
+    }
+}

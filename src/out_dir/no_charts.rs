@@ -1,0 +1,43 @@
+//! Replaces `charts/` in a build without the feature `reports`. Every writer returns an error that names the feature.
+
+use std::path::{Path, PathBuf};
+
+use reports::pages::player::Player;
+
+use crate::cli::error::{CliError, cli_error};
+
+pub fn unavailable<T>() -> Result<T, CliError> {
+    Err(cli_error("charts and reports require the feature `reports`; add it to `squall` in Cargo.toml"))
+}
+
+pub fn is_picture(_: &str) -> bool {
+    false
+}
+
+pub fn write_run<R>(_: R, _: Option<&Player<'_>>, _: &Path) -> Result<Vec<PathBuf>, CliError> {
+    unavailable()
+}
+
+pub fn write_slides<R>(_: R, _: &Path) -> Result<Vec<PathBuf>, CliError> {
+    unavailable()
+}
+
+pub fn write_witness<C, W>(_: C, _: W, _: &Path, _: &str) -> Result<Vec<PathBuf>, CliError> {
+    unavailable()
+}
+
+pub fn write_exploration<S, E>(_: S, _: E, _: &Path) -> Result<(), CliError> {
+    unavailable()
+}
+
+pub fn write_comparison<C>(_: C, _: &Path, _: bool) -> Result<(), CliError> {
+    unavailable()
+}
+
+pub fn write_sweep<P, S>(_: P, _: S, _: &Path) -> Result<(), CliError> {
+    unavailable()
+}
+
+pub fn write_metastable<S, M>(_: S, _: M, _: &Path) -> Result<(), CliError> {
+    unavailable()
+}

@@ -1,0 +1,34 @@
+//! Estimates the cost of a run or campaign from its first part, for progress messages.
+
+use sim_core::types::number::{rough_bytes, rough_count, rough_duration};
+
+use crate::cli::memory_guard;
+
+/// When standard error is not a terminal, only work estimated to take at least this many seconds is announced.
+const ANNOUNCE_MIN_SECS: f64 = 30.0;
+
+/// Estimated total events, memory and wall-clock time.
+pub struct Estimate {
+    pub events: f64,
+    pub bytes: f64,
+    pub seconds: f64,
+}
+
+impl Estimate {
+    /// Returns true if the estimate should be printed.
+    pub fn should_print(&self, terminal: bool) -> bool {
+        terminal || self.seconds >= ANNOUNCE_MIN_SECS
+    }
+
+    /// Formats the estimate: `about 40 million events, 2.0 GB, 3 minutes`.
+    pub fn describe(&self) -> String {
+        // The estimate misses the nodes' heap memory, so report at least the process's actual usage.
+        let bytes = self.bytes.max(memory_guard::resident_bytes().unwrap_or(0.0));
+        format!(
+            "about {} events, {}, {}",
+            rough_count(self.events),
+            rough_bytes(bytes),
+            rough_duration(self.seconds)
+        )
+    }
+}

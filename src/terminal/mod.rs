@@ -1,0 +1,63 @@
+//! Standard output: text and JSON that cannot control the terminal, and closed pipes.
+
+mod colour;
+mod error_budgets;
+mod estimate;
+pub(crate) mod phrases;
+pub(crate) mod progress;
+pub(crate) mod progress_format;
+pub(crate) mod run_progress;
+pub(crate) mod sequence_diagram;
+mod services;
+pub(crate) mod summary;
+pub(crate) mod table;
+
+use std::io::Write;
+
+use scenarios::format::escape::{escaped_json, visible};
+
+use crate::cli::error::CliError;
+
+/// Prints to standard output, neutralizing all control sequences except the verdict colors.
+pub fn print(text: &str) -> Result<(), CliError> {
+    if colour::is_enabled() {
+        write_out(&colour::visible_with_verdicts(text))
+    } else {
+        write_out(&visible(text))
+    }
+}
+
+fn write_out(text: &str) -> Result<(), CliError> {
+    let mut out = IgnoreBrokenPipe(std::io::stdout().lock());
+    out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(stdout_error)
+}
+
+/// A writer that ignores broken pipes, so that a command still writes its files and returns its exit code after the
+/// reader exits.
+pub struct IgnoreBrokenPipe<W>(pub W);
+
+impl<W: Write> Write for IgnoreBrokenPipe<W> {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        ignore_broken_pipe(self.0.write(bytes), bytes.len())
+    }
+    fn flush(&mut self) -> std::io::Result<()> {
+        ignore_broken_pipe(self.0.flush(), ())
+    }
+}
+
+fn ignore_broken_pipe<T>(result: std::io::Result<T>, gone: T) -> std::io::Result<T> {
+    match result {
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(gone),
+        result => result,
+    }
+}
+
+/// Converts a failed write to standard output into a command error.
+pub fn stdout_error(error: std::io::Error) -> CliError {
+    CliError::CannotRun(anyhow::Error::new(error).context("cannot write to standard output"))
+}
+
+/// Pretty-prints a JSON document. Terminal control characters are JSON-escaped, which does not change the value.
+pub fn print_json(document: &serde_json::Value) -> Result<(), CliError> {
+    write_out(&escaped_json(&format!("{document:#}\n")))
+}

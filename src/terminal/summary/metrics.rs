@@ -1,0 +1,104 @@
+//! The metrics in a run's summary: which of them to show, and whether latencies are steady.
+
+use checks::MetricDescriptor;
+use checks::metric::{is_per_client, resolution};
+use checks::stats::warm_up::{SteadyState, steady_state};
+use scenarios::format::header_comment::Header;
+use scenarios::format::schema::CheckSpec;
+use scenarios::{Outcome, ValidScenario};
+use sim_core::types::number::{moment, number};
+
+use crate::terminal::{phrases, services, table};
+
+/// Metrics that the summary shows by default.
+const HEADLINES: [&str; 11] = [
+    "operations",
+    "availability",
+    "throughput_per_s",
+    "latency_ms_p50",
+    "latency_ms_p99",
+    "outage_ms_longest",
+    "recover_heal_ms",
+    "messages_per_operation",
+    "leader_changes",
+    "recovery_point_ms",
+    "recovery_time_ms",
+];
+
+/// Metrics of lost or unfinished work, which the summary always shows if nonzero. `<…>` is a wildcard.
+const WARNINGS: [&str; 8] = [
+    "lost_writes",
+    "jobs_lost",
+    "dead_letters",
+    "backlog",
+    "operations_in_flight",
+    "lag_<group>_max",
+    "unhandled_<group>",
+    "measure_lag_max",
+];
+
+/// The table of metrics and the line on the steady state.
+pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, opening: &Header, show_all: bool) -> String {
+    let is_shown = |name: &str| show_all || is_default_metric(name, loaded, opening);
+    let is_resolution = |name: &str| {
+        let mut shown = outcome.metrics.keys().filter(|metric| is_shown(metric));
+        shown.any(|metric| {
+            resolution(metric, |name| outcome.metrics.get(name).copied()).is_some_and(|(own, _)| own == name)
+        })
+    };
+    metric_table(outcome, |name| is_shown(name) || is_resolution(name)) + &steady(outcome)
+}
+
+/// Returns true if a metric is shown without `--metrics`: it is in `HEADLINES` or `WARNINGS`, or the scenario's checks
+/// or hints mention it.
+fn is_default_metric(name: &str, loaded: &ValidScenario, opening: &Header) -> bool {
+    let judged = |check: &CheckSpec| check.name().split(' ').any(|word| word == name);
+    HEADLINES.contains(&name)
+        || WARNINGS.iter().any(|warning| MetricDescriptor::neutral(warning, "").matches(name))
+        || opening.look_for.contains(&format!("`{name}`"))
+        || loaded.scenario.all_checks().any(judged)
+}
+
+/// The metrics that `is_default_metric` names, or the first few where it names almost none; the others are counted. Zeros are no news, but no
+/// availability at all is. What a table above has is not repeated.
+fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
+    const FEW: usize = 3;
+    const FIRST: usize = 12;
+    if outcome.metrics.is_empty() {
+        return String::new();
+    }
+    let listed = outcome.metrics.iter().filter(|(name, _)| !services::in_tables(name));
+    let (zero, other): (Vec<_>, Vec<_>) =
+        listed.partition(|(name, value)| **value == 0.0 && !name.starts_with("availability"));
+    let (clients, own): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
+    let mut shown: Vec<_> = own.iter().filter(|(name, _)| is_told(name)).collect();
+    if shown.len() < FEW {
+        shown = own
+            .iter()
+            .enumerate()
+            .filter(|(index, (name, _))| *index < FIRST || is_told(name))
+            .map(|(_, metric)| metric)
+            .collect();
+    }
+    let lines: Vec<(String, String)> =
+        shown.iter().map(|(name, value)| ((*name).clone(), number(**value))).collect();
+    let left = phrases::omitted_note(own.len() - shown.len(), zero.len(), clients.len());
+    format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
+}
+
+/// Formats the steady-state mean latency, or a notice that latency was still drifting at the end of the run.
+fn steady(outcome: &Outcome) -> String {
+    match steady_state(&outcome.record) {
+        Some(SteadyState::Steady { from, mean_ms, half_width_ms }) => {
+            let (mean, width) = (number(mean_ms), number(half_width_ms));
+            format!(
+                "\nsteady       from {} on: mean latency {mean} ms ± {width} ms\n",
+                moment(from.0, outcome.record.ended.0)
+            )
+        }
+        Some(SteadyState::Drifting) => {
+            "\nsteady       no: latencies still change at the end of the run\n".into()
+        }
+        None => String::new(),
+    }
+}

@@ -1,0 +1,137 @@
+//! Formats the one-screen terminal summary of a run: key moments, the scenario's hints, the verdict, faults and
+//! metrics.
+
+mod faults;
+mod metrics;
+
+use std::fmt::Write as _;
+
+use checks::verdict::{Verdict, Witness};
+use reports::data::summary::story;
+use reports::{Finding, Run};
+use scenarios::format::header_comment::Header;
+use scenarios::runner::replay::command;
+use scenarios::{CheckResult, Outcome, ValidScenario};
+use sim_core::types::number::{moment, number};
+
+use crate::terminal::colour::{self, verdict_word};
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
+use crate::terminal::{error_budgets, phrases, services};
+use faults::faults;
+use metrics::metrics;
+
+/// Options for a run's summary.
+pub struct SummaryOptions {
+    /// True if `--check-determinism` ran the scenario twice with identical results.
+    pub compared: bool,
+    /// List all metrics instead of only the main ones.
+    pub all_metrics: bool,
+}
+
+/// Formats a run's summary for the terminal.
+pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptions) -> String {
+    let colour = colour::is_enabled();
+    let seed = outcome.record.seed;
+    let header = loaded.opening();
+    let mut text = format!("{} · seed {seed}\n{}\n", loaded.name, loaded.scenario.about.trim());
+    text.push_str(&key_moments(outcome));
+    // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.
+    if !loaded.changed {
+        text.push_str(&hints(loaded, &header, Some(seed).filter(|seed| *seed != loaded.seed())));
+    }
+    let word = verdict_word(outcome.verdict(), colour);
+    let expected = match outcome.verdict() {
+        // For example, a mark was not reached in this run, or the model has no invariants.
+        "unknown" if outcome.as_expected => "no check failed".to_string(),
+        _ => outcome.rare_pass_note(loaded).unwrap_or_else(|| loaded.expectation(outcome.as_expected)),
+    };
+    // Writing to a string does not fail.
+    let _ = if outcome.checks.is_empty() {
+        writeln!(text, "\nverdict      none: the scenario has no checks")
+    } else {
+        writeln!(text, "\nverdict      {word} ({expected})")
+    };
+    let mut checks = Table::new(2, &[Left(0), Left(7), Left(0)]);
+    for check in &outcome.checks {
+        checks.row([&check.name, &verdict_word(check.verdict.word(), colour), &check.detail]);
+    }
+    text.push_str(&checks.render());
+    for check in &outcome.checks {
+        if let Verdict::Fail(witness) = &check.verdict {
+            text.push_str(&violation(witness));
+        }
+    }
+    if let Some(keys) = outcome.violated_keys(loaded) {
+        let _ = writeln!(text, "\n{keys}");
+    }
+    text.push_str(&faults(outcome));
+    text.push_str(&error_budgets::summary(loaded, outcome));
+    text.push_str(&services::summary(outcome));
+    text.push_str(&metrics(loaded, outcome, &header, options.all_metrics));
+    let marks: Vec<String> =
+        outcome.record.marks.iter().map(|(name, count)| format!("{name} {count}")).collect();
+    if !marks.is_empty() {
+        let _ = writeln!(text, "\nmarks        {}", marks.join(", "));
+    }
+    // A run stopped by the wall clock has no reproducible fingerprint. Its partial run in `--out` has its own replay
+    // command.
+    if outcome.record.events == 0 {
+        return text;
+    }
+    let twice = if options.compared { ", identical in two runs" } else { "" };
+    let events = number(outcome.record.events as f64);
+    let _ = writeln!(text, "\nfingerprint  {} ({events} events{twice})", outcome.record.fingerprint);
+    let _ = writeln!(text, "again        {}", command("run", &loaded.name, &loaded.overrides, seed));
+    let _ = writeln!(text, "step by step {}", command("replay", &loaded.name, &loaded.overrides, seed));
+    text
+}
+
+/// Formats the run's one-sentence summary and key moments.
+fn key_moments(outcome: &Outcome) -> String {
+    let finding = |check: &CheckResult| Finding {
+        check: check.name.clone(),
+        verdict: check.verdict.clone(),
+        detail: check.detail.clone(),
+    };
+    let findings: Vec<Finding> = outcome.checks.iter().map(finding).collect();
+    let metrics: Vec<(String, f64)> =
+        outcome.metrics.iter().map(|(name, value)| (name.clone(), *value)).collect();
+    let run = Run { findings: &findings, metrics: &metrics, ..Run::of(&outcome.record) };
+    let story = story(&run, None);
+    let mut moments = Table::new(2, &[Right(0), Left(0)]);
+    for key_moment in &story.moments {
+        moments.row([&moment(key_moment.at.0, outcome.record.ended.0), &key_moment.text]);
+    }
+    format!("\n{}\n{}", phrases::wrapped(&story.sentence, ""), moments.render())
+}
+
+/// Formats the "look for" and "change next" hints from the scenario's header comment.
+fn hints(loaded: &ValidScenario, header: &Header, seed: Option<u64>) -> String {
+    let mut text = String::new();
+    if !header.look_for.is_empty() {
+        // The hint quotes times and values from the scenario's default seed, so name that seed if another was used.
+        let of = seed.map_or_else(String::new, |_| format!(" (with seed {})", loaded.seed()));
+        text.push_str(&format!("\nlook for{of}\n{}\n", phrases::wrapped(&header.look_for, "  ")));
+    }
+    if !header.changes.is_empty() {
+        text.push_str("\nchange next\n");
+    }
+    for change in &header.changes {
+        if let Some(command) = change.command("run", &loaded.name, seed) {
+            text.push_str(&format!("  {command}\n"));
+        }
+        text.push_str(&phrases::wrapped(&change.effect, "    "));
+        text.push('\n');
+    }
+    text
+}
+
+/// Formats a violation's headline and step-by-step explanation.
+fn violation(witness: &Witness) -> String {
+    let mut text = format!("\n{}: {}\n", witness.anomaly, witness.headline);
+    for step in &witness.story {
+        let _ = writeln!(text, "  {step}");
+    }
+    text
+}

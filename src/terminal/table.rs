@@ -1,0 +1,87 @@
+//! Terminal tables: plain columns, two spaces apart, without borders.
+
+use comfy_table::{CellAlignment, ColumnConstraint, Width, presets};
+use scenarios::format::escape::visible;
+
+/// Spaces between two columns.
+const GAP: u16 = 2;
+/// Longer cells lose their middle, because comfy-table counts widths in 16 bits.
+const CELL_CHARS_MAX: usize = 10_000;
+
+/// A column's alignment and minimum width.
+#[derive(Clone, Copy, Debug)]
+pub enum Column {
+    Left(u16),
+    Right(u16),
+}
+
+/// A table under construction. A header is an ordinary first row.
+pub struct Table {
+    indent: u16,
+    columns: Vec<Column>,
+    cells: comfy_table::Table,
+}
+
+impl Table {
+    /// An empty table. If a row has more cells than `columns`, the last column repeats.
+    pub fn new(indent: u16, columns: &[Column]) -> Table {
+        let mut cells = comfy_table::Table::new();
+        cells.load_style(presets::NOTHING);
+        Table { indent, columns: columns.to_vec(), cells }
+    }
+
+    /// Appends a row. It may have fewer cells than other rows.
+    pub fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) {
+        // `output::print` restores the colours of verdicts. Their codes are equally long, so columns stay aligned.
+        let shown = |cell: &str| visible(&files::truncate_middle(cell, CELL_CHARS_MAX)).into_owned();
+        self.cells.add_row(cells.into_iter().map(|cell| shown(cell.as_ref())).collect::<Vec<String>>());
+    }
+
+    /// The rows as lines without trailing spaces.
+    pub fn render(mut self) -> String {
+        for (index, column) in self.cells.column_iter_mut().enumerate() {
+            let (alignment, width) = match self.columns.get(index).or(self.columns.last()) {
+                Some(Column::Right(width)) => (CellAlignment::Right, *width),
+                Some(Column::Left(width)) => (CellAlignment::Left, *width),
+                None => (CellAlignment::Left, 0),
+            };
+            let padding = if index == 0 { self.indent } else { GAP };
+            column.set_padding((padding, 0));
+            column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(padding + width)));
+            column.set_cell_alignment(alignment);
+        }
+        self.cells.lines().map(|line| format!("{}\n", line.trim_end())).collect()
+    }
+}
+
+/// A table of two left-aligned columns.
+pub fn pairs(indent: u16, rows: &[(String, String)]) -> String {
+    let mut table = Table::new(indent, &[Column::Left(0)]);
+    for (left, right) in rows {
+        table.row([left, right]);
+    }
+    table.render()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Column::{Left, Right};
+    use super::{Table, pairs};
+
+    #[test]
+    fn columns_line_up() {
+        let mut table = Table::new(2, &[Left(0), Right(4)]);
+        table.row(["a", "1", "2"]);
+        table.row(["日本", "12345"]);
+        table.row(["\u{7}", "", "3"]);
+        assert_eq!(table.render(), "  a         1     2\n  日本  12345\n  ␇               3\n");
+        assert_eq!(pairs(0, &[]), "");
+    }
+
+    #[test]
+    fn a_huge_cell_is_abridged() {
+        let text = pairs(0, &[("name".into(), "word ".repeat(100_000))]);
+        assert!(text.starts_with("name  word") && text.contains("more characters"), "{text}");
+        assert_eq!(text.lines().count(), 1);
+    }
+}
