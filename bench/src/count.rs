@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
-use sim_core::env::network::Draws;
+use sim_core::env::network::LinkRngScope;
 
 use crate::squall;
 
@@ -40,7 +40,9 @@ pub fn fixed(workload: &str, size: u32, amount: u64) -> Result<(), String> {
     let events = match workload {
         "H" => squall::advance(&mut squall::hold_world(size), span_ns),
         "P" => squall::advance(&mut squall::ping_world(1, size, u32::MAX, LinkRngScope::PerLink), span_ns),
-        "P-sender" => squall::advance(&mut squall::ping_world(1, size, u32::MAX, LinkRngScope::PerSender), span_ns),
+        "P-sender" => {
+            squall::advance(&mut squall::ping_world(1, size, u32::MAX, LinkRngScope::PerSender), span_ns)
+        }
         "S" => (0..amount).map(squall::seed).sum(),
         "S-empty" => (0..amount).map(squall::short_seed).count() as u64,
         "R" => {

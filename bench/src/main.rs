@@ -17,10 +17,10 @@ mod worker;
 
 use std::io::Write;
 use std::path::Path;
-use std::process::{ExitCode, self};
+use std::process::{self, ExitCode};
 
 use clap::Parser;
-use sim_core::env::network::Draws;
+use sim_core::env::network::LinkRngScope;
 
 use bare::queues::{Calendar, Heap, Radix};
 use options::{Command, Compare, Options};

@@ -39,7 +39,7 @@ fn main() {
 
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures wall time")]
 fn one(nodes: u32, exchange: Exchange, freely: bool) {
-    let second = SimDuration::secs(1);
+    let (second, end) = (SimDuration::secs(1), SimDuration::secs(1000));
     let model = Rumor {
         exchange,
         pace: if freely {
@@ -81,11 +81,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         },
         clients: Vec::new(),
         faults: Vec::new(),
-        schedule: Schedule {
-            heal_at: SimDuration::secs(1000),
-            stop_at: SimDuration::secs(1000),
-            end_at: SimDuration::secs(1000),
-        },
+        schedule: Schedule { heal_at: end, stop_at: end, end_at: end },
         tie_break: None,
     })
     .expect("a sound configuration");

@@ -5,9 +5,9 @@ pub mod raft;
 use std::hint::black_box;
 use std::time::Instant;
 
-use sim_core::env::network::Draws;
-use sim_core::{LinkConfig, Context, Node, Peer, Distribution, Time, Ratio, World, WorldConfig};
-use sim_core::types::time::Span;
+use sim_core::SimDuration;
+use sim_core::env::network::LinkRngScope;
+use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, Time, World, WorldConfig};
 
 use crate::worker::{Measured, Slices};
 
@@ -103,7 +103,7 @@ pub fn ping_world(seed: u64, nodes: u32, hops: u32, draws: LinkRngScope) -> Worl
     world_of(config)
 }
 
-/// Node count from which workload P uses one random stream per sender, as [`Draws`] recommends.
+/// Node count from which workload P uses one random stream per sender, as [`LinkRngScope`] recommends.
 const BY_SENDER: u32 = 1_000;
 
 /// Advances simulated time by `span_ns` and returns the number of events handled.

@@ -4,8 +4,8 @@
 
 use std::time::Instant;
 
-use scenarios::{Loaded, RunOptions};
 use scenarios::runner::run;
+use scenarios::{RunOptions, ValidScenario};
 
 use crate::worker::{Measured, cpu_s};
 

@@ -9,7 +9,7 @@ use squall::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct Decided {
     /// Maximum time from the start of a transaction until a participant learns the decision.
-    pub within: Span,
+    pub within: SimDuration,
 }
 
 impl Check for Decided {
@@ -18,9 +18,9 @@ impl Check for Decided {
     // Not a safety property: a fault can delay a decision for as long as it lasts.
     const SAFETY: bool = false;
 
-    fn judge(&self, run: &Finished<'_>) -> Judged {
+    fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         let waits = run.record.measures.get("decided_after_ns").into_iter().flatten();
-        let Some(longest) = waits.map(|wait| Span(wait.value as u64)).max() else {
+        let Some(longest) = waits.map(|wait| SimDuration(wait.value as u64)).max() else {
             return verdict::unknown("nothing to check: no participant learned a decision");
         };
         let line = format!("the last participant knew a decision after {longest} (limit: {})", self.within);
@@ -32,8 +32,8 @@ impl Check for Decided {
 pub struct Aborts;
 
 impl MetricSet for Aborts {
-    const METRICS: &'static [About] =
-        &[About::less("aborted_share", "share of transactions that the coordinator aborted")];
+    const METRICS: &'static [MetricDescriptor] =
+        &[MetricDescriptor::less("aborted_share", "share of transactions that the coordinator aborted")];
 
     fn measure(record: &Record, _: &Phases, metrics: &mut Metrics) {
         let all = &record.history.entries;

@@ -14,7 +14,7 @@ use squall::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct Commit {
     /// Timeout after which the coordinator aborts and an in-doubt participant queries the coordinator.
-    pub timeout: Span,
+    pub timeout: SimDuration,
     /// Deliberate bug: the coordinator announces its decision before it is on disk. Default: false.
     #[serde(default)]
     pub early_announcement: bool,

@@ -12,9 +12,9 @@ use squall::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct Lock {
     /// Time after which the lock service takes the lock back.
-    pub lease: Span,
+    pub lease: SimDuration,
     /// Time that a worker needs between its read and its write.
-    pub work: Span,
+    pub work: SimDuration,
     /// Deliberate bug: the storage ignores fencing tokens. Default: false.
     #[serde(default)]
     pub unfenced: bool,
@@ -39,18 +39,18 @@ type Ctx<'a> = Context<'a, Message, u64>;
 
 /// Grants the lock to one worker after another.
 pub struct LockService {
-    lease: Span,
+    lease: SimDuration,
     token: u64,
     is_held: bool,
     queue: VecDeque<Peer>,
 }
 
 impl Node for LockService {
-    type Config = Span;
+    type Config = SimDuration;
     type Message = Message;
     type Timer = u64;
 
-    fn boot(lease: &Span, _: &mut Ctx<'_>) -> LockService {
+    fn boot(lease: &SimDuration, _: &mut Ctx<'_>) -> LockService {
         LockService { lease: *lease, token: 0, is_held: false, queue: VecDeque::new() }
     }
 
@@ -120,18 +120,18 @@ impl Node for Storage {
 
 /// A node that increments the counter for a client while holding the lock.
 pub struct Worker {
-    work: Span,
+    work: SimDuration,
     request: Option<RequestId>,
     token: u64,
     value: i64,
 }
 
 impl Node for Worker {
-    type Config = Span;
+    type Config = SimDuration;
     type Message = Message;
     type Timer = u64;
 
-    fn boot(work: &Span, _: &mut Ctx<'_>) -> Worker {
+    fn boot(work: &SimDuration, _: &mut Ctx<'_>) -> Worker {
         Worker { work: *work, request: None, token: 0, value: 0 }
     }
 

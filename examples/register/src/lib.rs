@@ -8,23 +8,23 @@ use squall::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct Register {
     /// Delay before a write is sent to the other nodes.
-    pub delay: Span,
+    pub delay: SimDuration,
 }
 
 pub struct Replica {
     nodes: u32,
-    delay: Span,
+    delay: SimDuration,
     value: Value,
 }
 
 type Ctx<'a> = Context<'a, Value, ()>;
 
 impl Node for Replica {
-    type Config = (u32, Span);
+    type Config = (u32, SimDuration);
     type Message = Value;
     type Timer = ();
 
-    fn boot((nodes, delay): &(u32, Span), _: &mut Ctx<'_>) -> Replica {
+    fn boot((nodes, delay): &(u32, SimDuration), _: &mut Ctx<'_>) -> Replica {
         Replica { nodes: *nodes, delay: *delay, value: Value::Nil }
     }
 
@@ -58,7 +58,7 @@ impl Model for Register {
     const NAME: &'static str = "Register";
     const SUMMARY: &'static str = "a register that every node copies";
 
-    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<(u32, Span)>> {
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<(u32, SimDuration)>> {
         cluster.alike((cluster.nodes, self.delay))
     }
 

@@ -13,16 +13,16 @@ use squall::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct Store {
     /// Time for which a primary may serve clients after it pings the monitor.
-    pub lease: Span,
+    pub lease: SimDuration,
     /// Time without a ping after which the monitor replaces a node. Should exceed `lease`.
-    pub timeout: Span,
+    pub timeout: SimDuration,
     /// Deliberate bug: the lease starts when the monitor's reply arrives, not when the ping was sent. Default: false.
     #[serde(default)]
     pub late_lease: bool,
 }
 
 const MONITOR: Peer = Peer::node(0);
-const PING: Span = Span::ms(20);
+const PING: SimDuration = SimDuration::ms(20);
 const REPLICAS: [Peer; 2] = [Peer::node(1), Peer::node(2)];
 
 /// The primary and backup that the monitor appointed for an epoch.
@@ -77,8 +77,8 @@ impl Node for Replica {
     type Message = Message;
     type Timer = ();
 
-    const WORDS: Option<Words> =
-        Some(Words { roles: &["primary", "backup"], marks: &["failover"], messages: &["message"] });
+    const WORDS: Option<Vocabulary> =
+        Some(Vocabulary { roles: &["primary", "backup"], marks: &["failover"], messages: &["message"] });
 
     fn boot(store: &Store, ctx: &mut Ctx<'_>) -> Replica {
         ctx.arm((), PING);

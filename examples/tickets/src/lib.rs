@@ -10,11 +10,11 @@ use squall::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct Tickets {
     /// Time without a heartbeat after which the backup takes over.
-    pub patience: Span,
+    pub patience: SimDuration,
 }
 
 pub struct Machine {
-    patience: Span,
+    patience: SimDuration,
     last: i64,
     serves: bool,
 }
@@ -22,11 +22,11 @@ pub struct Machine {
 type Ctx<'a> = Context<'a, i64, ()>;
 
 impl Node for Machine {
-    type Config = Span;
+    type Config = SimDuration;
     type Message = i64;
     type Timer = ();
 
-    fn boot(patience: &Span, ctx: &mut Ctx<'_>) -> Machine {
+    fn boot(patience: &SimDuration, ctx: &mut Ctx<'_>) -> Machine {
         ctx.arm((), *patience);
         Machine { patience: *patience, last: 0, serves: ctx.me().index() == 0 }
     }
@@ -75,7 +75,7 @@ impl Model for Tickets {
     const NAME: &'static str = "Tickets";
     const SUMMARY: &'static str = "a ticket machine and its backup";
 
-    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Span>> {
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<SimDuration>> {
         cluster.alike(self.patience)
     }
 

@@ -1,7 +1,7 @@
 //! A custom check that the ticket machine is linearizable.
 
 use serde::{Deserialize, Serialize};
-use squall::checks::linearizability::{Object, Options, check_object};
+use squall::checks::{Object, Options, check_object};
 use squall::prelude::*;
 
 /// Checks that tickets are issued in the order 1, 2, 3 …
@@ -26,7 +26,7 @@ impl Check for Numbered {
     const NAME: &'static str = "Numbered";
     const SUMMARY: &'static str = "tickets have the numbers 1, 2, 3 … in order";
 
-    fn judge(&self, run: &Finished<'_>) -> Judged {
+    fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         let verdict = check_object(&run.record.history, self, &Options::default());
         verdict::told(verdict, "each ticket has the next number")
     }

@@ -107,7 +107,7 @@ mod tests {
             include_str!("caller/mod.rs"),
             include_str!("server/cores.rs"),
             include_str!("database/mod.rs"),
-            include_str!("node.rs"),
+            include_str!("node/mod.rs"),
             include_str!("platform/rollout/controller.rs"),
             include_str!("server/interpreter.rs"),
             include_str!("platform/autoscaling/scaler.rs"),

@@ -1,16 +1,16 @@
 //! Parses and handles the JSON requests that the player sends to the WebAssembly engine.
 
-use reports::{Finding, Played};
-use reports::pages::player::Player;
-use scenarios::{Capsule, Outcome, RunOptions, Loaded};
-use scenarios::studies::explore::SeedSummary;
-use scenarios::runner::probe::one_request;
-use scenarios::runner::{run, recording, replay};
-use sim_core::types::time::Span;
-use sim_core::Time;
+use reports::Finding;
+use reports::pages::player::{Player, PlayerData};
 use scenarios::format::library;
+use scenarios::runner::probe::one_request;
+use scenarios::runner::{recording, replay, run};
+use scenarios::studies::explore::SeedSummary;
+use scenarios::{Capsule, Outcome, RunOptions, ValidScenario};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use sim_core::SimDuration;
+use sim_core::Time;
 
 /// Placeholder file name for a pasted capsule. The capsule contains the scenario's real name.
 const PASTED: &str = "scenario.ron";

@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::Summarize;
 use crate::format::limits::CHECK;
 use crate::runner::Outcome;
-use crate::studies::options::metric::MARK_PREFIX;
+
+/// Prefix of the metrics that count marks.
+pub const MARK_PREFIX: &str = "mark_";
 
 /// Identifies a run by seed and candidate. Sorts by seed first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -201,7 +201,8 @@ pub mod options {
         pub use crate::studies::options::goal::{Objective, Requirement};
     }
     pub mod metric {
-        pub use crate::studies::options::metric::{MARK_PREFIX as MARK, Metric, direction_name as word};
+        pub use crate::campaigns::run_summary::MARK_PREFIX as MARK;
+        pub use crate::studies::options::metric::{Metric, direction_name as word};
     }
     pub mod parameter {
         pub use crate::studies::options::parameter::{Parameter, Range, Unit, Values, quantity};

@@ -51,26 +51,19 @@ pub fn new_crate(folder: &Path) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the Cargo dependency on squall: a path to the sources of this build if they still exist, otherwise the
+/// Returns the source of the dependency on squall: the path of this build's sources if they still exist, otherwise the
 /// published version.
 fn dependency() -> String {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
     if sources.join("Cargo.toml").is_file() {
-        format!("{{ path = {:?} }}", sources.display().to_string())
+        format!("path = {:?}", sources.display().to_string())
     } else {
-        format!("{:?}", env!("CARGO_PKG_VERSION"))
+        format!("version = {:?}", env!("CARGO_PKG_VERSION"))
     }
 }
 
 fn manifest(name: &str) -> String {
-    format!(
-        "[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = \"2024\"\n\n\
-         [dependencies]\nserde = {{ version = \"1\", features = [\"derive\"] }}\nsquall = {}\n\n\
-         [workspace]\n\n\
-         # Without optimisation, the simulator takes ten times as long.\n\
-         [profile.dev]\nopt-level = 1\ndebug = \"line-tables-only\"\n",
-        dependency()
-    )
+    format!(include_str!("../../../template/manifest.toml"), name = name, source = dependency())
 }
 
 fn readme(name: &str) -> String {

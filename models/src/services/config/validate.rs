@@ -306,18 +306,18 @@ impl Service {
                 return self.check_policies(path, edge);
             }
             let (topics, services) = (self.topics.keys(), self.services.keys().chain(self.stores.keys()));
-            let known: Vec<&String> =
-                if publishes { topics.collect::<Vec<_>>() } else { services.collect::<Vec<_>>() };
-            let known: Vec<&str> = known.into_iter().map(String::as_str).collect();
+            let known: Vec<&str> = if publishes {
+                topics.map(String::as_str).collect()
+            } else {
+                services.map(String::as_str).collect()
+            };
             let what = if publishes { "topic" } else { "service" };
             let reason = format!("there is no {what} \"{}\"; there are {}", edge.to, known.join(", "));
             return refuse(format!("{path}.to"), reason);
         };
         if publishes {
-            return refuse(
-                format!("{path}.to"),
-                format!("\"{}\" is a service; only topics are published to", edge.to),
-            );
+            let reason = format!("\"{}\" is a service; only topics are published to", edge.to);
+            return refuse(format!("{path}.to"), reason);
         }
         if let Some(route) = &edge.route
             && !spec.routes.contains_key(route)
@@ -343,10 +343,8 @@ impl Service {
             }
         }
         if edge.ttl.is_some_and(|ttl| ttl < MIN_INTERVAL) {
-            return refuse(
-                format!("{path}.ttl"),
-                format!("at least {MIN_INTERVAL}; omit it to disable caching"),
-            );
+            let reason = format!("at least {MIN_INTERVAL}; omit it to disable caching");
+            return refuse(format!("{path}.ttl"), reason);
         }
         edge.balancer
             .validate(spec.nodes())

@@ -67,9 +67,8 @@ pub fn pareto(input: &Sweep) -> Option<String> {
         } else {
             Paint::solid(PAPER).outlined(color, 2.0)
         };
-        canvas.with_tooltip(&point.label, |canvas| {
-            chart.dot(canvas, (x, y), if on_front { 7.0 } else { 5.0 }, paint)
-        });
+        let radius = if on_front { 7.0 } else { 5.0 };
+        canvas.with_tooltip(&point.label, |canvas| chart.dot(canvas, (x, y), radius, paint));
         if input.best == Some(index) {
             chart.dot(&mut canvas, (x, y), 11.0, Paint::line(ORANGE, 3.0));
         }

@@ -5,9 +5,6 @@ use std::str::FromStr;
 
 use checks::metric::direction::{Better, better};
 
-/// Prefix of the metrics that count marks.
-pub const MARK_PREFIX: &str = "mark_";
-
 /// A metric and the direction in which it improves. A `least:` or `most:` prefix overrides the built-in direction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metric {

@@ -277,6 +277,7 @@ impl<N: EngineNode> World<N> {
         node: Peer,
         observer: &mut O,
     ) -> Flow {
+        let raw = u64::from(node.raw());
         match fault {
             Fault::Crash(how) => {
                 self.cold_slots[node.index()].down += 1;
@@ -318,18 +319,15 @@ impl<N: EngineNode> World<N> {
             // Skip a share of 0, because any entry makes each `Context::unusual` call consume a random draw.
             Fault::Unusual(share) if share.get() > 0.0 => self.hardware(node).buggify.push((id, share.get())),
             Fault::Lie { how, share } => {
-                let rng =
-                    self.streams.block(Purpose::Fault, rng_key, BYZANTINE_BLOCK | u64::from(node.raw()));
+                let rng = self.streams.block(Purpose::Fault, rng_key, BYZANTINE_BLOCK | raw);
                 self.byzantine_nodes.push(ByzantineNode::new(id, node, *how, share.get(), rng));
             }
             Fault::Stale(_) => {
-                let rng =
-                    self.streams.block(Purpose::Disk, u64::from(node.raw()), CORRUPTION_BLOCK + rng_key);
+                let rng = self.streams.block(Purpose::Disk, raw, CORRUPTION_BLOCK + rng_key);
                 self.cold_slots[node.index()].disk.get_or_insert_default().take_snapshot(id, rng);
             }
             Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) => {
-                let mut rng =
-                    self.streams.block(Purpose::Disk, u64::from(node.raw()), CORRUPTION_BLOCK + rng_key);
+                let mut rng = self.streams.block(Purpose::Disk, raw, CORRUPTION_BLOCK + rng_key);
                 self.damage_disk(id, node, |disk| match fault {
                     Fault::BitFlips(bits) => disk.flip_bits(*bits, &mut rng),
                     Fault::Truncate(bytes) => disk.truncate_longest(*bytes),

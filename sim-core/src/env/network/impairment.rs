@@ -185,55 +185,46 @@ impl Network {
             self.counts.overflowed += 1;
             return MessageDelivery::Drop(DropReason::Overflow);
         }
-        let (mut wire, mut behind) = (InProgress::new(now, now, newest), Time::ZERO);
+        let (mut wire, mut previous_arrival) = (InProgress::new(now, now, newest), Time::ZERO);
         if config.has_state() || bandwidth.is_some() {
             let state = self.states.entry((from, to)).or_default();
             if let Some(burst) = &config.burst {
                 keep *= 1.0 - burst.advance(&mut state.bad, rng.peek_unit(lane::BURST));
             }
             let free = state.busy_until;
-            match state.queue(bandwidth, config.queue, bytes, now) {
-                Some(waiting) => {
-                    latency = latency.saturating_add(waiting);
-                    let done = (now + waiting).min(LATEST_TIME);
-                    wire = InProgress::new(free.max(now).min(done), done, newest);
-                }
-                None => {
-                    self.counts.overflowed += 1;
-                    return MessageDelivery::Drop(DropReason::Overflow);
-                }
-            }
+            let Some(waiting) = state.queue(bandwidth, config.queue, bytes, now) else {
+                self.counts.overflowed += 1;
+                return MessageDelivery::Drop(DropReason::Overflow);
+            };
+            latency = latency.saturating_add(waiting);
+            let done = (now + waiting).min(LATEST_TIME);
+            wire = InProgress::new(free.max(now).min(done), done, newest);
             if config.in_order {
-                behind = state.last_arrival;
+                previous_arrival = state.last_arrival;
                 latency = state.in_order(now, latency);
             }
         }
         let lost = rng.peek_unit(lane::LOSS) >= keep;
         let corrupted = !lost && rng.peek_unit(lane::CORRUPT) < corrupt;
-        let mut again = None;
-        if !lost && !corrupted && rng.peek_unit(lane::DUPLICATE) >= single {
+        let again = (!lost && !corrupted && rng.peek_unit(lane::DUPLICATE) >= single).then(|| {
             rng.skip(lane::REST);
-            again = Some(config.latency_of(kind).sample(&mut rng).saturating_add(link.distance));
-        }
+            config.latency_of(kind).sample(&mut rng).saturating_add(link.distance)
+        });
         let holds_up = |overlay: &LinkFault| overlay.adds_delay() && overlay.applies_to((from, to), newest);
         let late = self.link_faults.iter().any(holds_up);
         if late {
-            let again = again.map(|again| now + again);
-            let (link, arrives) = ((from, to), now + latency);
-            self.track_delayed(
-                DelayedMessage {
-                    link,
-                    bytes,
-                    kind,
-                    rng: draws,
-                    wire,
-                    previous_arrival: behind,
-                    arrives,
-                    duplicate_at: again,
-                    entries: [None; 2],
-                },
-                now,
-            );
+            let message = DelayedMessage {
+                link: (from, to),
+                bytes,
+                kind,
+                rng: draws,
+                wire,
+                previous_arrival,
+                arrives: now + latency,
+                duplicate_at: again.map(|again| now + again),
+                entries: [None; 2],
+            };
+            self.track_delayed(message, now);
         }
         self.counts.lost += u64::from(lost);
         self.counts.corrupted += u64::from(corrupted);

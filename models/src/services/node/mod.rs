@@ -1,10 +1,10 @@
 //! The node type of a service graph. It dispatches events to its role (users, instance, topic, database, autoscaler or
 //! controller) and to its outgoing calls.
 
+mod inspect;
+
 use std::sync::Arc;
 
-use sim_core::records::recording::StateSnapshot;
-use sim_core::types::peer::with_group_name;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::caller::{Caller, Ctx, OutgoingAttempt};
@@ -196,50 +196,6 @@ impl Node for ServiceNode {
 }
 
 impl ServiceNode {
-    /// Returns the whole graph's cost up to `at`, if it has prices.
-    pub(super) fn cost(&self, at: Time) -> Option<f64> {
-        self.plan.as_ref()?.cost(at)
-    }
-
-    /// For a database node, returns its part index, its ID within the database, and the node.
-    pub(super) fn database(&self, me: Peer) -> Option<(u16, Peer, &Database)> {
-        let Role::Store(database) = &self.role else { return None };
-        let first = self.plan.as_ref()?.parts[usize::from(self.part)].first;
-        Some((self.part, Peer::node(me.index() as u32 - first), database))
-    }
-
-    /// Returns the number of acknowledged messages or writes not yet delivered, or `None` if this node never defers
-    /// any.
-    pub(super) fn backlog(&self) -> Option<u64> {
-        match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
-            (Role::Topic(topic), _) => Some(topic.lag()),
-            (Role::Server(server), PartKind::Service(_, program)) if !program.write_backs.is_empty() => {
-                Some(server.dirty_key_count())
-            }
-            _ => None,
-        }
-    }
-
-    /// Adds the node's role-specific state and its circuit breakers to a state snapshot.
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
-        let Some(plan) = &self.plan else { return };
-        let part = &plan.parts[usize::from(self.part)];
-        glance.put("service", part.name);
-        match &self.role {
-            Role::Users(_) => {}
-            Role::Server(server) => server.glance(glance),
-            Role::Topic(topic) => glance.put("not delivered", topic.lag()),
-            Role::Store(database) => with_group_name(part.name, || database.node.glance(glance)),
-            Role::Scaler(_) => {
-                scale_target(plan, part).iter().for_each(|of| Scaler::glance(of.fleet, glance))
-            }
-            Role::Controller(_) => {
-                managed_service(plan, part).iter().for_each(|of| Controller::glance(*of, glance))
-            }
-        }
-        self.caller.glance(part, glance);
-    }
-
     /// Runs an event handler, processes the resulting policy actions, and re-arms the node's timer.
     fn handle_event(
         &mut self,
@@ -332,7 +288,7 @@ impl ServiceNode {
     /// Dispatches a message that arrived at time `arrived`.
     fn receive(
         &mut self,
-        came: Time,
+        arrived: Time,
         from: Peer,
         message: Message,
         plan: &Plan,
@@ -343,8 +299,9 @@ impl ServiceNode {
             let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
             from.index() as u32 - to.first
         };
+        let is_server = matches!(self.role, Role::Server(_));
         match message {
-            Message::Call { .. } => self.on_call(came, from, &message, part, ctx),
+            Message::Call { .. } => self.on_call(arrived, from, &message, part, ctx),
             Message::Return { attempt, edge, outcome, .. } => {
                 let attempt = Token::from_raw(attempt);
                 if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, outcome, ctx) {
@@ -355,48 +312,34 @@ impl ServiceNode {
             Message::Cancel { attempt, edge } => {
                 self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
             }
+            Message::Connect { edge } if !is_server => ctx.send(from, Message::Connected { edge, ok: true }),
             Message::Connect { edge } => {
-                if matches!(self.role, Role::Server(_)) {
-                    self.with_server(part, ctx, |server, env| server.connect(from, edge, env));
-                } else {
-                    ctx.send(from, Message::Connected { edge, ok: true });
-                }
+                self.with_server(part, ctx, |server, env| server.connect(from, edge, env));
             }
             Message::Connected { edge, ok } => {
                 let outcome = if ok { Outcome::Ok } else { Outcome::Refused };
                 self.caller.connected(plan, part, edge, instance(edge), outcome, ctx);
             }
             Message::Closed { edge } => self.caller.closed(edge, instance(edge)),
-            Message::Probe { edge, round } => {
-                if matches!(self.role, Role::Server(_)) {
-                    self.with_server(part, ctx, |server, env| {
-                        server.on_health_check(came, from, edge, round, env)
-                    });
-                } else {
-                    ctx.send(from, Message::Health { edge, round, ok: true });
-                }
-            }
+            Message::Probe { edge, round } if is_server => self.with_server(part, ctx, |server, env| {
+                server.on_health_check(arrived, from, edge, round, env);
+            }),
+            Message::Probe { edge, round } => ctx.send(from, Message::Health { edge, round, ok: true }),
             Message::Health { edge, round, ok } => self.caller.probed(edge, instance(edge), round, ok, ctx),
             Message::Twin { edge, attempt, node, other } => {
-                self.with_server(part, ctx, |server, env| {
-                    server.on_tied((from, edge, attempt), Tie::To(node, other), env);
-                });
+                let tie = Tie::To(node, other);
+                self.with_server(part, ctx, |server, env| server.on_tied((from, edge, attempt), tie, env));
             }
             Message::Begun { caller, edge, attempt } if caller == ctx.me() => {
                 self.caller.on_tied_started(edge, Token::from_raw(attempt));
             }
             Message::Begun { caller, edge, attempt } => {
-                self.with_server(part, ctx, |server, env| {
-                    server.on_tied_copy_started((caller, edge, attempt), env)
-                });
+                let copy = (caller, edge, attempt);
+                self.with_server(part, ctx, |server, env| server.on_tied_copy_started(copy, env));
             }
-            Message::Ask(asked) => {
-                self.with_database(part, ctx, |database, host| database.on_call(asked, host))
-            }
+            Message::Ask(call) => self.with_database(part, ctx, |db, host| db.on_call(call, host)),
             Message::Told { process, serial, outcome } => {
-                self.with_database(part, ctx, |database, host| {
-                    database.complete(process, serial, outcome, host)
-                });
+                self.with_database(part, ctx, |db, host| db.complete(process, serial, outcome, host));
             }
             Message::Mail(mail) => {
                 let from = Peer::node((from.index() as u32).saturating_sub(part.first));
@@ -424,7 +367,7 @@ impl ServiceNode {
     }
 
     /// Handles a call to an instance, a topic or a database.
-    fn on_call(&mut self, came: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
+    fn on_call(&mut self, arrived: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
         let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
             return;
         };
@@ -449,7 +392,7 @@ impl ServiceNode {
         };
         let origin = NewJob {
             from,
-            arrived: came,
+            arrived: arrived,
             attempt,
             edge,
             reply_bytes,

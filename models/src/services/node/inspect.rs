@@ -1,0 +1,57 @@
+//! Read-only views of a service node, for metrics and the player.
+
+use sim_core::records::recording::StateSnapshot;
+use sim_core::types::peer::with_group_name;
+use sim_core::{Peer, Time};
+
+use super::{Role, ServiceNode, managed_service, scale_target};
+use crate::services::database::Database;
+use crate::services::graph::compile::PartKind;
+use crate::services::platform::autoscaling::scaler::Scaler;
+use crate::services::platform::rollout::controller::Controller;
+
+impl ServiceNode {
+    /// Returns the whole graph's cost up to `at`, if it has prices.
+    pub(crate) fn cost(&self, at: Time) -> Option<f64> {
+        self.plan.as_ref()?.cost(at)
+    }
+
+    /// For a database node, returns its part index, its ID within the database, and the node.
+    pub(crate) fn database(&self, me: Peer) -> Option<(u16, Peer, &Database)> {
+        let Role::Store(database) = &self.role else { return None };
+        let first = self.plan.as_ref()?.parts[usize::from(self.part)].first;
+        Some((self.part, Peer::node(me.index() as u32 - first), database))
+    }
+
+    /// Returns the number of acknowledged messages or writes not yet delivered, or `None` if this node never defers
+    /// any.
+    pub(crate) fn backlog(&self) -> Option<u64> {
+        match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
+            (Role::Topic(topic), _) => Some(topic.lag()),
+            (Role::Server(server), PartKind::Service(_, program)) if !program.write_backs.is_empty() => {
+                Some(server.dirty_key_count())
+            }
+            _ => None,
+        }
+    }
+
+    /// Adds the node's role-specific state and its circuit breakers to a state snapshot.
+    pub(crate) fn glance(&self, glance: &mut StateSnapshot) {
+        let Some(plan) = &self.plan else { return };
+        let part = &plan.parts[usize::from(self.part)];
+        glance.put("service", part.name);
+        match &self.role {
+            Role::Users(_) => {}
+            Role::Server(server) => server.glance(glance),
+            Role::Topic(topic) => glance.put("not delivered", topic.lag()),
+            Role::Store(database) => with_group_name(part.name, || database.node.glance(glance)),
+            Role::Scaler(_) => {
+                scale_target(plan, part).iter().for_each(|of| Scaler::glance(of.fleet, glance))
+            }
+            Role::Controller(_) => {
+                managed_service(plan, part).iter().for_each(|of| Controller::glance(*of, glance))
+            }
+        }
+        self.caller.glance(part, glance);
+    }
+}
