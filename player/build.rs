@@ -1,4 +1,5 @@
-//! Embeds the engine of the player's page, if `cargo xtask engine` compiled it. Without it, pages play their recording.
+//! Embeds the simulation engine for the player page, if `cargo xtask engine` compiled it. Without the engine, pages
+//! only play their recording.
 
 use std::path::PathBuf;
 use std::{env, fs, io};

@@ -7,7 +7,8 @@ pub const FRAME: &str = include_str!("player.html");
 /// The player's style sheet.
 pub const STYLE: &str = include_str!("player.css");
 
-/// The build that the engine belongs to, a line end, and the engine: LZMA in base64. `cargo xtask engine` writes it; `None` without it.
+/// The WebAssembly engine: its build ID, a newline, then the LZMA-compressed module in base64. `None` unless
+/// `cargo xtask engine` has been run.
 pub const ENGINE: Option<&str> = include!(concat!(env!("OUT_DIR"), "/engine.rs"));
 
 /// JavaScript modules as (name, source), in dependency order.

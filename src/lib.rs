@@ -1,7 +1,8 @@
-//! Squall: a deterministic simulator for distributed systems, as a command line and for protocols of other crates.
+//! Squall is a deterministic simulator for distributed systems. This crate provides its command line, and the API for
+//! simulating your own protocols.
 //!
-//! A crate with a protocol of its own implements [`Model`](models::Model) and gets everything that Squall does
-//! with built-in models. [`main!`] is the whole command line; [`testing`] runs scenarios in `cargo test`:
+//! Implement [`Model`](models::Model) for your protocol to get every feature that the built-in models have. [`main!`]
+//! provides the whole command line; [`testing`] runs scenarios in `cargo test`:
 //!
 //! ```no_run
 //! use squall::prelude::*;

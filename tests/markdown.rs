@@ -1,4 +1,4 @@
-//! The repository's Markdown works on GitHub: every relative link, anchor and image resolves.
+//! Tests that the repository's Markdown works on GitHub: every relative link, anchor and image resolves.
 
 #[path = "../scenarios/examples/book/links.rs"]
 mod links;

@@ -1,4 +1,4 @@
-//! A model's names and sentences change no metric, diagnosis or colour.
+//! Tests that a model's choice of names and messages affects no metric, diagnosis or colour.
 //!
 //! One small replicated log comes in several wordings. Its bug is that a leader commits an entry without a quorum.
 

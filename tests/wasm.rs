@@ -1,5 +1,5 @@
-//! The same fingerprints on wasm32: the engine of the player's page, run with node. Skipped, saying so, where `cargo xtask engine`
-//! did not compile it from these sources, or node is not installed.
+//! Tests that the player's wasm32 engine, run with Node.js, produces the golden fingerprints. Skipped with a message if
+//! `cargo xtask engine` has not compiled it from these sources or Node.js is missing.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -9,17 +9,18 @@ use syn::ext::IdentExt as _;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit, Meta, Result, Token};
 
-/// Describes settings by their comments, under the names that serde reads.
+/// Derives reference documentation for a settings type from its doc comments, using the names that serde reads.
 ///
-/// It follows serde's `rename`, `alias`, `default` and `skip`. With `remote = "Self"` it leaves the trait to you, as serde does, and
-/// supplies the constant `DERIVED`. The name `sim_core` must be in scope; `squall::prelude` has it.
+/// The macro honours serde's `rename`, `alias`, `default` and `skip`. With `remote = "Self"` it defines the constant
+/// `DERIVED` and leaves the trait impl to you, as serde does. The name `sim_core` must be in scope; `squall::prelude`
+/// imports it.
 ///
-/// `#[describe(size)]` marks a setting that states how much there is of a resource, such as nodes or cores. Comparisons then prefer
+/// `#[describe(size)]` marks a setting that is an amount of a resource, such as nodes or cores. Comparisons then prefer
 /// the smallest sufficient value.
 ///
-/// To rename a field or a variant in files, give it `#[serde(alias = "new_name")]` and `#[describe(prefer_alias)]`. Files accept
-/// both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON stay the same. A type
-/// has its Rust name; `#[serde(rename = "OldName")]` on the type makes `OldName` its alias.
+/// To rename a field or a variant in files, give it `#[serde(alias = "new_name")]` and `#[describe(prefer_alias)]`.
+/// Files accept both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON
+/// stay the same. A type has its Rust name; `#[serde(rename = "OldName")]` on the type makes `OldName` its alias.
 #[proc_macro_derive(Describe, attributes(serde, describe))]
 pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input)
@@ -144,7 +145,7 @@ impl Notes {
         Ok(Notes { name, text: lines.join(" "), has_default, is_skipped, is_remote })
     }
 
-    /// Makes this the standard name, and the one that serde has an alias.
+    /// Makes this the standard name, and turns serde's name into an alias.
     fn prefer_name(&mut self, name: String) {
         if name != self.name {
             let alias = std::mem::replace(&mut self.name, name);

@@ -1,4 +1,5 @@
-//! Squall's models: protocols and services, written as state machines that run on the engine. Each has its own folder.
+//! Squall's models: protocols and services, written as state machines that run on the engine. They are grouped by
+//! family, and `kit` has the parts that they share.
 //!
 //! A model depends only on the engine, never on scenarios, checkers or files. To write one, implement [`Model`].
 //!

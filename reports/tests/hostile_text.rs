@@ -1,4 +1,4 @@
-//! Text from users stays text on every kind of page and in the charts on it.
+//! Tests that user-supplied text is escaped on every kind of page and in its charts.
 
 use std::path::{Path, PathBuf};
 

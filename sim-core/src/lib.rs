@@ -117,7 +117,7 @@ pub use crate::clients::workload::WorkloadConfig;
 pub use crate::clients::{ClientConfig, Routing};
 pub use crate::faults::{Crash, Fault, FaultSpec, PartitionShape, Target, Trigger};
 
-// Running and observing a world.
+// Running and observing a simulation.
 pub use crate::engine::observer::{Involved, Observer, SimEvent, Step};
 pub use crate::engine::{ClockConfig, ConfigError, NodeGroup, Schedule, States, World, WorldConfig};
 

@@ -98,8 +98,8 @@ pub fn open<'a>(
     Ok(campaign)
 }
 
-/// Closes a campaign and writes its result into the folder. Returns the folder's path if everything was written, and defers the
-/// error otherwise.
+/// Closes a campaign and writes its result into the folder. Returns the folder's path if everything was written, and
+/// defers the error otherwise.
 pub fn finish<'a>(
     campaign: &mut Campaign,
     folder: Option<&'a Folder>,

@@ -1,4 +1,7 @@
-//! The list of commands and the top-level help. Each command's file declares its own arguments.
+//! The command line: the list of commands and the top-level help. Each command's file declares its own arguments.
+//!
+//! Submodules have what the commands share: arguments, errors, shell completion, signal handling, and the guards
+//! against nondeterminism and memory exhaustion.
 
 pub(crate) mod arguments;
 pub(crate) mod campaign;

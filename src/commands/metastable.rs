@@ -29,14 +29,15 @@ pub struct MetastableArgs {
     /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
-    /// Range of the trigger's duration, as in `faults[0].lasts.Fixed=1s..30s` [default: around the duration of the only fault
-    /// that lasts a fixed time]
+    /// Range of the trigger's duration, as in `faults[0].duration.Fixed=1s..30s` [default: around the duration of the
+    /// only fault that lasts a fixed time]
     #[arg(long, value_name = "PATH=LOW..HIGH", add = crate::cli::complete::fields())]
     pub duration: Option<Parameter>,
     /// Range of the trigger's size, as in `faults[0].fault.Slow.factor=2..10:5` [default: the scenario's size]
     #[arg(long, value_name = "PATH=LOW..HIGH", add = crate::cli::complete::fields())]
     pub size: Option<Parameter>,
-    /// Range of the load, as in `clients[0].load.Open.rate=50/s..400/s:8` [default: around the rate of the first client group]
+    /// Range of the load, as in `clients[0].load.Open.rate=50/s..400/s:8` [default: around the rate of the first client
+    /// group]
     #[arg(long, value_name = "PATH=LOW..HIGH", add = crate::cli::complete::fields())]
     pub load: Option<Parameter>,
     /// Condition under which a run counts as recovered [default: availability_calm>=0.95, or availability_after>=0.95

@@ -27,7 +27,8 @@ use crate::terminal::{self, IgnoreBrokenPipe, stdout_error};
 /// Options of `replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// Scenario, capsule file, or directory written by --out. For a directory, squall replays its runs and prints any differences
+    /// Scenario, capsule file, or directory written by --out. For a directory, squall replays its runs and prints any
+    /// differences
     #[arg(value_name = "SCENARIO|CAPSULE|DIR", value_hint = ValueHint::FilePath)]
     pub scenario: String,
     /// Override a field, as in cluster.nodes=7; repeatable
@@ -45,7 +46,8 @@ pub struct ReplayArgs {
     /// Stop at this time
     #[arg(long, value_name = "TIME")]
     pub until: Option<String>,
-    /// Print only the state of each node at this time, in the terms of its protocol. For Raft: role, term, log and configuration
+    /// Print only the state of each node at this time, in the terms of its protocol. For Raft: role, term, log and
+    /// configuration
     #[arg(long, value_name = "TIME", conflicts_with_all = ["from", "until"])]
     pub at: Option<String>,
     /// Print only the causal chain of one event, starting at the root cause. LINE is the event's number in the whole

@@ -62,7 +62,8 @@ pub struct SweepArgs {
     /// Compare the best point with the runner-up on N new seeds, at least 6
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub confirm: u64,
-    /// Number of seeds per point, starting at 1, or a range A..B that excludes B. With --halving: the seeds of the first round
+    /// Number of seeds per point, starting at 1, or a range A..B that excludes B. With --halving: the seeds of the
+    /// first round
     #[arg(long, value_name = "N|A..B", default_value = "20", value_parser = seeds)]
     pub seeds: Seeds,
     /// Number of parallel runs [default: number of processors]

@@ -1,4 +1,5 @@
-//! The files of a run's `--out`: the record with its verdicts, the history, the pictures and the page.
+//! Writes the files in the `--out` folder: a run's record with its verdicts, its history, the charts and the HTML
+//! report.
 
 pub(crate) mod atomic_write;
 #[cfg_attr(not(feature = "reports"), path = "no_charts.rs")]

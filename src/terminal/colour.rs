@@ -1,4 +1,4 @@
-//! Terminal colours. Only verdicts have one.
+//! Terminal colours. Only verdicts are coloured.
 
 use std::io::IsTerminal;
 

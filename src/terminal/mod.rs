@@ -1,4 +1,6 @@
-//! Standard output: text and JSON that cannot control the terminal, and closed pipes.
+//! Terminal output. This module prints text and JSON with control characters escaped, and handles closed pipes.
+//!
+//! Submodules format run summaries, tables, sequence diagrams and progress lines.
 
 mod colour;
 mod error_budgets;

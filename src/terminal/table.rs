@@ -5,7 +5,7 @@ use scenarios::format::escape::visible;
 
 /// Spaces between two columns.
 const GAP: u16 = 2;
-/// Longer cells lose their middle, because comfy-table counts widths in 16 bits.
+/// Longer cells are truncated in the middle, because comfy-table counts widths in 16 bits.
 const CELL_CHARS_MAX: usize = 10_000;
 
 /// A column's alignment and minimum width.
@@ -32,7 +32,7 @@ impl Table {
 
     /// Appends a row. It may have fewer cells than other rows.
     pub fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) {
-        // `output::print` restores the colours of verdicts. Their codes are equally long, so columns stay aligned.
+        // `terminal::print` restores the colours of verdicts. Their codes are equally long, so columns stay aligned.
         let shown = |cell: &str| visible(&files::truncate_middle(cell, CELL_CHARS_MAX)).into_owned();
         self.cells.add_row(cells.into_iter().map(|cell| shown(cell.as_ref())).collect::<Vec<String>>());
     }

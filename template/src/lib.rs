@@ -1,5 +1,5 @@
-//! A primary-backup store. The monitor (n0) appoints a primary and a backup among the other two nodes. The primary copies
-//! each write to the backup before it replies, and serves clients only while it holds a lease from the monitor.
+//! A primary-backup store. The monitor (n0) appoints a primary and a backup among the other two nodes. The primary
+//! copies each write to the backup before it replies, and serves clients only while it holds a lease from the monitor.
 //!
 //! Data is in memory: a replica that crashes loses it, so the scenarios pause and isolate nodes.
 

@@ -1,5 +1,5 @@
-//! `squall cluster` with an engine that runs an array's tasks one after another on this machine: the same commands and the same
-//! files as Slurm's. `cargo xtask cluster` has a real engine.
+//! Tests `squall cluster` against a fake Slurm that runs array tasks sequentially on this machine.
+//! `cargo xtask cluster` uses a real scheduler.
 
 #![cfg(unix)]
 

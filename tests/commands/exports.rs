@@ -1,4 +1,5 @@
-//! Runs in the formats of other tools: each is what its specification says. `cargo xtask readers` gives them to the tools' own readers.
+//! Tests that each export format follows its specification. `cargo xtask readers` also loads the exports with the real
+//! tools.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! Every numeric setting of every model at its minimum and its maximum: the run ends with a result, a message or a limit.
+//! Every numeric setting of every model at its minimum and its maximum: the run ends with a result, a message or a
+//! limit.
 //!
 //! The settings come from the types, so they include those that no library scenario sets, optional ones, and those of
 //! variants that no scenario uses. `odd_values` samples only the fields that a scenario's text has.

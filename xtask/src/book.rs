@@ -18,7 +18,7 @@ pub fn run(sh: &Shell, scenarios: &[String]) -> Result<()> {
     build(sh, &squall, scenarios)
 }
 
-/// Builds the book with new pictures of these scenarios, or of all if there is none.
+/// Builds the book, regenerating the charts of `scenarios`, or of all scenarios if the list is empty.
 pub fn build(sh: &Shell, squall: &Path, scenarios: &[String]) -> Result<()> {
     let pages = sh.create_dir("book/pages")?;
     for page in files_below(&pages, "md")? {
@@ -63,7 +63,7 @@ fn draw_scenario(sh: &Shell, squall: &Path, name: &str, figures: &Path, out: &Pa
     sh.remove_path(figures)?;
     let output = cmd!(sh, "{squall} run {name} --out {out}").ignore_status().output()?;
     sh.write_file(figures.join("run.txt"), &output.stdout)?;
-    // The pictures of an unexpected result are worth seeing, too.
+    // Keep the charts even if the result is unexpected.
     if !output.status.success() {
         eprintln!("book: {name} does not have the result that its file expects");
         eprint!("{}", String::from_utf8_lossy(&output.stderr));

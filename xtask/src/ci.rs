@@ -1,4 +1,4 @@
-//! The gate: its steps in order, and the time of each.
+//! The CI pipeline: runs its steps in order and times each.
 
 use std::time::Instant;
 
@@ -27,7 +27,7 @@ enum Step {
     Clippy,
     /// The README's test command, which includes the golden fingerprints
     Test,
-    /// Published figures, over many seeds
+    /// Reproduction of published results, over many seeds
     Figures,
     /// Formatting, lints and tests of the benchmarks
     Bench,
@@ -54,7 +54,7 @@ enum Step {
 }
 
 pub fn run(sh: &Shell, options: &Options) -> Result<()> {
-    // The gate builds everything once, and incremental state would take more disk than the rest.
+    // CI builds everything once, and incremental state would take more disk than the rest.
     sh.set_var("CARGO_INCREMENTAL", "0");
     sh.set_var("CARGO_PROFILE_DEV_DEBUG", "0");
     let is_selected = |step: &&Step| {

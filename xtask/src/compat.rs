@@ -1,4 +1,5 @@
-//! The compatibility suite: checks today's crates and binary against the released commits, as recorded in `tests/compat`.
+//! The compatibility suite: checks today's crates and binary against the released commits, as recorded in
+//! `tests/compat`.
 
 use std::path::{Path, PathBuf};
 

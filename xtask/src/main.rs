@@ -1,4 +1,4 @@
-//! `cargo xtask`: the gate, and every task that needs more than one Cargo command. Each task has a file.
+//! `cargo xtask`: the CI pipeline, and every task that needs more than one Cargo command. Each task has a file.
 
 #![expect(clippy::disallowed_methods, reason = "tasks measure wall time; they are no part of a run")]
 
@@ -34,11 +34,11 @@ enum Task {
     ///
     /// Requires node, xz and a compiler for wasm32-unknown-unknown. Without rustup's, the task unpacks Debian's.
     Engine,
-    /// Build the book, with a page and pictures for each scenario of the library
+    /// Build the book, with a page and charts for each scenario of the library
     ///
     /// SQUALL names a binary to use instead of building one. Without mdbook, the pages stay in book/pages.
     Book {
-        /// Run only these scenarios, and keep the pictures of the others
+        /// Run only these scenarios, and keep the charts of the others
         scenarios: Vec<String>,
     },
     /// Build the book and test it in headless Chromium

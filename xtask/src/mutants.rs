@@ -1,4 +1,5 @@
-//! Mutation testing of Raft and the quorums, with the tests of their crate and the golden fingerprints of their scenarios.
+//! Mutation testing of Raft and the quorums, with the tests of their crate and the golden fingerprints of their
+//! scenarios.
 
 use std::collections::BTreeMap;
 use std::path::Path;

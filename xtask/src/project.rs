@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use xshell::{Cmd, Shell, cmd};
 
-/// How the README's first command begins.
+/// The prefix of the README's first command.
 pub const FIRST_COMMAND: &str = "cargo run --release";
 
 pub fn root() -> &'static Path {

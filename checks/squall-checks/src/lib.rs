@@ -1,6 +1,7 @@
 //! Consistency checkers, property checks and metrics for simulated runs and external histories.
 //!
-//! They depend only on histories and run records, never on a protocol's internals.
+//! `histories` reads and writes history files, `query` checks them by model name, and `stats` summarizes many runs. All
+//! depend only on histories and run records, never on a protocol's internals.
 
 #[doc(hidden)]
 mod compat;

@@ -1,4 +1,5 @@
-//! Gossip protocols: rumor mongering, anti-entropy, Plumtree, SWIM, failure detectors and CRDTs.
+//! Gossip protocols: rumor mongering, anti-entropy, Plumtree, push-sum, SWIM and CRDTs, and a benchmark of failure
+//! detectors.
 
 pub(crate) mod crdt;
 pub(crate) mod detector_benchmark;

@@ -30,15 +30,15 @@ use surviving_writes::SurvivingWrites;
 pub type Loop<M> =
     fn(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>;
 
-/// A model, as its settings in a scenario file. `Default` is not asked for: a file says what it wants, and a field
-/// may be left out only where its type's own serde default documents what that means.
+/// A simulated system. Implement this trait on the type that holds the model's settings in a scenario file. `Default`
+/// is not required: a file may omit only the fields that have a documented serde default.
 ///
 /// A model requires five members: [`Node`](Model::Node), [`Invariants`](Model::Invariants), [`NAME`](Model::NAME),
 /// [`SUMMARY`](Model::SUMMARY) and [`groups`](Model::groups). The others are optional hooks:
 ///
 /// | group | purpose | start with |
 /// |---|---|---|
-/// | names and state | pictures, the player and `diagnose` | [`terminology`](Model::terminology), [`inspect`](Model::inspect) |
+/// | names and state | charts, the player and `diagnose` | [`terminology`](Model::terminology), [`inspect`](Model::inspect) |
 /// | settings | reject an invalid scenario before it runs | [`check_settings`](Model::check_settings) |
 /// | clients | the operations and consistency levels that nodes support | [`offers`](Model::offers) |
 /// | checks and metrics | facts that only the nodes' state has | [`invariants`](Model::invariants), [`held`](Model::held) |
@@ -69,14 +69,15 @@ pub trait Model:
     /// targets. `None` if they are not all known in advance.
     const WORDS: Option<Vocabulary> = <Self::Node as Node>::WORDS;
 
-    /// The classes of its roles and the labels of its messages. Default: names have their conventional meaning.
+    /// Declares the classes of the model's roles and the labels of its messages. Default: names have their conventional
+    /// meaning.
     #[must_use]
     fn terminology() -> Terminology {
         Terminology::new()
     }
 
-    /// Shows a node's state in the protocol's own terms, for the player, `diagnose` and `replay --at`. The first two call it
-    /// after every step, so add only a few fields. Default: nothing.
+    /// Shows a node's state in the protocol's own terms, for the player, `diagnose` and `replay --at`. The first two
+    /// call it after every step, so add only a few fields. Default: nothing.
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
         crate::compat::views::inspect(state, view);
     }
@@ -97,10 +98,11 @@ pub trait Model:
         Ok(())
     }
 
-    /// The same as [`Model::check_settings`], which it calls by default. Implement only one of the two.
+    /// Validates the settings, with the error as a pair of strings. The default calls `check_settings`; implement only
+    /// one of the two.
     ///
     /// # Errors
-    /// The field, as a path below the model's settings or as `cluster.nodes`, and what is wrong with it.
+    /// Returns the invalid field (a path within the model's settings, or `cluster.nodes`) and the reason.
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
         self.check_settings(cluster).map_err(|error| (error.path, error.message))
     }
@@ -326,7 +328,7 @@ pub struct Delays {
 pub struct DiskView {
     /// A few lines of human-readable text.
     pub text: String,
-    /// The same information as JSON.
+    /// The node's state as JSON.
     pub json: serde_json::Value,
 }
 

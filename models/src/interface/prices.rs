@@ -3,7 +3,7 @@
 /// Checks that each (field, price) pair has a finite, non-negative price.
 ///
 /// # Errors
-/// The first invalid field, and why it is invalid.
+/// Returns the first invalid field and the reason.
 pub fn check_prices(all: &[(&'static str, f64)]) -> Result<(), (&'static str, String)> {
     match all.iter().find(|(_, price)| !(price.is_finite() && *price >= 0.0)) {
         Some((field, price)) => Err((field, format!("a finite price of 0 or more, found {price}"))),

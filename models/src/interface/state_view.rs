@@ -20,8 +20,8 @@ pub enum NodeState<'a, M: Model> {
 
 /// A node's state for people and programs.
 ///
-/// A model adds fields with the methods of [`StateSnapshot`]. The player and `diagnose` follow the fields from step to step, and
-/// `replay --at` derives its text and JSON from them. A model may replace those two with longer versions.
+/// A model adds fields with the methods of [`StateSnapshot`]. The player and `diagnose` follow the fields from step to
+/// step, and `replay --at` derives its text and JSON from them. A model may replace those two with longer versions.
 #[derive(Debug)]
 pub struct StateView<'a> {
     fields: &'a mut StateSnapshot,
@@ -38,7 +38,7 @@ impl<'a> StateView<'a> {
         StateView { fields, is_full: false, moment: None, text: String::new(), json: None }
     }
 
-    /// A view that collects text and JSON too. A node that is up requires `moment`.
+    /// Creates a view that also collects text and JSON. `moment` is required if the node is up.
     #[must_use]
     pub fn full(fields: &'a mut StateSnapshot, moment: Option<&'a ObservedAt>) -> StateView<'a> {
         StateView { is_full: true, moment, ..StateView::brief(fields) }
@@ -50,7 +50,8 @@ impl<'a> StateView<'a> {
         self.moment
     }
 
-    /// Replaces the derived text. Only a full view calls `text`. With a text of its own, a view has no derived JSON.
+    /// Replaces the text derived from the fields. Only a full view calls `text`. Setting the text disables the derived
+    /// JSON.
     pub fn text(&mut self, text: impl FnOnce() -> String) {
         if self.is_full {
             self.text = text();

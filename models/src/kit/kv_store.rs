@@ -1,8 +1,8 @@
-//! The state machine that a replicated log drives: a map from keys to values. Client sessions make a retried write take
-//! effect once (Ongaro's dissertation, §6.3).
+//! The replicated key-value state machine, with client sessions (Raft dissertation §6.3) so that a retried write is
+//! applied once.
 //!
-//! It offers registers, lists, counters, sets, queues and stacks under each key, and transactions over several.
-//! Not modelled: locks and calls of services, which are rejected; the end of sessions, which last for a run.
+//! Each key can be a register, list, counter, set, queue or stack, and transactions can span keys. Locks and service
+//! calls are rejected. Sessions never expire.
 
 use sim_core::collections::int_map::IntMap;
 use sim_core::{Answer, Call, Key, MicroOp, Operation, Value};
@@ -69,7 +69,7 @@ impl KvStore {
         KvStore { deduplicates, ..KvStore::default() }
     }
 
-    /// Whether the store offers a call.
+    /// Returns whether the store supports this kind of operation.
     #[must_use]
     pub fn offers(call: &Call) -> bool {
         !matches!(call, Call::Acquire | Call::Release | Call::Invoke { .. })
@@ -271,7 +271,7 @@ impl KvStore {
         }
     }
 
-    /// The state that was saved; `None` if the bytes are something else.
+    /// Restores a state written by `save`. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn load(deduplicates: bool, bytes: &[u8]) -> Option<KvStore> {
         let mut reader = Reader(bytes);

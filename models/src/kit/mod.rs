@@ -1,5 +1,15 @@
-//! Parts that several protocols use: the key-value store and its commands, a replicated log with epochs, and the queue
-//! of messages that wait for a sync. Each protocol picks the parts that it needs.
+//! Building blocks that several protocols share.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `kv_store`, `command` | the replicated key-value store and its commands |
+//! | `replicated_log` | a log with epochs, which a primary writes and replicas copy |
+//! | `wal`, `sync_queue` | a write-ahead log, and messages that wait for its sync |
+//! | `agreement` | the agreement invariant of consensus protocols |
+//! | `detector` | failure detectors |
+//! | `lease` | a leased lock |
+//! | `incarnation` | request IDs that stay unique across restarts |
+//! | `hash` | hash functions for integer keys |
 
 pub(crate) mod agreement;
 mod command;

@@ -1,7 +1,7 @@
 //! A log that one primary writes and replicas copy. Primary-backup, chain replication and Zab use it.
 //!
-//! An epoch begins with each new primary, as PostgreSQL's timelines do. Only one primary writes entries of an epoch, so two
-//! logs that have an entry of one epoch at one index are equal up to there.
+//! An epoch begins with each new primary, as PostgreSQL's timelines do. Only one primary writes entries of an epoch, so
+//! two logs that have an entry of one epoch at one index are equal up to there.
 
 use std::fmt;
 use std::sync::Arc;

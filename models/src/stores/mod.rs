@@ -1,4 +1,5 @@
-//! Key-value stores without a consensus log: Dynamo-style quorums, primary-backup, chain replication and a single server.
+//! Key-value stores without a consensus log: Dynamo-style quorums, primary-backup, chain replication and a single
+//! server.
 
 pub mod chain;
 pub mod primary_backup;

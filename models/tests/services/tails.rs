@@ -76,7 +76,7 @@ fn losers_of_a_hedge_do_not_eject_who_is_well() {
         .collect();
     let (least, most) = (each.iter().min().expect("20"), each.iter().max().expect("20"));
     assert!(*least as f64 > 0.8 * *most as f64, "{each:?}");
-    // With `cancels`, the losing attempts are cancelled, which is not a failure either.
+    // With `propagate_cancel`, the losing attempts are cancelled, which is not a failure either.
     assert_eq!(record.history.counts().1, 0);
 }
 

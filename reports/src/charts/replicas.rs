@@ -1,7 +1,7 @@
 //! Charts replica divergence over time: how many objects are stale on each replica, and the most siblings it stores for
 //! one object.
 //!
-//! Requires replica sampling, which the `Agrees` check enables.
+//! Requires replica sampling, which the `ReplicasConverge` check enables.
 
 use std::collections::BTreeMap;
 

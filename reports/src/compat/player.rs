@@ -43,10 +43,10 @@ pub fn live_section(run: &Run<'_>, played: &PlayerData<'_>, source: &Source<'_>)
     with_player(run, played, Some(source), |player| player.section(run))
 }
 
-/// Writes the pictures of a recorded run, and its page with the player.
+/// Writes the charts of a recorded run, and its HTML report with the player.
 ///
 /// # Errors
-/// As of [`write_player`].
+/// Returns the errors of `write_player`.
 #[cfg(feature = "pictures")]
 pub fn write_played(
     run: &Run<'_>,
@@ -56,10 +56,10 @@ pub fn write_played(
     with_player(run, played, None, |player| write_player(run, player, folder))
 }
 
-/// The same with a player that can change the run.
+/// Writes the charts of a recorded run, and its HTML report with a player that can modify and rerun the scenario.
 ///
 /// # Errors
-/// As of [`write_player`].
+/// Returns the errors of `write_player`.
 #[cfg(feature = "pictures")]
 pub fn write_live(
     run: &Run<'_>,

@@ -128,7 +128,7 @@ impl Lanes {
         &self.roles[segment.role]
     }
 
-    /// The times at which a node took a leading role, with the lane and the segment, in order of time.
+    /// Returns the lane index and segment for each time a node became leader, in time order.
     pub(crate) fn elections_won(&self, roles: &Roles) -> Vec<(usize, Segment)> {
         let mut won: Vec<(usize, Segment)> = Vec::new();
         for (i, lane) in self.lanes.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! Input data for reports in addition to the run record: check verdicts, metrics and the replay command.
+//! Input data for reports in addition to the run record: check verdicts, metrics and the replay command. Submodules
+//! derive the data that charts and pages show, such as node lanes, phases and the run's summary.
 //!
 //! This crate defines these types itself so that it depends only on records and verdicts.
 

@@ -1,10 +1,11 @@
-//! A sheet to draw on, and the SVG it becomes: shapes, hatches, text with a halo, tooltips, a title and a description.
+//! An SVG canvas with shapes, hatch patterns, outlined text, tooltips, a title and a description.
 //!
-//! A writer of our own rather than plotters' SVG backend, because a picture here needs what that one has not:
-//! patterns besides colours, titles and descriptions for those who cannot see it, tooltips, halos, fractions of a
-//! pixel, and the width of a text without a font. plotters still draws the charts' axes, grids and series, onto
-//! this same sheet (see [`crate::draw::plotters_backend`]). Only presentation attributes are written and no style sheet, so that slides
-//! and editors show what browsers show. Not covered: gradients, scripts, external references.
+//! plotters' SVG backend lacks features needed here: fill patterns, screen-reader text, tooltips, text halos, subpixel
+//! coordinates, and text measurement without a font. plotters still draws the axes, grids and series of charts onto
+//! this canvas (see `plotters_backend`).
+//!
+//! The output uses presentation attributes instead of a style sheet, so slide tools and editors render it as browsers
+//! do. Gradients, scripts and external references are not supported.
 
 use maud::{Markup, Render, html};
 

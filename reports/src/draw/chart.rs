@@ -1,4 +1,5 @@
-//! A chart's frame: a rectangle with two axes. plotters draws its grid, ticks, labels and titles; `series.rs` has the data.
+//! A chart's frame: a rectangle with two axes. plotters draws its grid, ticks, labels and titles; `series.rs` has the
+//! data.
 
 use plotters::chart::ChartBuilder;
 use plotters::drawing::{DrawingAreaErrorKind, IntoDrawingArea};

@@ -1,4 +1,4 @@
-//! The last step of every HTML, SVG and XML document.
+//! Converts finished HTML, SVG and XML documents to text.
 //!
 //! Documents are [`maud::Markup`]: `html!` escapes each interpolated value unless it already is markup.
 

@@ -1,6 +1,6 @@
-//! plotters draws here: a drawing backend that puts its lines, areas and circles on a [`Canvas`].
+//! A plotters drawing backend that draws lines, areas and circles on a `Canvas`.
 //!
-//! plotters counts in whole units; one unit is a tenth of a pixel, so that curves stay smooth.
+//! plotters uses integer coordinates, so one unit is a tenth of a pixel to keep curves smooth.
 
 use std::convert::Infallible;
 
@@ -37,7 +37,7 @@ impl<'a> CanvasBackend<'a> {
         CanvasBackend { canvas, height, dash, paint: None }
     }
 
-    /// The same pen, with one paint for every shape.
+    /// Returns this backend with `paint` applied to every shape.
     #[cfg(feature = "pictures")]
     pub(crate) fn with_paint(self, paint: Paint) -> CanvasBackend<'a> {
         CanvasBackend { paint: Some(paint), ..self }

@@ -159,7 +159,7 @@ pub fn fault_fill(fault: &str) -> Fill {
     Fill::Solid(listed.map_or(NETWORK_FAULT, |(color, _)| *color))
 }
 
-/// The colour of network faults, and of interventions by hand.
+/// The colour of network faults and manual interventions.
 const NETWORK_FAULT: Color = Color(0xf3e58a);
 /// The colour of each fault, by the name that records give it.
 const FAULT_COLORS: [(Color, &[&str]); 3] = [

@@ -1,7 +1,7 @@
-//! Text as pictures need it: measured without a font, cut to a width, wrapped.
+//! Text helpers for charts: width measurement without a font file, truncation and wrapping.
 //!
-//! Widths are those of DejaVu Sans, which is wider than the fonts most machines show, so what fits here fits there.
-//! Not covered: shaping, kerning, hyphenation, and the reading of font files.
+//! Widths come from DejaVu Sans, which is wider than most common fonts, so text that fits here fits elsewhere. There is
+//! no shaping, kerning or hyphenation.
 
 pub use sim_core::types::number::counted as count;
 

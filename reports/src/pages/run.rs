@@ -50,7 +50,7 @@ fn summary_html(run: &Run<'_>) -> Markup {
 }
 
 pub(crate) fn page_with_player(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
-    // `play` builds both as markup, and its public functions return them as text.
+    // The `player` module builds both as markup, and its public functions return them as text.
     let (head, player) = (PreEscaped(player::head()), PreEscaped(player.to_string()));
     html_document(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
 }
@@ -146,7 +146,7 @@ pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narro
     }
 }
 
-/// A picture, and its variant with larger text for narrow screens. Both are finished SVG from a canvas.
+/// Embeds a chart and its larger-text variant for narrow screens. Both are finished SVG from a canvas.
 fn figure(wide: &str, narrow: Option<&str>) -> Markup {
     let Some(narrow) = narrow else { return html! { figure { (PreEscaped(wide)) } } };
     // IDs must be unique in a page, so `timeline-title` becomes `timeline-narrow-title`.

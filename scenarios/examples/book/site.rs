@@ -1,6 +1,7 @@
 //! Converts the book's sources into pages of the built site.
 //!
-//! The sources link to files of the repository, so that they work on GitHub. The site links to the generated pages instead.
+//! The sources link to files of the repository, so that they work on GitHub. The site links to the generated pages
+//! instead.
 
 use super::links::{resolve, targets};
 

@@ -1,5 +1,5 @@
 //! Searches for a known bug from the library, and decides whether its documented fix makes a failing run pass.
-//! `tests/museum.rs` shares this file.
+//! `tests/studies/museum.rs` shares this file.
 
 use std::fmt;
 

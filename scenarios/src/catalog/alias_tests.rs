@@ -235,7 +235,7 @@ fn the_library_uses_standard_names() {
     }
 }
 
-/// A scenario in aliases wherever there are any.
+/// A scenario that uses an alias wherever one exists.
 const ALIASED: &str = r#"(
     about: "aliases",
     model: Crdt(kind: GCounter, sends: Deltas, every: "100ms"),

@@ -55,7 +55,7 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     if !sections.is_empty() {
         return Ok(sections.join("\n\n"));
     }
-    // Results name a check by its alias, in small letters.
+    // Results use a check's alias, in lower case.
     let checks = CheckSpec::SHAPE.members();
     if let Some(check) =
         checks.iter().find(|check| check.aliases().any(|alias| normalize(alias) == normalize(name)))
@@ -112,7 +112,8 @@ fn normalize(name: &str) -> String {
     name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
 }
 
-/// The field at a path of a scenario, then the type that it holds. The path may lead through variants, items and aliases.
+/// Describes the scenario field at a dotted path, followed by its type. The path may include variants, list indexes and
+/// aliases.
 fn at_path(path: &str) -> Vec<String> {
     let mut names = path.split('.').map(|name| name.split('[').next().unwrap_or(name));
     let first = names.next().and_then(|name| Scenario::SHAPE.member(name));
@@ -123,7 +124,7 @@ fn at_path(path: &str) -> Vec<String> {
     [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect()
 }
 
-/// The same path with standard names. Listings write `[]` for any item.
+/// Rewrites a path with standard names. Listings write `[]` for any list item.
 fn standard(path: &str) -> String {
     if path.contains("[]") {
         return field_paths::standard(&path.replace("[]", "[0]")).replace("[0]", "[]");

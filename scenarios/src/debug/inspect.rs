@@ -1,6 +1,6 @@
-//! The nodes of a run at one instant, in their protocol's own terms, for people and for programs.
+//! Shows the protocol state of every node at one instant of a run, as text or JSON.
 //!
-//! What a node shows of itself is its model's business ([`models::Model::inspect`]).
+//! Each model defines how its nodes are shown ([`models::Model::inspect`]).
 
 use std::fmt;
 

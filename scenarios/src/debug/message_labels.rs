@@ -13,8 +13,8 @@ use sim_core::{Fingerprint, Observer, SimEvent, Time, Violation};
 use crate::format::validated::ValidScenario;
 use crate::runner::driver::drive_until_panic;
 
-/// Puts the model's label before the text of each line in which a message arrives or is lost. It omits a label that differs
-/// from the message's kind only in case. Lines do not have the kind as data, so this repeats the run.
+/// Puts the model's label before the text of each line in which a message arrives or is lost. It omits a label that
+/// differs from the message's kind only in case. Lines do not have the kind as data, so this repeats the run.
 pub fn label_messages(loaded: &ValidScenario, seed: u64, lines: &mut [TraceLine]) {
     let model = loaded.scenario.model.get();
     let terminology = model.terminology();

@@ -43,7 +43,7 @@ pub fn text(name: &str) -> Option<&'static str> {
     FILES.iter().find(|(entry_name, _)| *entry_name == name).map(|(_, text)| *text)
 }
 
-/// One sentence on a scenario or comparison of the library: its `description`.
+/// Returns the one-sentence `description` of a library scenario or comparison.
 #[must_use]
 pub fn about(name: &str) -> Option<String> {
     Document::parse(either(name)?, name, Shape::NOTHING, &[]).ok()?.field("description")?.read().ok()

@@ -7,7 +7,8 @@ use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::driver::drive_until_panic;
 
-/// Repeats a run until its violation and asks the invariants. The result is empty if no invariant failed.
+/// Repeats a run up to its violation, and returns the nodes and log entries that the invariants report. The result is
+/// empty if no invariant failed.
 pub(crate) fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
     let (scenario, record) = (&loaded.scenario, &outcome.record);
     let name = CheckSpec::Invariants.name();

@@ -1,4 +1,6 @@
 //! Runs one scenario with one seed and evaluates its checks and metrics.
+//!
+//! Submodules also replay and record a run, check its determinism, and catch a model's panics.
 
 pub(crate) mod convergence_sampler;
 pub mod determinism;

@@ -35,7 +35,7 @@ pub fn record(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>) -> 
     record_annotated(loaded, outcome, from).map(|(recording, _)| recording)
 }
 
-/// The same as [`record`], with the meaning of the recorded texts.
+/// Records a run like `record`, and also returns the annotations that interpret the recorded texts.
 #[must_use]
 pub fn record_annotated(
     loaded: &ValidScenario,

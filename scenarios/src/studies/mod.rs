@@ -1,4 +1,6 @@
 //! Studies that run many seeds: `explore`, `compare`, `sweep`, `metastable`, `advise` and `hunt`.
+//!
+//! `options` parses their shared options, and `shard` splits a study across machines.
 
 pub mod advise;
 pub mod compare;

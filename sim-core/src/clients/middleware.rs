@@ -1,5 +1,5 @@
 //! State for clients that use policy layers (timeouts, retries, hedging), and the layer tokens of each operation.
-//! `world/layers.rs` executes the actions that the layers request.
+//! `engine/clients/middleware.rs` executes the actions that the layers request.
 
 use crate::policy::{Layer, PolicyActions, Stack, Token};
 use crate::types::value::{Call, Key};

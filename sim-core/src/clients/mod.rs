@@ -7,7 +7,7 @@
 //!
 //! [`workload`] defines the operations, [`load`] their arrival times, [`script`] hand-written sequences, and [`retry`]
 //! timeouts and retries. `session` has the state of a client, `operation` the state of an operation, `route` chooses
-//! nodes, and `patience` tracks timeouts.
+//! nodes, and `timeouts` tracks timeouts.
 
 pub(crate) mod consistency_level;
 mod hot_key;
@@ -88,7 +88,8 @@ impl ClientConfig {
         }
     }
 
-    /// Estimates how many operations the group issues by `stop_at`. See [`Load::expected_operations`] for the loads that count as 0.
+    /// Estimates how many operations the group issues by `stop_at`. See [`Load::expected_operations`] for the loads
+    /// that count as 0.
     pub(crate) fn expected_operations(&self, stop_at: SimDuration) -> f64 {
         let active_ns = self.stop.map_or(stop_at, |stop| stop.min(stop_at)).0.saturating_sub(self.start.0);
         f64::from(self.count) * self.load.expected_operations(SimDuration(active_ns))

@@ -32,7 +32,8 @@ fn area(points: &[(SimDuration, f64)]) -> f64 {
         .sum()
 }
 
-/// Returns the time from `now` until the rate integrates to `amount` arrivals, or [`SimDuration::FOREVER`] if it never does.
+/// Returns the time from `now` until the rate integrates to `amount` arrivals, or [`SimDuration::FOREVER`] if it never
+/// does.
 pub(super) fn time_for(
     points: &[(SimDuration, f64)],
     repeats: bool,

@@ -39,7 +39,7 @@ pub(crate) struct Attempt {
     pub(crate) number: u32,
 }
 
-/// The place where a new timeout was stored, which determines whether the caller must schedule it.
+/// The slot in which a new timeout was stored, which determines whether the caller must schedule it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimeoutSlot {
     /// At the head of the list. The caller must put it on the event queue.

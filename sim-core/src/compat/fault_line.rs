@@ -44,7 +44,7 @@ impl FaultLine {
         FaultLine { when, target, fault, lasts: None, swarm: Ratio::ONE, keep_up: 0 }
     }
 
-    /// The same line with this duration.
+    /// Sets a fixed duration for the fault.
     #[must_use]
     pub fn lasting(self, span: SimDuration) -> FaultLine {
         FaultLine { lasts: Some(Distribution::Fixed(span)), ..self }
@@ -53,7 +53,7 @@ impl FaultLine {
     /// Checks every field against the names of a cluster.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self, names: &Names) -> Result<(), (&'static str, String)> {
         FaultSpec::from(self.clone()).validate(names).map_err(|error| (error.field, error.message))
     }
@@ -80,10 +80,10 @@ impl From<PlannedFault> for FaultLine {
 }
 
 impl Vocabulary {
-    /// The same as [`Vocabulary::check_fault_specs`].
+    /// Checks the names in `lines`, as `Vocabulary::check_fault_specs` does.
     ///
     /// # Errors
-    /// The first name that no node uses.
+    /// Returns the first name that no node uses.
     pub fn check_faults(&self, lines: &[FaultLine]) -> Result<(), UndefinedName> {
         self.check_fault_specs(&lines.iter().cloned().map(FaultSpec::from).collect::<Vec<_>>())
     }

@@ -30,10 +30,10 @@ impl<N: EngineNode> World<N> {
         World::with_faults(config, &[])
     }
 
-    /// The same as [`World::new`], with `faults` after those of the configuration.
+    /// Creates a simulation like `World::new`, with `faults` appended to those of the configuration.
     ///
     /// # Errors
-    /// Those of [`World::new`].
+    /// Returns the errors of `World::new`.
     pub fn with_faults(
         config: WorldConfig<N::Config>,
         faults: &[FaultSpec],

@@ -157,10 +157,10 @@ impl<C> WorldConfig<C> {
         self.validate_with_faults(&[])
     }
 
-    /// Checks the whole configuration, with `faults` after its own.
+    /// Validates the whole configuration, with `faults` appended to its own.
     ///
     /// # Errors
-    /// The path of the first invalid field, and why it is invalid.
+    /// Returns the path of the first invalid field and the reason.
     pub fn validate_with_faults(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
         self.layout().validate(&self.fault_plan(faults))
     }

@@ -93,8 +93,8 @@ pub(super) fn expand_sync_id(low: u32, latest: SyncId) -> SyncId {
     SyncId(latest.0.wrapping_sub(latest.0.wrapping_sub(low) & SYNC_ID_MASK))
 }
 
-/// A pending event that does not fit in a queue entry. Like [`clients::ClientAction`], it has a 32-bit tag so that it is copied
-/// in whole words.
+/// A pending event that does not fit in a queue entry. Like [`clients::ClientAction`], it has a 32-bit tag so that it
+/// is copied in whole words.
 #[repr(u32)]
 pub(super) enum Event {
     Done {

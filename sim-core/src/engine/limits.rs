@@ -2,8 +2,8 @@
 //! threads.
 //!
 //! The event loop counts down to the next check of all limits, so a run without limits pays one comparison per
-//! iteration. The checks are deterministic. Only a stop through the [`ProgressHandle`] can end the same run at a different
-//! event.
+//! iteration. The checks are deterministic. Only a stop through the [`ProgressHandle`] can end the same run at a
+//! different event.
 
 use std::mem::size_of;
 use std::ops::ControlFlow;

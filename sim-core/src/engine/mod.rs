@@ -1,9 +1,9 @@
 //! The simulation engine: nodes, network, clients and faults on one event queue, and the event loop.
 //!
 //! The loop pops the earliest event, ordered by (time, source, the source's sequence number), processes it, and records
-//! its effects. The engine knows no protocol. Submodules cover configuration ([`config`]), startup, event encoding,
-//! prefetching, node events, handler effects, clients (with replies, timeouts and policies), fault injection, manual
-//! interventions, resource [`limits`], and the final record.
+//! its effects. The engine knows no protocol. Submodules cover the event queue, observers, configuration ([`config`]),
+//! startup, event encoding, prefetching, node events, handler effects, clients (with replies, timeouts and policies),
+//! fault injection, manual interventions, resource [`limits`], and the final record.
 
 mod apply_intervention;
 mod build;
@@ -140,7 +140,7 @@ struct ColdSlot {
 struct Hardware<N: EngineNode> {
     clock: Clock,
     processor: Processor<N>,
-    /// Active `Unusual` (buggify) faults on this node, as (injection ID, probability).
+    /// Active `Buggify` faults on this node, as (injection ID, probability).
     buggify: Vec<(u32, f64)>,
 }
 
@@ -288,11 +288,11 @@ impl<N: EngineNode> World<N> {
         &self.record.nodes
     }
 
-    /// Runs until nothing is due at `until` or before. May be called again with a later instant.
+    /// Processes all events due at or before `until`. Call it again with a later time to continue.
     ///
     /// # Errors
-    /// Breaks with the violation that an observer saw; the world stays as it was then, and the record will hold it.
-    /// After a normal [`observer::stop`] it breaks too, and the record holds no violation.
+    /// Breaks with the violation that an observer reported. The simulation stops in that state, and the record includes
+    /// the violation. It also breaks after a normal `observer::stop`, but then the record has no violation.
     pub fn run<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
         if let Some(violation) = &self.record.violation {
             return ControlFlow::Break(violation.clone());

@@ -1,7 +1,8 @@
 //! Observers, which see every event and can stop a run but cannot change it.
 //!
 //! They are dispatched statically, so a run without an observer pays nothing. Combine several as a tuple, or make one
-//! optional with `Option`. [`ErasedObserver`] uses dynamic dispatch, so that observers can share one compiled event loop.
+//! optional with `Option`. [`ErasedObserver`] uses dynamic dispatch, so that observers can share one compiled event
+//! loop.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -122,8 +123,8 @@ pub trait Observer<N: EngineNode> {
         let _ = link;
     }
 
-    /// The nodes and log entries of the violation that this observer returned last. `diagnose` and the player follow them.
-    /// With `None`, they follow those that the violation's detail names.
+    /// The nodes and log entries of the violation that this observer returned last. `diagnose` and the player follow
+    /// them. With `None`, they follow those that the violation's detail names.
     fn involved(&self) -> Option<Involved> {
         None
     }
@@ -134,8 +135,8 @@ pub trait Observer<N: EngineNode> {
     }
 }
 
-/// The value that an observer returns to end a run without a violation. Its [`Observer::has_stopped`] must return true from
-/// then on. The `Violation` inside is an empty placeholder.
+/// The value that an observer returns to end a run without a violation. Its [`Observer::has_stopped`] must return true
+/// from then on. The `Violation` inside is an empty placeholder.
 pub fn stop(at: Time) -> ControlFlow<Violation> {
     ControlFlow::Break(Violation { at, node: Peer::ENGINE, property: String::new(), detail: String::new() })
 }
@@ -157,7 +158,8 @@ impl Involved {
         Involved { nodes: nodes.into_iter().collect(), entries: entries.into_iter().collect() }
     }
 
-    /// The fallback for an observer without [`Observer::involved`]: those that the detail of a record's violation names.
+    /// Extracts the nodes and log entries from the text of a record's violation. This is the fallback for an observer
+    /// that does not implement `Observer::involved`.
     #[must_use]
     pub fn named_in(record: &Record) -> Involved {
         let named = |violation: &Violation| conventions::involved(record, &violation.detail);

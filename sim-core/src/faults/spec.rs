@@ -7,7 +7,8 @@ use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
 
-/// A fault to inject: when, where and for how long. Pass a list of them to [`World::with_faults`](crate::engine::RunSummary::with_faults).
+/// A fault to inject: when, where and for how long. Pass a list of them to
+/// [`World::with_faults`](crate::engine::RunSummary::with_faults).
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct FaultSpec {
@@ -56,7 +57,7 @@ impl FaultSpec {
         }
     }
 
-    /// The same fault with a fixed duration.
+    /// Sets a fixed duration for the fault.
     #[must_use]
     pub fn lasting(self, duration: SimDuration) -> FaultSpec {
         FaultSpec { duration: Some(Distribution::Fixed(duration)), ..self }

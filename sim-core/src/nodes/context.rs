@@ -268,8 +268,8 @@ impl<M, T> Context<'_, M, T> {
     pub fn truncate(&mut self, file: FileId, len: u64) {
         self.disk().truncate(file, len);
     }
-    /// Starts a sync that makes all earlier writes durable. [`Node::on_synced`](crate::nodes::Node::on_synced) is called
-    /// on completion. Syncs complete in the order in which they started.
+    /// Starts a sync that makes all earlier writes durable. [`Node::on_synced`](crate::nodes::Node::on_synced) is
+    /// called on completion. Syncs complete in the order in which they started.
     #[inline]
     pub fn sync(&mut self) -> SyncId {
         let sync = self.disk().begin_sync();
@@ -317,8 +317,8 @@ impl<M, T> Context<'_, M, T> {
     pub fn work_due_at(&self, done: Time) -> ScheduledWork {
         ScheduledWork { work: InProgress::new(self.now(), done, 0), cost: done.since(self.now) }
     }
-    /// Postpones work in progress by `paused_for`, the length of a pause. If `paused_for` is zero, stretches the remaining work
-    /// by the current slowdown faults instead.
+    /// Postpones work in progress by `paused_for`, the length of a pause. If `paused_for` is zero, stretches the
+    /// remaining work by the current slowdown faults instead.
     pub fn delay_work(&self, own: &mut ScheduledWork, paused_for: SimDuration) {
         if paused_for > SimDuration::ZERO {
             own.work.begun += paused_for;

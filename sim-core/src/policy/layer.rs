@@ -37,9 +37,9 @@ pub enum Layer {
     /// Hedged requests: a copy goes out before the first request has failed.
     ///
     /// This differs from gRPC's `hedgingPolicy`. Here a call fails as soon as all copies in flight have failed; gRPC
-    /// sends the next copy at once after a non-fatal status. No retry budget limits the copies; gRPC's `retryThrottling`
-    /// does. `copies` excludes the first request; gRPC's `maxAttempts` includes it, and is at most 5 by default. gRPC
-    /// does not combine hedging with retries.
+    /// sends the next copy at once after a non-fatal status. No retry budget limits the copies; gRPC's
+    /// `retryThrottling` does. `copies` excludes the first request; gRPC's `maxAttempts` includes it, and is at most 5
+    /// by default. gRPC does not combine hedging with retries.
     Hedge(HedgeConfig),
     /// Circuit breaker: blocks calls while too many fail.
     Breaker(BreakerConfig),

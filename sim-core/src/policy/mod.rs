@@ -55,10 +55,10 @@ pub enum Guard {
     /// to another node where the routing allows it. A retry budget also limits copies. Tied copies are not available,
     /// because a node does not know of the other copy.
     ///
-    /// This differs from gRPC's `hedgingPolicy`. Here an attempt fails as soon as all copies in flight have failed; gRPC
-    /// sends the next copy at once after a non-fatal status. Each copy restarts `timeout`, and the slower copies are not
-    /// cancelled; gRPC has one deadline and cancels them. `copies` excludes the first request; gRPC's `maxAttempts`
-    /// includes it, and is at most 5 by default. gRPC does not combine hedging with retries.
+    /// This differs from gRPC's `hedgingPolicy`. Here an attempt fails as soon as all copies in flight have failed;
+    /// gRPC sends the next copy at once after a non-fatal status. Each copy restarts `timeout`, and the slower copies
+    /// are not cancelled; gRPC has one deadline and cancels them. `copies` excludes the first request; gRPC's
+    /// `maxAttempts` includes it, and is at most 5 by default. gRPC does not combine hedging with retries.
     Hedge(HedgeConfig),
     /// Time limit for an operation, including all its attempts. Requests carry the deadline to the nodes.
     Deadline(SimDuration),

@@ -1,7 +1,7 @@
 //! Facts about a whole run: the group of each node, and the cost.
 //!
-//! Programs build a [`Record`] by literal, so it cannot gain fields. Reserved entries of [`Record::measures`] hold these
-//! facts instead, and only this module knows their encoding.
+//! Programs build a [`Record`] by literal, so it cannot gain fields. Reserved entries of [`Record::measures`] hold
+//! these facts instead, and only this module knows their encoding.
 
 use crate::compat::groups::guess_group;
 use crate::records::{Measure, Record};
@@ -17,7 +17,8 @@ impl Record {
     pub const COST_KEY: &'static str = "cost_billionths";
 
     /// The name of a node's [group](crate::engine::NodeGroup): `db1` for the node `db10`, if the configuration says so.
-    /// Empty for a client, and in clusters too large to name. A record that lacks the groups falls back on the nodes' names.
+    /// Empty for a client, and in clusters too large to name. A record that lacks the groups falls back on the nodes'
+    /// names.
     #[must_use]
     pub fn group_of(&self, node: Peer) -> &str {
         let Some(info) = self.nodes.get(node.index()).filter(|_| !node.is_client()) else { return "" };
@@ -28,8 +29,8 @@ impl Record {
         recorded.unwrap_or_else(|| guess_group(&self.nodes, node.index()))
     }
 
-    /// Stores the group of each node, by index. A node's name begins with that of its group, so the first node of each group
-    /// and the length of that prefix suffice.
+    /// Stores the group of each node, by index. A node's name begins with that of its group, so the first node of each
+    /// group and the length of that prefix suffice.
     pub(crate) fn set_groups(&mut self, groups: &[String]) {
         let starts = (0..groups.len()).filter(|&index| index == 0 || groups[index] != groups[index - 1]);
         let start = |index: usize| Measure {

@@ -98,8 +98,8 @@ impl Outcome {
 }
 
 impl Entry {
-    /// Creates a pending entry with a placeholder read. [`Entry::set_operation`] fills in the real operation afterwards, which
-    /// avoids moving it.
+    /// Creates a pending entry with a placeholder read. [`Entry::set_operation`] fills in the real operation
+    /// afterwards, which avoids moving it.
     #[inline(always)]
     pub(crate) fn pending(process: u32, invoked: Time, invoked_index: u64) -> Entry {
         Entry {

@@ -135,8 +135,8 @@ impl Member {
     }
 }
 
-/// The aliases that the derive macro lists at the end of a comment. They have no field, because other crates build [`Member`]
-/// and [`Description`] by literals.
+/// The aliases that the derive macro lists at the end of a comment. They have no field, because other crates build
+/// [`Member`] and [`Description`] by literals.
 fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
     let list = text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
     list.into_iter().flat_map(|(list, _)| list.split("`, `"))

@@ -1,4 +1,4 @@
-//! Number formats for people: counts, decimals, percentages, durations and sizes.
+//! Human-readable number formats: counts, decimals, percentages, durations and sizes.
 //!
 //! The output is the same on every machine and ignores locales.
 

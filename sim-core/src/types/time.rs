@@ -68,8 +68,8 @@ impl SimDuration {
     pub const fn secs(n: u64) -> SimDuration {
         SimDuration(n * 1_000_000_000)
     }
-    /// Converts seconds to the nearest nanosecond. Returns zero for negative values and NaN, and [`SimDuration::FOREVER`] on
-    /// overflow.
+    /// Converts seconds to the nearest nanosecond. Returns zero for negative values and NaN, and
+    /// [`SimDuration::FOREVER`] on overflow.
     #[must_use]
     pub fn from_secs_f64(seconds: f64) -> SimDuration {
         SimDuration::from_ns_f64(seconds * 1e9)

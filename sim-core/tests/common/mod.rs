@@ -146,7 +146,7 @@ pub fn at(seconds: u64) -> Time {
     Time(seconds * 1_000_000_000)
 }
 
-/// Builds a world and runs it to the end of its schedule.
+/// Builds a simulation and runs it to the end of its schedule.
 pub fn world(config: WorldConfig<Config>) -> World<Beater> {
     let end = Time::ZERO + config.schedule.end_at;
     let mut world = World::new(config).expect("a sound configuration");

@@ -41,11 +41,12 @@ pub struct CheckArgs {
     /// History files, plain or gzipped, or directories that contain a history, such as a Jepsen or Maelstrom store
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Object or property to check: register, key-value, multi-register, set, queue, stack, priority-queue, counter, mutex,
-    /// log, list-append, rw-register, set-full, bank, counter-bounds, long-fork, write-skew, convergence, staleness,
-    /// durability, updates, delivery, effects. Or a Maelstrom workload: echo, unique-ids, broadcast, g-set, g-counter, pn-counter,
-    /// lin-kv, kafka, txn-list-append, txn-rw-register. Or a consistency model for registers: sequential, causal, read-atomic, monotonic-reads …
-    /// [default: inferred for each file from its store and its operations]
+    /// Object or property to check: register, key-value, multi-register, set, queue, stack, priority-queue, counter,
+    /// mutex, log, list-append, rw-register, set-full, bank, counter-bounds, long-fork, write-skew, convergence,
+    /// staleness, durability, updates, delivery, effects. Or a Maelstrom workload: echo, unique-ids, broadcast, g-set,
+    /// g-counter, pn-counter, lin-kv, kafka, txn-list-append, txn-rw-register. Or a consistency model for registers:
+    /// sequential, causal, read-atomic, monotonic-reads … [default: inferred for each file from its store and its
+    /// operations]
     #[arg(long, value_parser = lowercase, default_value = "", hide_default_value = true)]
     pub model: String,
     /// File format: auto, jepsen-edn, jepsen-text, json-lines, porcupine-etcd, porcupine-kv
@@ -76,7 +77,8 @@ pub struct CheckArgs {
     /// bank: allow negative balances
     #[arg(long)]
     pub allow_negative: bool,
-    /// convergence, durability, updates, delivery, effects: time that a key has to settle after its last write, such as 500ms [default: 0s]
+    /// convergence, durability, updates, delivery, effects: time that a key has to settle after its last write, such as
+    /// 500ms [default: 0s]
     #[arg(long, value_name = "DURATION")]
     pub settle: Option<SimDuration>,
     /// staleness: maximum number of newer versions that a read may miss

@@ -1,7 +1,7 @@
 //! Kubernetes: an indexed job, <https://kubernetes.io/docs/concepts/workloads/controllers/job/>.
 //!
-//! The API server names each job (`generateName`), so a submission never touches an existing job. Every command names the
-//! context and the namespace of the submission, so a later `kubectl config use-context` cannot redirect it.
+//! The API server names each job (`generateName`), so a submission never touches an existing job. Every command names
+//! the context and the namespace of the submission, so a later `kubectl config use-context` cannot redirect it.
 
 use std::fmt;
 use std::io::{self, IsTerminal};

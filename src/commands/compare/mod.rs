@@ -50,16 +50,16 @@ pub struct CompareArgs {
     /// Create a candidate for each value of a field; repeat for a grid over several fields
     #[arg(long, value_name = "PATH=V1,V2,…", add = crate::cli::complete::fields())]
     pub vary: Vec<Vary>,
-    /// Metrics to compare; write least:NAME or most:NAME for a metric without a known direction [default: the comparison's,
-    /// else all]
+    /// Metrics to compare; write least:NAME or most:NAME for a metric without a known direction [default: the
+    /// comparison's, else all]
     #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics())]
     pub metric: Vec<String>,
-    /// Bound that the recommended candidate must meet, as in availability>=99.9%; repeatable. The first --metric ranks the
-    /// candidates that meet every bound
+    /// Bound that the recommended candidate must meet, as in availability>=99.9%; repeatable. The first --metric ranks
+    /// the candidates that meet every bound
     #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
     pub require: Vec<Requirement>,
-    /// Largest regression allowed from the baseline, as in latency_ms_p99<=+5% or availability>=-0.001; repeatable. Exits 1 if
-    /// a candidate regresses by more, else 0
+    /// Largest regression allowed from the baseline, as in latency_ms_p99<=+5% or availability>=-0.001; repeatable.
+    /// Exits 1 if a candidate regresses by more, else 0
     #[arg(long = "gate", value_name = "METRIC<=+BOUND", conflicts_with = "shard", add = crate::cli::complete::metrics())]
     pub gate: Vec<Gate>,
     /// Write each --gate as a test case to FILE, in the JUnit format of CI systems
@@ -72,11 +72,12 @@ pub struct CompareArgs {
     /// [default: the comparison's, else 100]
     #[arg(long, value_name = "N|A..B", value_parser = seeds)]
     pub seeds: Option<Seeds>,
-    /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none [default:
-    /// the comparison's, else 0%]
+    /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none
+    /// [default: the comparison's, else 0%]
     #[arg(long, value_name = "SHARE")]
     pub precision: Option<Ratio>,
-    /// Recommend a smaller or cheaper candidate if it is worse than the best by at most SHARE [default: the comparison's, else 2%]
+    /// Recommend a smaller or cheaper candidate if it is worse than the best by at most SHARE [default: the
+    /// comparison's, else 2%]
     #[arg(long, value_name = "SHARE")]
     pub margin: Option<Ratio>,
     /// Maximum number of seeds with --precision

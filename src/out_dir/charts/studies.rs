@@ -1,4 +1,4 @@
-//! The pictures and pages of campaigns: explorations, comparisons, sweeps and searches for a tipping point.
+//! Writes the charts and HTML reports of explorations, comparisons, sweeps and searches for a tipping point.
 
 use std::path::Path;
 

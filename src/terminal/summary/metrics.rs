@@ -59,8 +59,8 @@ fn is_default_metric(name: &str, loaded: &ValidScenario, opening: &Header) -> bo
         || loaded.scenario.all_checks().any(judged)
 }
 
-/// The metrics that `is_default_metric` names, or the first few where it names almost none; the others are counted. Zeros are no news, but no
-/// availability at all is. What a table above has is not repeated.
+/// Formats the metrics that `is_told` selects, adding the first 12 if it selects fewer than 3, and counts the rest.
+/// Omits zeros (except availability) and metrics already in the service tables.
 fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     const FEW: usize = 3;
     const FIRST: usize = 12;

@@ -49,7 +49,7 @@ fn list(modules: &Modules) -> Vec<String> {
                         lines.push(format!("alias {inner} {own}"));
                     }
                     Target::Module(own) => queue.push_back((inner.clone(), own)),
-                    // A `use` of this name would be content with the module.
+                    // A `use` of this name would also succeed by importing the module.
                     Target::Item(_) if is_also_module => lines.push(format!("generic members {path} {name}")),
                     Target::Item(own) => {
                         items.insert(name.as_str());

@@ -5,9 +5,9 @@
 //! read back equal.
 //!
 //! A format may leave open the initial value of a register and the meaning of a `nil` read. This module decides both,
-//! so that checkers see only the types of [`sim_core::types::value`]. By default, a `nil` read may have returned anything. A
-//! register starts at `nil`, or at 0 or `""` if that value was read before any write of it. Porcupine's logs follow
-//! Porcupine's conventions.
+//! so that checkers see only the types of [`sim_core::types::value`]. By default, a `nil` read may have returned
+//! anything. A register starts at `nil`, or at 0 or `""` if that value was read before any write of it. Porcupine's
+//! logs follow Porcupine's conventions.
 
 mod calls;
 mod clock;

@@ -349,7 +349,8 @@ mod tests {
 
     #[test]
     fn each_fault_answers_for_what_it_cost() {
-        // 30 operations during the first fault and 10 in the second after it, 20 during the second fault, and one at 90 s.
+        // 30 operations during the first fault and 10 in the second after it, 20 during the second fault, and one at 90
+        // s.
         let bad = |ms: u64| (20_000..24_000).contains(&ms) || (50_000..52_000).contains(&ms) || ms == 90_000;
         let end = |ms| if bad(ms) { Outcome::Failed(Reason::Timeout) } else { ok() };
         let found = budget_report(&record(&[(20_000, 23_000), (50_000, 52_000)], end), &GOAL, None, &[]);

@@ -3,8 +3,8 @@
 //! Their version order is only partly known. For a small history, this module searches for a valid order of all
 //! transactions. For a large one, the result says what was left undecided.
 //!
-//! The search algorithm is in [`crate::consistency::transactions::version_search`]. List-append histories need no search, because reads
-//! reveal the version order.
+//! The search algorithm is in [`crate::consistency::transactions::version_search`]. List-append histories need no
+//! search, because reads reveal the version order.
 
 use sim_core::{Answer as Told, Entry, MicroOp, Outcome, Value};
 

@@ -15,7 +15,8 @@ pub struct Inference {
     pub alternatives: Vec<&'static str>,
 }
 
-/// Infers the model of a history. Calls `spelling`, which reads the file again, only if the history alone does not decide.
+/// Infers the model of a history. Calls `spelling`, which reads the file again, only if the history alone does not
+/// decide.
 #[must_use]
 pub fn infer(foreign: &ParsedHistory, spelling: impl FnOnce() -> FileDetails) -> Inference {
     let entries = &foreign.history.entries;

@@ -341,8 +341,8 @@ impl PendingResult<'_> {
         }
     }
 
-    /// Returns whether [`PendingResult::answer`] must still search for a witness, which can take much longer than the verdict
-    /// did.
+    /// Returns whether [`PendingResult::answer`] must still search for a witness, which can take much longer than the
+    /// verdict did.
     #[must_use]
     pub fn needs_search(&self) -> bool {
         self.word() == "fail" && !matches!(self.inner, Inner::Done(_))

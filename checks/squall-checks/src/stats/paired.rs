@@ -3,10 +3,10 @@
 //! Paired runs share their random streams, so common noise cancels: the variance of a difference is Var a + Var b − 2
 //! Cov(a, b) (common random numbers; Law, *Simulation Modeling and Analysis*, 11.2).
 //!
-//! The confidence interval uses Student's t. A significant difference must also pass the sign-flip test ([`permutation_test`]),
-//! which keeps its 5% level for any distribution. If one side wins every pair that differs, the exact sign test alone
-//! decides, because a few extreme runs can hide the effect from the t-test. Comparisons of several candidates with one
-//! baseline use Holm's correction (1979).
+//! The confidence interval uses Student's t. A significant difference must also pass the sign-flip test
+//! ([`permutation_test`]), which keeps its 5% level for any distribution. If one side wins every pair that differs, the
+//! exact sign test alone decides, because a few extreme runs can hide the effect from the t-test. Comparisons of
+//! several candidates with one baseline use Holm's correction (1979).
 
 use serde::Serialize;
 

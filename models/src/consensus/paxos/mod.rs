@@ -1,15 +1,15 @@
-//! Multi-Paxos (Lamport, "The Part-Time Parliament", 1998; "Paxos Made Simple", 2001) under the key-value store of
-//! [`crate::kit`].
+//! Multi-Paxos (Lamport, "The Part-Time Parliament", 1998; "Paxos Made Simple", 2001), replicating the key-value store
+//! `kit::KvStore`.
 //!
-//! | section of "Paxos Made Simple" | in |
+//! | section of "Paxos Made Simple" | module |
 //! |---|---|
-//! | §2.1: the safety requirements | [`invariants`] |
+//! | §2.1: the safety requirements | `invariants` |
 //! | §2.2: choosing a value | `acceptor`, `proposer` |
 //! | §2.3: learning a chosen value | `learner` |
-//! | §2.4: progress, with a distinguished proposer and without | `proposer` |
+//! | §2.4: progress, with and without a distinguished proposer | `proposer` |
 //! | §3: a replicated state machine | `proposer`, `learner` |
 //!
-//! Reads as in Raft's dissertation, §6.4, are in `read`. The log is never cut at its front.
+//! `read` implements the reads of the Raft dissertation, §6.4. The log is never compacted.
 
 mod acceptor;
 mod config;

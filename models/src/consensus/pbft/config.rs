@@ -24,8 +24,8 @@ pub struct Pbft {
     #[serde(alias = "client_timeout")]
     #[describe(prefer_alias)]
     pub resend: SimDuration,
-    /// Time for which a replica waits for the execution of a request before it suspects the primary. Each view change without
-    /// progress doubles it, up to eight times this value. Default: 200 ms.
+    /// Time for which a replica waits for the execution of a request before it suspects the primary. Each view change
+    /// without progress doubles it, up to eight times this value. Default: 200 ms.
     pub timeout: SimDuration,
     /// Number of requests between two checkpoints, at least 8. Up to twice as many requests can be in progress.
     /// Default: 128.

@@ -1,15 +1,16 @@
-//! PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI'99) under the key-value store of [`crate::kit`].
+//! PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI'99), replicating the key-value store
+//! `kit::KvStore`.
 //!
-//! | section | in |
+//! | section of the paper | module |
 //! |---|---|
-//! | §2: authenticated messages, and what a liar can do | `liar` |
-//! | §4.1: the client | [`library`](ClientLibrary) |
-//! | §4.2: normal operation | `agreement`, [`invariants`] |
+//! | §2: authenticated messages and Byzantine behaviour | `byzantine` |
+//! | §4.1: the client | `client` |
+//! | §4.2: normal operation | `agreement`, `invariants` |
 //! | §4.3: checkpoints | `checkpoint` |
 //! | §4.4: view changes | `view_change` |
 //!
-//! `status` repeats messages that were lost, and `record` lets replicas restart. The paper's optimisations are left out: every
-//! operation, reads included, takes all three phases, and each request has a number of its own.
+//! `status` retransmits lost messages, and `record` lets replicas recover from a restart. The paper's optimisations are
+//! not modelled: every operation, including reads, runs all three phases, and requests are not batched.
 
 mod agreement;
 mod byzantine;

@@ -1,21 +1,19 @@
-//! Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC'14; Ongaro's
-//! dissertation, Stanford 2014), section by section.
+//! The Raft consensus algorithm (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX
+//! ATC'14; Ongaro's dissertation, Stanford 2014).
 //!
-//! | section | in |
+//! | section | module |
 //! |---|---|
-//! | settings, the administrator's plan | [`config`], [`membership::admin`] |
-//! | figure 2: state, messages | `node`, [`message`], [`log::entry`], [`log`] |
-//! | §5.2, §5.4.1, D 9.6, D 4.2.3: elections | `election` |
-//! | §5.3, §5.4.2, D 10.2.1: replication, commitment | `replication`, `progress`, `follower` |
-//! | figure 3: the five properties | [`invariants`] |
-//! | §5 persistence | `storage`, `codec`, over [`crate::kit::wal`] |
-//! | §7, D 5: snapshots | [`snapshot`] |
-//! | §6, D 4: membership | [`membership`], `reconfigure`, `catch_up` |
-//! | D 3.10: leadership transfer | `transfer` |
-//! | §8, D 6.3, D 6.4: clients | [`crate::kit::KvStore`], `state`, `read` |
-//! | servers inside nodes of other models | `hosted` |
-//!
-//! A number with D is of the dissertation.
+//! | settings, admin commands | `config`, `membership::admin` |
+//! | figure 2: state, messages | `node`, `message`, `log` |
+//! | §5.2, §5.4.1, dissertation §9.6 and §4.2.3: elections | `election` |
+//! | §5.3, §5.4.2, dissertation §10.2.1: replication, commitment | `replication`, `progress`, `follower` |
+//! | figure 3: the five safety properties | `invariants` |
+//! | §5: persistence | `storage`, over `kit::wal` |
+//! | §7, dissertation §5: snapshots | `snapshot` |
+//! | §6, dissertation §4: membership changes | `membership` |
+//! | dissertation §3.10: leadership transfer | `election::transfer` |
+//! | §8, dissertation §6.3 and §6.4: clients | `kit::KvStore`, `lazy_apply`, `read` |
+//! | Raft servers embedded in the nodes of other models | `embedded` |
 
 mod committed_state;
 pub(crate) mod config;

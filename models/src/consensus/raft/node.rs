@@ -1,7 +1,7 @@
 //! The Raft server: its state (figure 2), its boot, and the dispatch of messages and timers.
 //!
 //! The handlers are in `election`, `replication` (leader side), `follower` (follower side and applying entries),
-//! `read`, `snapshot`, `reconfigure` and `transfer`.
+//! `read`, `snapshot`, `membership::reconfigure` and `election::transfer`.
 
 use std::cell::RefMut;
 use std::collections::VecDeque;

@@ -14,8 +14,8 @@ pub struct Zab {
     /// Time without contact after which a follower starts a new election. A leader does the same without contact with a
     /// majority. Default: 200 ms.
     pub timeout: SimDuration,
-    /// Time for which a server waits for a better candidate once a majority agrees on one: `finalizeWait` in ZooKeeper, where
-    /// it is fixed. Default: 200 ms.
+    /// Time for which a server waits for a better candidate once a majority agrees on one: `finalizeWait` in ZooKeeper,
+    /// where it is fixed. Default: 200 ms.
     pub election_wait: SimDuration,
 }
 
@@ -53,7 +53,7 @@ impl Zab {
     /// Checks the settings.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the invalid field and the reason.
     pub fn check(&self) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
         if self.heartbeat < MIN_HEARTBEAT {

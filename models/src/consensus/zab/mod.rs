@@ -1,15 +1,16 @@
-//! Zab (Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN'11), ZooKeeper's
-//! protocol, under the key-value store of [`crate::kit`].
+//! Zab, ZooKeeper's atomic broadcast protocol, replicating the key-value store `kit::KvStore`.
 //!
-//! | part | in |
+//! Source: Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN'11.
+//!
+//! | part | module |
 //! |---|---|
-//! | agreement and total order | [`invariants`] |
+//! | agreement and total order | `invariants` |
 //! | phase 1, discovery, and phase 2, synchronisation | `recovery` |
 //! | phase 3, broadcast | `broadcast` |
 //!
-//! `election` finds the leader, and `server` has the requests of clients: both as in ZooKeeper. A transaction's zxid is its epoch and
-//! its place in the whole history, where ZooKeeper counts from the beginning of the epoch; the order is the same. The history is
-//! never cut at its front, so there are no snapshots.
+//! `election` elects the leader and `server` handles client requests, both as in ZooKeeper. A transaction's zxid is its
+//! epoch and its index in the whole history. ZooKeeper counts from the start of the epoch, which gives the same order.
+//! The history is never compacted, so there are no snapshots.
 
 mod broadcast;
 mod config;

@@ -43,7 +43,8 @@ pub struct LockService {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Purpose {
-    /// Leader election: a worker keeps the lock as long as it can, and serves all clients. The others redirect clients to it.
+    /// Leader election: a worker keeps the lock as long as it can, and serves all clients. The others redirect clients
+    /// to it.
     #[default]
     Leadership,
     /// Mutual exclusion: each worker serves clients, and takes the lock for one operation at a time.

@@ -186,7 +186,7 @@ fn node_json(node: &Member) -> serde_json::Value {
     }
 }
 
-/// The fields that a node shows after each step.
+/// Adds the node's fields to the state shown after each step.
 fn node_fields(node: &Member, glance: &mut StateSnapshot) {
     match node {
         Member::Locks(service) => {

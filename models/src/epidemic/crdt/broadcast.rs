@@ -1,5 +1,5 @@
-//! Dissemination of CRDT deltas over a broadcast tree. Each replica is also a [`crate::epidemic::gossip::plumtree`] node, and
-//! each delta is a payload. Plumtree routes payload IDs, and this module stores their contents.
+//! Dissemination of CRDT deltas over a broadcast tree. Each replica is also a [`crate::epidemic::gossip::plumtree`]
+//! node, and each delta is a payload. Plumtree routes payload IDs, and this module stores their contents.
 //!
 //! The tree sends each payload once. A replica misses it if it is partitioned or down, or requests it after its
 //! eviction. Anti-entropy ([`super::gossip`]) repairs these gaps. Not modelled: rebroadcasting updates learned through

@@ -6,14 +6,14 @@
 //! |---|---|
 //! | `config` | settings |
 //! | `lattice` | traits for joins, deltas and values |
-//! | `g_counter`, `pn_counter`, `g_set`, `two_phase_set`, `or_set`, `lww_register`, `mv_register`, `rga` | one data type each |
+//! | `types` | the data types: counters, sets, registers and a sequence |
 //! | `dots` | update IDs and causal contexts |
 //! | `state` | an object of any type, and the map of all objects |
-//! | `spread` | the deltas that each peer still needs |
+//! | `delta_buffer` | the deltas that each peer still needs |
 //! | `gossip` | rumor mongering and Merkle tree anti-entropy |
 //! | `broadcast` | deltas over a broadcast tree |
-//! | `replicas` | the convergence check |
-//! | `node`, `message`, `bytes` | a replica, its messages and its disk format |
+//! | `convergence` | the convergence check |
+//! | `node`, `message`, `codec` | a replica, its messages and its disk format |
 //!
 //! Not modelled: operation-based types, which need exactly-once causal delivery; partial replication.
 

@@ -2,7 +2,8 @@
 //! et al. (PODC'87, §1.3) is the tree of depth 0.
 //!
 //! An item's position is the hash of its key. Subtrees are numbered: 1 is the root, and the children of n are 2n and 2n + 1.
-//! The code does not depend on the item type. Compute hashes on demand, or maintain them incrementally in [`MerkleTree`].
+//! The code does not depend on the item type. Compute hashes on demand, or maintain them incrementally in
+//! [`MerkleTree`].
 
 use std::collections::BTreeMap;
 

@@ -1,9 +1,10 @@
 //! Reusable failure detectors. A [`PeerMonitor`] tracks the heartbeats that one node receives from another.
 //!
 //! All detectors have the same interface: from the heartbeats so far, each computes the time at which it will suspect
-//! the peer ([`PeerMonitor::deadline`]). A model arms a timer for that time and calls [`PeerMonitor::suspects`] when the timer
-//! fires. [`crate::epidemic::detector_benchmark`] benchmarks the detectors. [`crate::epidemic::gossip::plumtree`] uses them to drop failed neighbours, and
-//! [`crate::stores::quorum`] to avoid failed replicas.
+//! the peer ([`PeerMonitor::deadline`]). A model arms a timer for that time and calls [`PeerMonitor::suspects`] when
+//! the timer fires. [`crate::epidemic::detector_benchmark`] benchmarks the detectors.
+//! [`crate::epidemic::gossip::plumtree`] uses them to drop failed neighbours, and [`crate::stores::quorum`] to avoid
+//! failed replicas.
 
 pub(crate) mod phi;
 pub(crate) mod presets;

@@ -4,11 +4,11 @@
 //! truncated once the new one is durable. Until then neither may be overwritten, so a second checkpoint starts within
 //! the current file.
 //!
-//! Each frame (`write_frame`) has a checksum, the log's generation and the file's durable length. Recovery can therefore
-//! distinguish a torn tail, which it discards, from corruption of durable data, where it refuses to open the log. It
-//! cannot do so for the last synced data unless a later frame survives that records the sync; that frame may be lost in
-//! the same sector. [`Wal::mark`] writes such a frame, and the log's user calls it periodically. See Alagappan et al.,
-//! "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18.
+//! Each frame (`write_frame`) has a checksum, the log's generation and the file's durable length. Recovery can
+//! therefore distinguish a torn tail, which it discards, from corruption of durable data, where it refuses to open the
+//! log. It cannot do so for the last synced data unless a later frame survives that records the sync; that frame may be
+//! lost in the same sector. [`Wal::mark`] writes such a frame, and the log's user calls it periodically. See Alagappan
+//! et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18.
 //!
 //! The log never appends to a file with a torn tail. The next crash could undo the truncation and leave old frames
 //! after the new ones. Instead, recovery copies the valid prefix to the other file, under a generation higher than any

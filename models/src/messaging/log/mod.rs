@@ -10,7 +10,7 @@
 //! | `application`, `producer` | the client library |
 //! | `storage` | the brokers' disk format |
 //! | `groups` | consumer groups |
-//! | `producers`, `transactions` | per-producer state of a log; transactions |
+//! | `producer_state`, `transactions` | per-producer state of a log; transactions |
 //! | `projection` | a read model of the log, with queries |
 //! | `cleanup` | retention and compaction |
 //! | `view` | text and JSON views of a node |

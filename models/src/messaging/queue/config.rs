@@ -13,8 +13,8 @@ use sim_core::{Describe, Distribution, Ratio, SimDuration};
 pub struct TaskQueue {
     /// Replication of the queue across the brokers. Default: `Quorum`.
     pub queue: Queue,
-    /// Whether a publisher waits until the queue confirms that a task is safe (RabbitMQ's publisher confirms). Otherwise the
-    /// broker replies as soon as it receives the task. Default: true.
+    /// Whether a publisher waits until the queue confirms that a task is safe (RabbitMQ's publisher confirms).
+    /// Otherwise the broker replies as soon as it receives the task. Default: true.
     pub confirms: bool,
     /// Time for which the queue hides a new task from workers, SQS's `DelaySeconds`. Default: 0.
     pub delay: SimDuration,
@@ -176,7 +176,7 @@ impl TaskQueue {
     /// Checks the settings against the number of nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
         let Some(max) = nodes.checked_sub(2).filter(|max| *max > 0) else {

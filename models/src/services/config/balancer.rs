@@ -134,13 +134,13 @@ pub struct Outliers {
     /// Ejection of instances by their success rate. Default: none, so only consecutive failures count.
     #[serde(default)]
     pub rate: Option<RateOutliers>,
-    /// Maximum length of an ejection, or `base_ejection_time` if that is longer. This is Envoy's `max_ejection_time`. Default:
-    /// 300 s.
+    /// Maximum length of an ejection, or `base_ejection_time` if that is longer. This is Envoy's `max_ejection_time`.
+    /// Default: 300 s.
     #[serde(default = "five_minutes", alias = "max_ejection_time")]
     #[describe(prefer_alias)]
     pub eject_for_most: SimDuration,
-    /// Each interval of this length that an instance stays available shortens its next ejection by `base_ejection_time`. This is
-    /// Envoy's `interval`. Default: 10 s.
+    /// Each interval of this length that an instance stays available shortens its next ejection by
+    /// `base_ejection_time`. This is Envoy's `interval`. Default: 10 s.
     #[serde(default = "ten_seconds", alias = "decay_interval")]
     #[describe(prefer_alias)]
     pub forgives_every: SimDuration,
@@ -262,7 +262,7 @@ impl BalancerConfig {
     /// Checks every field against the number of instances.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the invalid field and the reason.
     pub fn validate(&self, instances: u32) -> Result<(), (&'static str, String)> {
         match self.choose {
             Choice::BestOf(0) => return Err(("choose", "BestOf: at least 1".into())),

@@ -55,7 +55,7 @@ pub struct Service {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Users {
-    /// Number of user nodes, each with its own policies and balancer. The client routing `Node(i)` uses node i; `Own`
+    /// Number of user nodes, each with its own policies and balancer. The client routing `Node(i)` uses node i; `Local`
     /// gives each client its own node. Default: 1.
     #[serde(default = "one")]
     #[describe(size)]

@@ -119,7 +119,8 @@ pub struct Edge {
     #[serde(default, alias = "connect_timeout")]
     #[describe(prefer_alias)]
     pub connect: Option<SimDuration>,
-    /// Idle time after which the caller discards a connection and opens a new one. Requires `connect_timeout`. Default: never.
+    /// Idle time after which the caller discards a connection and opens a new one. Requires `connect_timeout`. Default:
+    /// never.
     #[serde(default, alias = "idle_timeout")]
     #[describe(prefer_alias)]
     pub idle: Option<SimDuration>,

@@ -32,7 +32,7 @@ impl Price {
     /// Checks every field.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
         let all = [
             ("instance_hour", self.instance_hour),

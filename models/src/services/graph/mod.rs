@@ -1,5 +1,7 @@
 //! The call graph of a scenario's users, services and topics, used to reject unbounded recursion.
 //!
+//! `compile` prepares the graph for a run.
+//!
 //! Cycles are allowed. An edge's weight is the mean number of calls that one request makes over it. A call into a cycle
 //! causes finitely many calls if and only if the spectral radius of the cycle's weights is below 1 (a branching
 //! process; Harris 1963, ch. II).

@@ -52,7 +52,7 @@ impl ShedConfig {
     /// Checks every field.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
             ShedConfig::Priority { classes: 0, .. } => Err("Priority: classes: at least 1".into()),

@@ -1,8 +1,8 @@
 //! The server side of a service instance: its queue, its workers, and the start and end of each job.
 //!
-//! Admission is in [`admission`], lifecycle stages are in [`lifecycle`], and [`interpreter`] executes the steps. An instance
-//! schedules its workers itself, so that any queue discipline is possible. The engine's slowdown and pause faults still
-//! apply.
+//! Admission is in [`admission`], lifecycle stages are in [`lifecycle`], and [`interpreter`] executes the steps. An
+//! instance schedules its workers itself, so that any queue discipline is possible. The engine's slowdown and pause
+//! faults still apply.
 
 mod admission;
 mod autoscale_agent;

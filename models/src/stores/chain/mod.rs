@@ -4,7 +4,7 @@
 //! | section of the paper | module |
 //! |---|---|
 //! | §3: updates at the head, queries at the tail | `server` |
-//! | §3.1: the Update Propagation Invariant, server failures, extending a chain | `link` |
+//! | §3.1: the Update Propagation Invariant, server failures, extending a chain | `forwarding` |
 //! | §3.1: the master | `master` |
 //! | §5: processing times in the paper's simulation | [`config`] |
 //!

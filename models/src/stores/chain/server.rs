@@ -1,6 +1,6 @@
 //! A chain server: its state, its task queue, and its handling of client requests (§3).
 //!
-//! The messages between neighbours are in `link`.
+//! The messages between neighbours are in `forwarding`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

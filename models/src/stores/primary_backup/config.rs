@@ -195,7 +195,7 @@ impl Replication {
     /// Checks the settings against the number of nodes.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
         if self.sentinels > nodes {

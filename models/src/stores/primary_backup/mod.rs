@@ -1,10 +1,10 @@
 //! Primary-replica replication with lease-based failover, modelled on PostgreSQL with Patroni. MySQL's semi-synchronous
 //! replication is an option.
 //!
-//! | file | content |
+//! | module | contents |
 //! |---|---|
 //! | `config` | the settings |
-//! | `log` | the log, its epochs, and the point where two logs diverge |
+//! | `kit::replicated_log` | the log, its epochs, and the point where two logs diverge |
 //! | `database` | the state of a database; client requests |
 //! | `primary` | log streaming, confirmations, replies |
 //! | `replica` | copying, replay, rewinding |

@@ -305,7 +305,7 @@ impl Quorum {
     /// Checks the settings against the number of nodes and regions, and against the clocks.
     ///
     /// # Errors
-    /// The invalid field, and why it is invalid.
+    /// Returns the invalid field and the reason.
     pub fn check(&self, nodes: u32, regions: u32, perfect_clocks: bool) -> Result<(), (String, String)> {
         let members = self.members.unwrap_or(nodes);
         if members == 0 || members > nodes {

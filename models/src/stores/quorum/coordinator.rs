@@ -269,8 +269,8 @@ impl QuorumNode {
         ctx.reply(op.id, reply);
     }
 
-    /// Returns whether the nodes in `nodes` form a quorum at `level`. During a membership change, a write needs a quorum
-    /// of both replica sets.
+    /// Returns whether the nodes in `nodes` form a quorum at `level`. During a membership change, a write needs a
+    /// quorum of both replica sets.
     pub(super) fn is_quorum(&self, op: &PendingOp, level: ConsistencyLevel, nodes: &[Peer]) -> bool {
         let region = self.shared.region(self.me);
         let stand_ins_count = self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count);

@@ -3,8 +3,8 @@
 //! A coordinator sends each request to "the first N healthy nodes" (Dynamo §4.6) and does not wait for suspected nodes.
 //! If too few remain and no substitutes are allowed, it rejects the request immediately.
 //!
-//! Suspicions are recorded in the same way as in [`crate::epidemic::detector_benchmark`]. Not modelled: agreement on which nodes
-//! are down. Each node has its own view, which may be wrong.
+//! Suspicions are recorded in the same way as in [`crate::epidemic::detector_benchmark`]. Not modelled: agreement on
+//! which nodes are down. Each node has its own view, which may be wrong.
 
 use sim_core::{Peer, SimDuration};
 

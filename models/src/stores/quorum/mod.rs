@@ -5,15 +5,16 @@
 //! |---|---|
 //! | `config` | the settings |
 //! | `versions` | conflict resolution: timestamps, version numbers, vectors, dots; siblings, tombstones |
+//! | `timestamps` | clocks for last-write-wins |
 //! | `ring`, `membership` | replica placement before and after each change; quorum sizes |
-//! | `administration` | the membership-change protocol |
-//! | `attempts` | deduplication of retried writes |
+//! | `reconfigure` | the membership-change protocol |
+//! | `dedup` | deduplication of retried writes |
 //! | `coordinator` | an operation's rounds, read repair, write-back (ABD), sloppy quorums |
 //! | `replica`, `storage` | a node's data, hints, tombstone purging, the disk |
 //! | `anti_entropy` | Merkle trees |
 //! | `liveness` | heartbeats and failure detection |
-//! | `probe` | probe reads that measure write visibility |
-//! | `replicas` | the convergence test used by a run's checks |
+//! | `pbs` | probe reads that measure write visibility |
+//! | `convergence` | the convergence test used by a run's checks |
 //!
 //! Not modelled: compare-and-set and transactions, which this kind of quorum cannot provide; membership gossip.
 

@@ -166,8 +166,8 @@ mod tests {
 
     #[test]
     fn copysets_lose_data_as_rarely_as_in_the_paper() {
-        // Cidon et al. (2013), abstract: 5,000 nodes, of which 1% fail at once; RAMCloud with 8,000 chunks on each node. Random
-        // replication loses data with 99.99%, copysets with 0.15%.
+        // Cidon et al. (2013), abstract: 5,000 nodes, of which 1% fail at once; RAMCloud with 8,000 chunks on each
+        // node. Random replication loses data with 99.99%, copysets with 0.15%.
         let expected = f64::from(50 * 49 * 48) / (5_000.0 * 4_999.0 * 4_998.0);
         let random = lost(Placement::Random, 400_000, 100) / 400_000.0;
         assert!((random / expected - 1.0).abs() < 0.4, "{random} against {expected}");

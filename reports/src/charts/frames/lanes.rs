@@ -20,7 +20,7 @@ const TIPS_MAX: usize = 200;
 /// Lanes with more crashes than this use smaller crash markers.
 const CRASHES_MAX: usize = 40;
 
-/// What painting a lane needs to know of the picture.
+/// Draws node lanes on a timeline chart.
 pub(crate) struct LanePainter<'a> {
     /// All lanes, used to look up role names.
     pub lanes: &'a Lanes,
@@ -37,7 +37,7 @@ fn is_down(segment: &Segment) -> bool {
     matches!(segment.running, ProcessState::Down | ProcessState::Halted)
 }
 
-/// The look of a segment, and its rank where there is room for one only.
+/// Returns a segment's style, including the rank that decides which segment is drawn when several share a pixel.
 pub(crate) fn segment_style(lanes: &Lanes, roles: &Roles, segment: &Segment) -> RoleStyle {
     let role = RoleStyle::of_role(roles, lanes.role(segment), segment.role.saturating_sub(1));
     match segment.running {
@@ -244,7 +244,7 @@ impl LanePainter<'_> {
     }
 }
 
-/// The key of a role's bar.
+/// Returns the legend swatch for a role.
 pub(crate) fn role_key(roles: &Roles, role: &str, index: usize) -> Paint {
     Paint::filled(RoleStyle::of_role(roles, role, index).fill)
 }

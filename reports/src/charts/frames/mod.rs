@@ -1,4 +1,5 @@
-//! Parts that several charts share.
+//! Parts that several charts share: node lanes, strips of faults and operations, heat-map rows, time series and
+//! violation markers.
 
 #[cfg(feature = "pictures")]
 pub(crate) mod fault_strip;

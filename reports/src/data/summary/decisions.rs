@@ -1,14 +1,15 @@
-//! The decisions that led to a violation: changes of headline fields in its causal past.
+//! Finds the decisions that led to a violation. A decision is a change to a field that a model marks with `headline`,
+//! such as a vote, in the violation's causal past.
 
 use std::collections::BTreeSet;
 
 use sim_core::Time;
 use sim_core::records::recording::Recording;
 
-/// The most decisions before a violation.
+/// Maximum number of decisions shown before a violation.
 const DECISIONS_MAX: usize = 16;
 
-/// A change of a headline field.
+/// A change to a field that the model marks with `headline`, such as a vote.
 pub(super) struct Decision<'a> {
     pub(super) at: Time,
     pub(super) node: usize,
@@ -43,7 +44,7 @@ impl<'a> Timeline<'a> {
         kinds.filter(move |(_, what)| Some(**what as usize) == kind).map(|(event, _)| event)
     }
 
-    /// The last decisions in the causal past of the last event up to `until`, the latest first.
+    /// Returns the last decisions in the causal past of the last event at or before `until`, newest first.
     pub(super) fn decisions(&self, until: Time) -> Vec<Decision<'a>> {
         let past = self.causal_past(self.times.partition_point(|at| *at <= until));
         let mut decisions = Vec::new();
@@ -69,11 +70,11 @@ impl<'a> Timeline<'a> {
         decisions.into_iter().take(DECISIONS_MAX).map(|(_, decision)| decision).collect()
     }
 
-    /// For each of the first `count` events, whether the last of them is that event or depends on it.
+    /// Returns, for each of the first `count` events, whether it is in the causal past of the last of them (inclusive).
     fn causal_past(&self, count: usize) -> Vec<bool> {
         let events = &self.recording.events;
         let mut past = vec![false; count];
-        // Once an event at a node is in the past, all earlier events at that node are.
+        // If an event is in the causal past, so are all earlier events at its node.
         let mut reached = BTreeSet::new();
         for event in (0..count).rev() {
             let who = events.who[event];

@@ -1,6 +1,6 @@
-//! The steps that the player's arrow keys go to: the story's moments, and the less important events between them.
+//! The steps that the player's arrow keys move between: the run's key moments, and less important events in between.
 //!
-//! A short run of a few nodes has about twenty.
+//! A short run of a few nodes has about twenty steps.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,15 +17,15 @@ use super::{Moment, describe_fault, describe_fault_end};
 use crate::data::Run;
 use crate::draw::style::in_epoch;
 
-/// The most steps before a violation, besides the moments.
+/// Maximum number of steps before a violation, not counting key moments.
 const BEFORE_VIOLATION_MAX: usize = 30;
 /// Each occurrence of a mark is a step if there are at most this many.
 const RARE_MARK_MAX: usize = 2;
-/// A source with more steps than this contributes none.
+/// A source of steps is dropped entirely if it has more than this many.
 const SOURCE_MAX: usize = 120;
-/// The most operations of one violation that are steps.
+/// Maximum number of one violation's operations that become steps.
 const OPERATIONS_MAX: usize = 8;
-/// The most characters of an operation's result.
+/// Maximum length of an operation's result, in characters.
 const RESULT_MAX: usize = 120;
 
 const MINOR: u8 = 1;
@@ -45,7 +45,7 @@ pub(crate) struct Step {
     who: Vec<i64>,
 }
 
-/// The steps in order of time, one for each instant.
+/// Returns the steps in time order, merging those at the same instant.
 pub(crate) fn steps(run: &Run<'_>, recording: &Recording, moments: &[Moment]) -> Vec<Step> {
     let (record, timeline) = (run.record, Timeline::of(recording));
     let moment = |Moment { at, text, kind }: Moment| Step { at, text, kind, rank: MOMENT, who: Vec::new() };
@@ -68,7 +68,7 @@ pub(crate) fn steps(run: &Run<'_>, recording: &Recording, moments: &[Moment]) ->
     kept.map(|(_, step)| step).collect()
 }
 
-/// A peer as recordings number it.
+/// Encodes a peer as recordings do: 1-based, positive for nodes and negative for clients.
 pub(crate) fn peer_code(peer: Peer) -> i64 {
     let number = peer.index() as i64 + 1;
     if peer.is_client() { -number } else { number }
@@ -218,7 +218,7 @@ fn marks(record: &Record, timeline: &Timeline<'_>) -> Vec<Step> {
     steps
 }
 
-/// The violations that have no time, or else the verdict.
+/// Returns the final step: the violations that have no time, or else the verdict.
 fn ending(run: &Run<'_>) -> Step {
     let untimed = run.witnesses().filter(|(_, witness)| violated_at(run.record, witness).is_none());
     let texts: Vec<String> =

@@ -50,10 +50,10 @@ impl<'a> Player<'a> {
         Player { source: Some(source), ..self }
     }
 
-    /// The document that the player shows, as JSON.
+    /// Returns the player's data as JSON.
     #[must_use]
     pub fn document(&self, run: &Run<'_>) -> String {
-        // All keys are strings or numbers, and writing to memory does not fail.
+        // Serialization cannot fail: all keys are strings or numbers, and the output is in memory.
         serde_json::to_string(&Document::of(run, self)).unwrap_or_default()
     }
 

@@ -144,7 +144,7 @@ impl RunIndex {
     }
 }
 
-/// What a node shows: its fields by name and item.
+/// A node's displayed fields, keyed by field name and item.
 type Fields = BTreeMap<(&'static str, String), Field>;
 
 /// An observer that diffs each node's state snapshot after every step.

@@ -4,8 +4,8 @@
 //! replica. An explanation follows both, limited to the operations, keys, log entries and leaders involved in the
 //! violation.
 //!
-//! `seen` indexes the run, `facts` has structured data on its trace lines, and `subject` identifies what the violation
-//! involves. `teller` and `figures` select the steps, and `steps` phrases them.
+//! `index` indexes the run, `facts` has structured data on its trace lines, and `subject` identifies what the violation
+//! involves. `select`, `wrong_replies` and `metric_violations` choose the steps, and `steps` phrases them.
 
 mod change;
 mod facts;

@@ -172,7 +172,7 @@ impl Subject {
         own.flat_map(|entry| written_value(entry).into_iter().chain(returned_value(entry))).cloned().collect()
     }
 
-    /// Whether a field of a node matters.
+    /// Returns whether a node's field is relevant to the violation.
     pub(super) fn is_relevant(&self, field: &Field) -> bool {
         match self.kind {
             Kind::Invariant => {

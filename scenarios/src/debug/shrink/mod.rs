@@ -1,9 +1,9 @@
 //! Shrinks a failing run to the smallest scenario that still fails the same check: fewer nodes, clients, operations,
 //! faults and lost messages, weaker faults, shorter times and simpler settings.
 //!
-//! Every step is verified by running it. `passes` has the reductions that keep the seed, and `luck` has those that
-//! change it. `causes` and `sturdy` make the result robust to latency changes. `explicit` turns random choices into
-//! scenario entries, and `fewer` removes entries by delta debugging.
+//! Every step is verified by running it. `passes` has the reductions that keep the seed, and `reseed` has those that
+//! change it. `causes` and `robustness` make the result robust to latency changes. `materialize` turns random choices
+//! into scenario entries, and `ddmin` removes entries by delta debugging.
 
 mod causes;
 mod ddmin;
@@ -94,8 +94,8 @@ pub const STEPS: [&str; 5] = [
     "a failure that survives other latencies",
 ];
 
-/// Shrinks a run that fails `check`, or its first failing check if `check` is `None`. Reports progress to `failure_title`. Set
-/// `stop` from another thread to end early with the smallest run so far.
+/// Shrinks a run that fails `check`, or its first failing check if `check` is `None`. Reports progress to
+/// `failure_title`. Set `stop` from another thread to end early with the smallest run so far.
 ///
 /// # Errors
 /// No check fails, or the named check does not fail.

@@ -1,7 +1,8 @@
 //! The types that make up a scenario file.
 //!
 //! The engine's types (links, clients, faults, distributions) are used directly, so a new engine fault is immediately
-//! available in files. [`crate::format::syntax`] parses the files, and `assemble` validates that their parts are consistent.
+//! available in files. [`crate::format::syntax`] parses the files, and `format::validated` validates that their parts
+//! are consistent.
 
 mod check;
 mod check_text;
@@ -433,7 +434,8 @@ impl Scenario {
         self.faults.iter().cloned().map(FaultSpec::from).collect()
     }
 
-    /// The scenario's world with these nodes. It lacks the faults, which [`Scenario::fault_specs`] returns.
+    /// Builds the engine's configuration for this scenario with the given node groups. It omits the faults, which
+    /// `Scenario::fault_specs` returns.
     pub(crate) fn world_config<C>(&self, groups: Vec<NodeGroup<C>>, seed: u64) -> WorldConfig<C> {
         WorldConfig {
             seed,

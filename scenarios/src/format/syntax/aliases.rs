@@ -1,7 +1,7 @@
 //! Replaces the aliases of fields and variants by their standard names: in trees, in paths and in printed RON.
 //!
-//! Each function follows the [`Shape`] of the value, because an alias belongs to one type: `least` stands for `min` in a
-//! concurrency limit, and for `minimum_calls` in a circuit breaker.
+//! Each function follows the [`Shape`] of the value, because an alias belongs to one type: `least` stands for `min` in
+//! a concurrency limit, and for `minimum_calls` in a circuit breaker.
 
 use sim_core::types::describe::{Description, Member, Shape};
 
@@ -42,7 +42,8 @@ pub(crate) fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> St
     splice(text, names)
 }
 
-/// Gives the steps of a path their standard names, up to the first unknown one. Returns the shape that the known steps reach.
+/// Gives the steps of a path their standard names, up to the first unknown one. Returns the shape that the known steps
+/// reach.
 pub(super) fn standardize_segments(
     segments: &mut [Segment],
     mut node: Option<&Node>,
@@ -55,7 +56,7 @@ pub(super) fn standardize_segments(
     shape
 }
 
-/// The shape behind one step, which receives its standard name.
+/// Renames one path step to its standard name, and returns the shape that it leads to.
 fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Option<Shape> {
     match (&mut *step, shape) {
         (_, Shape::Optional(inner)) => {
@@ -93,7 +94,7 @@ fn name_for_serde(name: Option<&mut Name>, of: &Description) {
     }
 }
 
-/// A text in which each range (start, end, replacement) is replaced. The ranges are in ascending order.
+/// Returns the text with each (start, end, replacement) applied. The ranges must be in ascending order.
 fn splice<'a>(text: &str, replacements: impl Iterator<Item = (usize, usize, &'a str)>) -> String {
     let (mut spliced, mut copied) = (String::with_capacity(text.len()), 0);
     for (start, end, replacement) in replacements {

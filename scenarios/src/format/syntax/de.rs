@@ -50,7 +50,8 @@ pub(crate) fn tree_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Node
     HANDED.take().ok_or_else(|| serde::de::Error::custom("this is read from scenario text only"))
 }
 
-/// Converts a `ParseError` to any serde error type. If the target type is `ParseError` again, the source span is preserved.
+/// Converts a `ParseError` to any serde error type. If the target type is `ParseError` again, the source span is
+/// preserved.
 pub(crate) fn raise<E: serde::de::Error>(problem: ParseError) -> E {
     let error = problem.to_string();
     problem.stash();

@@ -28,7 +28,7 @@ pub(crate) struct Details {
 /// Fields or variants that a problem names. serde supplies the names, and does not know which of them are standard.
 #[derive(Clone, Debug)]
 pub(super) enum Mention {
-    /// The valid names, and what the text has in their place.
+    /// The valid names, and the invalid input found instead.
     Choices { valid: Vec<String>, found: Found },
     /// A required field that is absent.
     Missing(&'static str),
@@ -36,12 +36,12 @@ pub(super) enum Mention {
     FieldsOf(String),
 }
 
-/// What a text has in place of a valid name.
+/// The input found where a valid name was expected.
 #[derive(Clone, Debug)]
 pub(super) enum Found {
     /// An unknown name.
     Name(String),
-    /// The description of a value that is no name.
+    /// A description of a value that is not a name.
     Value(String),
 }
 
@@ -55,7 +55,7 @@ impl Found {
     }
 }
 
-/// The kind of thing an enum's variants are, in a word: `CheckSpec` is a check.
+/// Returns the noun for an enum in error messages: `CheckSpec` becomes "check".
 pub(super) fn kind_of(enum_name: &str) -> String {
     enum_name.trim_end_matches("Spec").to_lowercase()
 }
@@ -133,7 +133,7 @@ impl ParseError {
         }
         let standard = |name: &str| format!("`{}`", shape.member(name).map_or(name, |member| member.name));
         let mut listed: Vec<String> = valid.iter().map(|name| standard(name)).collect();
-        // serde lists the names of one member in a row.
+        // serde lists a member's name and aliases consecutively.
         listed.dedup();
         self = match listed.as_slice() {
             [only] => self.expecting(only),
@@ -158,7 +158,7 @@ impl ParseError {
         problem
     }
 
-    /// The same problem in standard names. `shape` is that of the value at its path.
+    /// Rewrites the problem with standard names. `shape` describes the value at the problem's path.
     pub(super) fn with_standard_names(mut self, shape: Shape) -> ParseError {
         match self.0.mention.take() {
             Some(Mention::Choices { valid, found }) => {

@@ -1,7 +1,7 @@
 //! The spelling of field names in the text that a scenario's hash covers. Files do not use it; see `aliases.rs`.
 
-/// Field names, and their spelling in a hash. It applies to the fields of all types, even those of other crates, so any change
-/// to this list changes hashes. `#[describe(prefer_alias)]` renames a field without a line here.
+/// Field names, and their spelling in a hash. It applies to the fields of all types, even those of other crates, so any
+/// change to this list changes hashes. `#[describe(prefer_alias)]` renames a field without a line here.
 const ALIASES: [(&str, &str); 11] = [
     ("batch_window", "gather"),
     ("capacity", "room"),

@@ -5,7 +5,7 @@
 //!
 //! The language is RON 0.12 with three extensions. Quantities need no quotes (`150ms`, `10%`, `50/s`). `Some(…)` may be
 //! omitted. A bare quantity means `Fixed(quantity)` where that variant exists. Unlike RON, it rejects duplicate fields
-//! and keys, `NaN` and `inf`. `brief` serializes values back to text.
+//! and keys, `NaN` and `inf`. `print` serializes values back to text.
 
 mod aliases;
 mod de;
@@ -48,8 +48,8 @@ pub(crate) struct Document {
 }
 
 impl Document {
-    /// Parses a text and puts overrides (`path=value`) into it. `origin` is the file as messages name it, and
-    /// `shape` describes its type.
+    /// Parses `text` and applies `path=value` overrides. `origin` names the file in error messages, and `shape`
+    /// describes its type.
     pub(crate) fn parse(
         text: &str,
         origin: &str,

@@ -12,8 +12,8 @@ use crate::format::syntax::tree::{Kind, Name, Node, SourceSpan};
 /// Sentinel index that means "append to the list".
 const APPEND: usize = usize::MAX;
 
-/// Applies one override. A field that is not there is added; an index may be one past the end of a list. The tree
-/// has standard names before and after.
+/// Applies one override. Adds the field if it is missing. An index may be one past the end of a list, which appends.
+/// The tree uses standard names before and after.
 pub(crate) fn apply(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), ParseError> {
     insert(root, shape, line, source)?;
     standardize_tree(root, shape)

@@ -1,4 +1,4 @@
-//! Parses field paths such as `faults[0].lasts` and `model.Raft.pre_vote`.
+//! Parses field paths such as `faults[0].duration` and `model.Raft.pre_vote`.
 
 /// One component of a field path.
 #[derive(Clone, Debug, PartialEq, Eq)]

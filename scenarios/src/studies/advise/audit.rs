@@ -71,8 +71,8 @@ pub(super) fn written_keys(entries: &[Entry]) -> BTreeSet<u64> {
     entries.iter().filter(|entry| !is_read(entry)).filter_map(|entry| Some(entry.operation.key?.0)).collect()
 }
 
-/// Compares the acknowledged writes with reads made after all writes had ended. `failures` are the instants at which nodes
-/// crashed or partitions ended, in order.
+/// Compares the acknowledged writes with reads made after all writes had ended. `failures` are the instants at which
+/// nodes crashed or partitions ended, in order.
 pub(super) fn loss(entries: &[Entry], final_reads: &[Entry], failures: &[Time], end: Time) -> Loss {
     let registers = Registers::of(entries);
     let version = |read: &Entry| Some((read.operation.key, registers.version(read)?));

@@ -1,9 +1,10 @@
 //! `squall advise`: recommends an architecture for a file of requirements.
 //!
-//! [`requirements_file`] defines the file format, and `architectures.ron` lists the architectures. `candidates` builds a load test
-//! and a failure test for each, using `sites`, `traffic` and `failures`. `runs` runs them with the same seeds, and
-//! [`requirements`] turns the file into checks. [`result`] chooses the cheapest candidate that meets every requirement
-//! in every run. `audit` independently rechecks that candidate's histories, and `verification` reports the result.
+//! [`requirements_file`] defines the file format, and `architectures.ron` lists the architectures. `candidates` builds
+//! a load test and a failure test for each, using `sites`, `traffic` and `failures`. `runs` runs them with the same
+//! seeds, and [`requirements`] turns the file into checks. [`result`] chooses the cheapest candidate that meets every
+//! requirement in every run. `audit` independently rechecks that candidate's histories, and `verification` reports the
+//! result.
 
 mod assumptions;
 mod audit;

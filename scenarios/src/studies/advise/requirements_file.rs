@@ -32,7 +32,8 @@ macro_rules! with_shared_fields {
             /// Regions over which clients and nodes are spread evenly. Default: one unnamed region.
             #[serde(default)]
             pub regions: Vec<String>,
-            /// Round-trip times between pairs of regions, in either order. Messages take the shortest route. Default: none.
+            /// Round-trip times between pairs of regions, in either order. Messages take the shortest route. Default:
+            /// none.
             #[serde(default)]
             pub rtt: Vec<(String, String, SimDuration)>,
             /// Longest time that a failure may leave a client unable to read or to write (recovery time objective).
@@ -75,8 +76,8 @@ with_shared_fields! {
         /// Failures that the store must survive, one after the other. Default: `[Node]`.
         #[serde(default = "one_node")]
         pub survives: Vec<Disaster>,
-        /// Availability zones in each region: their names, or their number. Default: three if the store must survive the loss of
-        /// a zone, else one.
+        /// Availability zones in each region: their names, or their number. Default: three if the store must survive
+        /// the loss of a zone, else one.
         #[serde(default, alias = "availability_zones", deserialize_with = "zones")]
         pub zones: Vec<String>,
         /// Round-trip time between two zones of a region. Default: 1 ms.

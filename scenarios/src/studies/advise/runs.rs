@@ -1,7 +1,7 @@
 //! Executes a study's runs: load tests, failure tests, and the audit of the recommended candidate.
 //!
-//! The results for one candidate and seed are merged into one [`RunSummary`]. Latencies, availability and cost come from the
-//! load test. The verdict, outage and data loss come from the failure test.
+//! The results for one candidate and seed are merged into one [`RunSummary`]. Latencies, availability and cost come
+//! from the load test. The verdict, outage and data loss come from the failure test.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

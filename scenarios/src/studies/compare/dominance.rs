@@ -66,7 +66,8 @@ pub(super) fn larger(candidates: &[&ValidScenario]) -> Vec<Vec<usize>> {
     candidates.iter().zip(&all).map(larger_than).collect()
 }
 
-/// Whether two scenarios differ in sizes alone, of which none is smaller in the second. Fields named in `implied` are sizes too.
+/// Returns whether scenario `b` differs from `a` only in sizes, none of them smaller. Fields named in `implied` also
+/// count as sizes.
 fn only_larger(a: &Value, b: &Value, implied: &[&str]) -> bool {
     a != b && grows(Scenario::SHAPE, a, b, implied)
 }

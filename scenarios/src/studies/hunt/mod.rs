@@ -112,8 +112,8 @@ struct Trial {
     seed: u64,
 }
 
-/// Hunts for failures in whole rounds until `keep_going` returns false. Uses the strategy `strategy`, or a mix of all strategies
-/// if `None`.
+/// Hunts for failures in whole rounds until `keep_going` returns false. Uses the strategy `strategy`, or a mix of all
+/// strategies if `None`.
 ///
 /// The scenario's faults stay in every run. Only checks that must hold under any faults are evaluated.
 pub fn hunt(

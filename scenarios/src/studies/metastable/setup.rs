@@ -18,7 +18,7 @@ use crate::studies::options::parameter::{Parameter, Range, Unit, Values};
 /// User options for a metastability search. Omitted options are derived from the scenario.
 #[derive(Clone, Debug, Default)]
 pub struct SearchOptions {
-    /// The trigger's duration: `faults[0].lasts.Fixed=1s..30s`.
+    /// The trigger's duration: `faults[0].duration.Fixed=1s..30s`.
     pub duration: Option<Parameter>,
     /// The trigger's size: `faults[0].fault.Slow.factor=2..10`.
     pub size: Option<Parameter>,
@@ -187,7 +187,7 @@ fn values(parameter: Parameter) -> (String, Vec<Value>) {
     (parameter.path, all)
 }
 
-/// Parses the fault index from a path such as `faults[0].lasts.Fixed`.
+/// Parses the fault index from a path such as `faults[0].duration.Fixed`.
 fn fault_index(path: &str) -> Option<usize> {
     path.strip_prefix("faults[")?.split_once(']')?.0.parse().ok()
 }

@@ -1,7 +1,7 @@
 //! Parameter sweeps: run one scenario at many points of a parameter space, all with the same seeds.
 //!
-//! [`parameter`] defines what varies, [`design`] chooses the points, [`goal`] defines the objective and bounds, and
-//! [`analyze`] analyzes the results.
+//! `options::parameter` defines what varies, `design` chooses the points, `options::goal` defines the objective and
+//! bounds, and `analyze` analyzes the results.
 //!
 //! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
 //! few seeds. The better half continues with twice as many seeds, until one point is left.

@@ -206,8 +206,8 @@ impl<N: EngineNode> World<N> {
         self.dispatch(client, process, serial, to, false, observer)
     }
 
-    /// Sends an attempt to `to`, and schedules its timeout and the next hedge. `send_hedge` is true if it joins the current
-    /// hedge group.
+    /// Sends an attempt to `to`, and schedules its timeout and the next hedge. `send_hedge` is true if it joins the
+    /// current hedge group.
     pub(super) fn dispatch<O: Observer<N>>(
         &mut self,
         client: usize,

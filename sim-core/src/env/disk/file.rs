@@ -7,7 +7,8 @@ use super::lazy_contents::LazyContents;
 pub(super) enum FileChange {
     /// A write of `len` bytes at `offset`. The data is still in the file's visible contents.
     Write { offset: u64, len: usize },
-    /// A write whose data is the next `len` bytes of `Disk::saved_writes`, because the visible contents may have changed since.
+    /// A write whose data is the next `len` bytes of `Disk::saved_writes`, because the visible contents may have
+    /// changed since.
     SavedWrite { offset: u64, len: usize },
     /// A truncation to `len` bytes.
     Truncate { len: u64 },

@@ -3,8 +3,8 @@
 //!
 //! The disk stores bytes rather than typed records. Disk faults (a torn write, a flipped bit, a stale sector) therefore
 //! corrupt the data that a model really wrote, and the model has to parse it. Unsynced changes are kept in order, so a
-//! fault can let any of them reach the disk. Appends can be lazy ([`LazyBytes`]), in which case they are materialized on the
-//! first read.
+//! fault can let any of them reach the disk. Appends can be lazy ([`LazyBytes`]), in which case they are materialized
+//! on the first read.
 
 mod corruption;
 mod file;

@@ -104,8 +104,8 @@ pub struct Network {
     pub counts: NetworkCounts,
     /// Bytes sent from one region to another.
     pub(crate) bytes_between_regions: u64,
-    /// Compiled link settings, indexed by [`ResolvedLink::kind`]: the default link, then links within a zone, within a region
-    /// and between regions.
+    /// Compiled link settings, indexed by [`ResolvedLink::kind`]: the default link, then links within a zone, within a
+    /// region and between regions.
     compiled_links: [CompiledLink; 4],
     /// The fast path, available if all links are identical and only delay, lose or duplicate messages.
     fast_path: Option<FastPath>,

@@ -1,4 +1,5 @@
-//! Pending calls of a [`Stack`](crate::policy::Stack), as trees of frames: one frame for each layer that a call has entered.
+//! Pending calls of a [`Stack`](crate::policy::Stack), as trees of frames: one frame for each layer that a call has
+//! entered.
 
 use crate::types::time::{SimDuration, Time};
 

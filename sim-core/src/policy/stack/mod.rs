@@ -1,8 +1,8 @@
 //! The policy stack, which composes layers like middleware. A call passes through the layers in order, and each layer
 //! can delay, retry, duplicate or reject it. The outcome passes back out through the same layers.
 //!
-//! A stack is a pure state machine: it receives calls, attempt outcomes and wake-ups, and returns [`PolicyAction`]s. The stack's
-//! owner picks the destination of each attempt and runs the timers.
+//! A stack is a pure state machine: it receives calls, attempt outcomes and wake-ups, and returns [`PolicyAction`]s.
+//! The stack's owner picks the destination of each attempt and runs the timers.
 //!
 //! When a layer gives up on a call (a timeout, or a hedge that lost), the stack cancels everything inside that layer.
 //! Inner layers see a cancellation, not a failure. To make a breaker count timeouts, put it before the timeout.

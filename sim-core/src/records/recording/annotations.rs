@@ -1,4 +1,4 @@
-//! The meaning of a recording's texts, as data for the player.
+//! Annotations that tell the player how to interpret a recording's texts, such as message kinds and log entries.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::engine::observer::Involved;
 use crate::records::Record;
 use crate::records::terminology::{Terminology, conventions};
 
-/// The meaning of a recording's texts.
+/// Metadata that interprets a recording's texts, such as message kinds and log entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Annotations {
     /// The label of each message kind that has one.

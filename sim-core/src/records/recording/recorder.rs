@@ -25,7 +25,8 @@ use crate::types::time::Time;
 /// Maximum length of a message's description, in characters.
 const TEXT_MAX: usize = 240;
 
-/// An observer that records a range of a run. The `fill_snapshot` callback writes a node's state into a [`StateSnapshot`].
+/// An observer that records a range of a run. The `fill_snapshot` callback writes a node's state into a
+/// [`StateSnapshot`].
 pub struct Recorder<L> {
     range: RecordingRange,
     fill_snapshot: L,
@@ -118,7 +119,7 @@ impl<L> Recorder<L> {
         recording
     }
 
-    /// The same as [`Recorder::finish`], with the meaning of the recorded texts.
+    /// Finishes the recording like `Recorder::finish`, and also returns the annotations that interpret its texts.
     #[must_use]
     pub fn finish_annotated(
         mut self,

@@ -9,7 +9,7 @@ use crate::types::value::Key;
 /// Maximum length of a field's value in bytes. Longer values are truncated.
 const VALUE_MAX: usize = 160;
 
-/// The suffix that shows people a committed log entry.
+/// The suffix that marks a log entry as committed in displayed text.
 pub(crate) const COMMITTED: &str = " ✓";
 
 /// The displayable state of one node at one moment. Models fill it after every step, so keep the fields small and cheap
@@ -33,13 +33,13 @@ pub struct Field {
     pub item: String,
     /// The item's index, in a field with numbered items.
     pub index: Option<u64>,
-    /// The value for people. A committed log entry ends with a check mark.
+    /// The displayed value. A committed log entry ends with a check mark.
     pub value: String,
     /// The term of a log entry.
     pub term: Option<u64>,
-    /// Whether it is a committed log entry.
+    /// Whether the value is a committed log entry.
     pub is_committed: bool,
-    /// Whether the player stops at its changes.
+    /// Whether the player stops when this field changes.
     pub is_headline: bool,
     /// The length of `value` without the check mark.
     content_bytes: usize,
@@ -137,7 +137,7 @@ impl StateSnapshot {
         &self.agreements
     }
 
-    /// One of several values of a field: the state of `n2` among the `members`.
+    /// Adds one item of a multi-valued field, such as the state of `n2` in `members`.
     pub fn item(&mut self, name: &'static str, item: impl Display, value: impl Display) {
         let field = self.add(name, item.to_string(), value, false);
         // Models that do not call `indexed` and `log_entry` put these facts into the text.
@@ -147,7 +147,7 @@ impl StateSnapshot {
         field.is_committed = field.content_bytes < field.value.len();
     }
 
-    /// One of several numbered values of a field: the `high watermark` of partition 2.
+    /// Adds one numbered item of a field, such as the `high watermark` of partition 2.
     pub fn indexed(&mut self, name: &'static str, index: u64, value: impl Display) {
         self.add(name, index.to_string(), value, false).index = Some(index);
     }

@@ -1,7 +1,7 @@
 //! The meaning of a model's names: the classes of its roles, its election marks and the labels of its messages.
 //!
-//! Metrics, diagnosis and colours depend on these declarations, so a model may choose any names. A name without a declaration
-//! has its conventional meaning, if any: a role called `leader` leads.
+//! Metrics, diagnosis and colours depend on these declarations, so a model may choose any names. A name without a
+//! declaration has its conventional meaning, if any: a role called `leader` leads.
 
 pub(crate) mod conventions;
 mod roles;

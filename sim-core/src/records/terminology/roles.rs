@@ -83,7 +83,7 @@ impl RoleClass {
         RoleClass::Deploying,
     ];
 
-    /// Whether it is `Leader` or `Coordinator`.
+    /// Returns whether the class is `Leader` or `Coordinator`.
     #[must_use]
     pub fn leads(self) -> bool {
         matches!(self, RoleClass::Leader | RoleClass::Coordinator)

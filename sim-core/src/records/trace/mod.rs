@@ -1,7 +1,7 @@
 //! The event trace of a run.
 //!
-//! The `Trace` observer turns every event and every effect of a handler into a [`TraceLine`], and passes it to a callback
-//! while the run proceeds.
+//! The `Trace` observer turns every event and every effect of a handler into a [`TraceLine`], and passes it to a
+//! callback while the run proceeds.
 
 pub(crate) mod causality;
 

@@ -1,5 +1,5 @@
-//! Topological sorting of an edge list, without building a [`super::CallGraph`]. Tries the numeric node order first, then
-//! Kahn's algorithm (CACM 5:11, 1962).
+//! Topological sorting of an edge list, without building a [`super::CallGraph`]. Tries the numeric node order first,
+//! then Kahn's algorithm (CACM 5:11, 1962).
 
 use super::Edge;
 

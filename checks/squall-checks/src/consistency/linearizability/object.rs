@@ -15,7 +15,7 @@ use crate::verdict::{Verdict, Witness};
 /// The sequential specification of a custom data type. Clients call its custom operations with `Invoke(n)`.
 ///
 /// ```
-/// use crate::consistency::linearizability::Object;
+/// use checks::Object;
 /// use sim_core::Answer;
 /// use sim_core::types::value::{Call, Value};
 ///

@@ -11,8 +11,8 @@ use super::hash::BuildQuickHasher;
 
 /// Upper bound on the integers that are looked up by direct indexing.
 const DIRECT_MAX: u64 = 1 << 20;
-/// Initial limit for direct indexing. It grows by `DIRECT_PER_VALUE` per value interned in earlier rounds, so the vector stays
-/// proportional to the input.
+/// Initial limit for direct indexing. It grows by `DIRECT_PER_VALUE` per value interned in earlier rounds, so the
+/// vector stays proportional to the input.
 const DIRECT_MIN: u64 = 1 << 10;
 const DIRECT_PER_VALUE: u64 = 8;
 

@@ -1,9 +1,9 @@
-//! Effects of consumers: how often each record that clients append takes effect in each group, and in which order.
+//! Checks how often, and in which order, each consumer group processes the records that clients append.
 //!
-//! Consumers measure `handled` with the value of each record at the instant of its effect. A consumer that loses its
-//! partition, or crashes before it commits, leaves records to another one, which may repeat or miss them. The anomalies
-//! correspond to those of Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and aborted reads. Each
-//! consumer group is one node group.
+//! A consumer records the measure `handled`, with the record's value, when the record takes effect. If a consumer loses
+//! its partition or crashes before it commits, its successor may repeat or miss records. The anomalies match those of
+//! Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and aborted reads. Each consumer group is one
+//! node group.
 
 use std::collections::{BTreeMap, BTreeSet};
 

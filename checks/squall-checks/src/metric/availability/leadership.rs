@@ -36,7 +36,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     ),
 ];
 
-/// Whether a role's conventional class leads. [`Roles::of`] also knows the classes that a run's model declares.
+/// Returns whether a role is a leader by its conventional name. `Roles::of` also knows the classes that a run's model
+/// declares.
 #[must_use]
 pub fn leads(role: &str) -> bool {
     Roles::default().class_of(role).leads()

@@ -1,4 +1,6 @@
 //! Availability metrics: operation counts by outcome, and the success rate before, during and after faults.
+//!
+//! Submodules measure downtime, outages, recovery, leadership and operations in flight.
 
 pub mod downtime;
 pub mod in_flight;

@@ -1,4 +1,4 @@
-//! Gossip metrics: residue, traffic and delay (Demers et al., PODC'87, §1.4).
+//! Gossip metrics: residue, traffic and delay (Demers et al., PODC'87, §1.4). `detection` measures failure detectors.
 //!
 //! A single rumor is tracked by the measure `heard_round` (the round in which a node heard it) and the mark
 //! `rumor sent`. Multiple updates are tracked by the measure `applied`, whose value identifies the update. A node that

@@ -1,9 +1,9 @@
 //! Metrics that count session anomalies (reads older than what the session already saw) and lost acknowledged writes,
 //! per run and per phase. They require registers with unique written values.
 //!
-//! Only certain cases count ([`crate::consistency::weak::lost_writes`], [`super::lost_writes`]). A metric is absent if there was nothing to check:
-//! no session touched a key twice, or no replica was sampled after a write. `weak::sessions` and `weak::durability`
-//! produce the witnesses.
+//! Only certain cases count ([`crate::consistency::weak::lost_writes`], [`super::lost_writes`]). A metric is absent if
+//! there was nothing to check: no session touched a key twice, or no replica was sampled after a write.
+//! `weak::sessions` and `weak::durability` produce the witnesses.
 
 use std::collections::BTreeMap;
 

@@ -9,7 +9,7 @@ pub(crate) const METRICS: &[MetricDescriptor] =
 
 pub const NAME: &str = "cost";
 
-/// The same as [`Record::set_cost`].
+/// Stores the run's cost in its record. Equivalent to `Record::set_cost`.
 pub fn store(record: &mut Record, cost: f64) {
     record.set_cost(cost);
 }

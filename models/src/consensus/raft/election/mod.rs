@@ -1,5 +1,5 @@
 //! Leader election (§5.2, §5.4.1): timeouts, votes, pre-vote (dissertation §9.6) and leader stickiness (dissertation
-//! §4.2.3).
+//! §4.2.3). `transfer` implements leadership transfer.
 //!
 //! The election timer is re-armed lazily. Each message from the leader only moves the deadline; the timer checks the
 //! deadline when it fires.

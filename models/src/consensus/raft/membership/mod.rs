@@ -1,5 +1,7 @@
 //! Cluster membership and quorum calculation: voters, learners, and the outgoing voters of a joint change (§6,
 //! dissertation §4.2–4.3).
+//!
+//! `admin` has the administrator's commands, `reconfigure` executes them, and `catch_up` brings new servers up to date.
 
 pub(crate) mod admin;
 pub(crate) mod catch_up;

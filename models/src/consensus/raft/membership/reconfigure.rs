@@ -99,7 +99,8 @@ impl RaftNode {
         (!target.voters.is_empty()).then_some(target)
     }
 
-    /// Takes one step from the current membership towards `target_membership`: adds learners first, then changes the voters.
+    /// Takes one step from the current membership towards `target_membership`: adds learners first, then changes the
+    /// voters.
     fn step_towards(&mut self, target: Membership, now: &Membership, ctx: &mut Ctx<'_>) {
         let missing: Vec<Peer> =
             target.voters.iter().copied().filter(|peer| !now.voters.contains(peer)).collect();

@@ -1,4 +1,4 @@
-//! The replicated data types, one file each.
+//! The replicated data types, one per file: counters, sets, registers and a sequence (RGA).
 
 pub(crate) mod g_counter;
 pub(crate) mod g_set;

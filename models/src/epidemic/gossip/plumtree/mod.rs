@@ -6,9 +6,9 @@
 //! link into the tree. If [`Tree::threshold`] is set, a node switches to a link that saves at least that many hops
 //! (§3.8).
 //!
-//! The engine does not simulate broken connections, so neighbours send keep-alives to a [`crate::kit::detector`]. [`config`]
-//! contains the settings. Other models, such as [`crate::epidemic::crdt`], broadcast over a [`Tree`] by implementing [`transport`].
-//! Not modelled: batching of announcements.
+//! The engine does not simulate broken connections, so neighbours send keep-alives to a [`crate::kit::detector`].
+//! [`config`] contains the settings. Other models, such as [`crate::epidemic::crdt`], broadcast over a [`Tree`] by
+//! implementing [`transport`]. Not modelled: batching of announcements.
 
 mod config;
 pub(crate) mod message;

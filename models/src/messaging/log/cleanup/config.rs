@@ -17,7 +17,8 @@ pub struct Cleanup {
     pub compaction: Option<Compaction>,
     /// Time after which brokers begin a new segment (`segment.ms`). Default: 7 days.
     pub segment_time: SimDuration,
-    /// Number of records after which brokers begin a new segment. Kafka's `segment.bytes` counts bytes. Default: 1 million.
+    /// Number of records after which brokers begin a new segment. Kafka's `segment.bytes` counts bytes. Default: 1
+    /// million.
     pub segment_records: u64,
     /// Interval at which brokers check for records to remove (`log.retention.check.interval.ms`). Default: 5 min.
     pub interval: SimDuration,

@@ -6,7 +6,7 @@
 //! | `assignor` | assignment of partitions to members |
 //! | `coordinator`, `storage` | generations and offsets, in the controller and on its disk |
 //! | `consumer`, `fetcher` | polling, processing and commits; fetching |
-//! | `serving` | the leader's handling of consumer fetches |
+//! | `fetch` | the leader's handling of consumer fetches |
 //!
 //! The model follows Kafka's classic group protocol (`group.protocol=classic`). Sources: Kafka's documentation of
 //! consumers (`ConsumerConfig`, `CommonClientConfigs`) and of the coordinator (`GroupCoordinatorConfig`); its design

@@ -3,12 +3,12 @@
 //! | module | contents |
 //! |---|---|
 //! | `config` | settings |
-//! | `view` | a projection node, which applies events and serves queries |
+//! | `node` | a projection node, which applies events and serves queries |
 //! | `model` | the read model and its snapshots |
 //! | `query` | the application side of queries |
 //!
 //! A node lags behind the log by the time that it needs to fetch and apply events. While it replays events, it rejects
-//! queries and applications try another node, unless `answers_early` is set.
+//! queries and applications try another node, unless `serve_while_rebuilding` is set.
 
 pub(crate) mod config;
 pub(crate) mod message;

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `message` | messages between producers and the coordinator |
 //! | `coordinator`, `storage` | epochs, decisions and markers, in the controller and on its disk |
-//! | `output` | the producer with which a consumer writes to another topic |
+//! | `transactional_producer` | the producer with which a consumer writes to another topic |
 //!
 //! A producer adds partitions to its transaction, writes to them, and ends the transaction. The coordinator makes its
 //! decision durable before it writes a marker to each partition. Each transaction has a new epoch, so the leader

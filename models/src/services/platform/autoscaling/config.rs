@@ -168,7 +168,7 @@ impl Autoscale {
     /// Checks every field.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
         if self.max == 0 || self.max < self.min {
             return Err(("max", format!("at least 1, and at least min ({})", self.min)));

@@ -130,8 +130,8 @@ mod tests {
     use super::{InstanceMetric, Load, desired_replicas};
     use crate::services::platform::autoscaling::config::Autoscale;
 
-    /// Checks the desired replica count. `metrics` lists each instance's CPU load in percent, which is also its requests
-    /// per second. `m` means missing metrics and `u` unready.
+    /// Checks the desired replica count. `metrics` lists each instance's CPU load in percent, which is also its
+    /// requests per second. `m` means missing metrics and `u` unready.
     fn check(rule: &str, current: u32, metrics: &str, expected: Option<u32>) {
         let text = format!("(max: 1000, start: Fixed(\"1s\"), rule: {rule})");
         let config: Autoscale = ron::from_str(&text).expect("autoscaling");

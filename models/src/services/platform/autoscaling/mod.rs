@@ -1,7 +1,8 @@
 //! Autoscaling of services.
 //!
-//! `config` has the scenario settings. `formula` computes the desired number of instances, and `pace` limits how fast
-//! that number changes. `scaler` is the autoscaler node, and `fleet` is the instance state that all nodes share.
+//! `config` has the scenario settings. `desired_replicas` computes the desired number of instances, and `stabilization`
+//! limits how fast that number changes. `scaler` is the autoscaler node, and `fleet` is the instance state that all
+//! nodes share.
 //!
 //! The server module starts and stops the instances.
 

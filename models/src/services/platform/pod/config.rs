@@ -53,8 +53,8 @@ pub enum Check {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Lifecycle {
-    /// Time from the start of the process until it accepts connections. At the start of the run, all instances are ready.
-    /// Default: 0.
+    /// Time from the start of the process until it accepts connections. At the start of the run, all instances are
+    /// ready. Default: 0.
     pub start: Distribution,
     /// Duration of the `preStop` hook, which delays SIGTERM. The process still accepts calls during it. Default: 0.
     pub pre_stop: SimDuration,
@@ -107,7 +107,7 @@ impl ContainerProbe {
     /// Checks every field. `stops` is true for liveness and startup probes, which can stop an instance.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self, stops: bool) -> Result<(), (&'static str, String)> {
         if self.period < MIN_PERIOD {
             return Err(("period", format!("at least {MIN_PERIOD}")));

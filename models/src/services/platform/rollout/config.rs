@@ -1,7 +1,7 @@
 //! Settings of rollouts, drains and disruption budgets in scenario files.
 //!
-//! Names, rules and defaults are those of Kubernetes' Deployments and PodDisruptionBudgets, and for canaries and blue-green
-//! deployments those of Argo Rollouts.
+//! Names, rules and defaults are those of Kubernetes' Deployments and PodDisruptionBudgets, and for canaries and
+//! blue-green deployments those of Argo Rollouts.
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,8 @@ pub struct Rollout {
     /// How the new version differs from the old version. Default: it behaves the same.
     #[serde(default)]
     pub version: Option<Version>,
-    /// Time for which a new instance must be ready before it counts as available. This is Kubernetes' `minReadySeconds`. Default: 0.
+    /// Time for which a new instance must be ready before it counts as available. This is Kubernetes'
+    /// `minReadySeconds`. Default: 0.
     #[serde(default)]
     pub min_ready: SimDuration,
     /// Automatic rollback. Default: none.
@@ -52,7 +53,8 @@ pub enum Strategy {
     Recreate,
     /// All new instances start beside the old ones. Once they are all available, service discovery switches to them.
     BlueGreen {
-        /// Time after the switch at which the old instances stop. Until then, a rollback switches back at once. Default: 30 s.
+        /// Time after the switch at which the old instances stop. Until then, a rollback switches back at once.
+        /// Default: 30 s.
         #[serde(default = "half_a_minute")]
         scale_down_delay: SimDuration,
     },
@@ -149,7 +151,7 @@ impl Rollout {
     /// Checks every field except the version's steps.
     ///
     /// # Errors
-    /// The first invalid field, and why it is invalid.
+    /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
         if self.every.is_some_and(|every| every < MIN_INTERVAL) {
             return Err(("every", format!("at least {MIN_INTERVAL}")));

@@ -40,8 +40,8 @@ fn out_of_order(lives: &Lifetimes) -> Option<u64> {
     None
 }
 
-/// Detects a removal that found the container empty although the half-open intervals in `present_interval` cover its whole
-/// duration (VWit).
+/// Detects a removal that found the container empty although the half-open intervals in `present_interval` cover its
+/// whole duration (VWit).
 pub(super) fn never_empty(certain: impl Iterator<Item = (u64, u64)>, empties: &[Interval]) -> Option<u64> {
     if empties.is_empty() {
         return None;

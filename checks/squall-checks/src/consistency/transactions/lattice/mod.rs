@@ -6,7 +6,7 @@
 //! Transactional Consistency Models with Atomic Visibility" (CONCUR'15); Daudjee & Salem, "Lazy Database Replication
 //! with Snapshot Isolation" (VLDB'06); Kingsbury & Alvaro, "Elle" (VLDB'20). The names are Elle's.
 //!
-//! The sibling modules detect the anomalies. Predicate reads are not supported.
+//! The other modules of `transactions` detect the anomalies. Predicate reads are not supported.
 
 pub(crate) mod sets;
 mod tables;

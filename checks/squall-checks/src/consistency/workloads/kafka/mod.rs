@@ -23,7 +23,8 @@ struct Findings<'h> {
 }
 
 impl Findings<'_> {
-    /// Counts one case. `describe` returns its headline and what each operation did; only the first case of a kind calls it.
+    /// Counts one case. `describe` returns its headline and what each operation did; only the first case of a kind
+    /// calls it.
     fn add(&mut self, anomaly: &str, describe: impl FnOnce() -> (String, Vec<(usize, String)>)) {
         if let Some((_, count)) = self.kinds.iter_mut().find(|(witness, _)| witness.anomaly == anomaly) {
             *count += 1;
