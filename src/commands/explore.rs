@@ -11,6 +11,7 @@ use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::RUNS;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};
 use scenarios::format::limits::CHECK;
+use scenarios::format::schema::CheckSpec;
 use scenarios::studies::explore::SeedRun;
 use scenarios::studies::shard::{MANIFEST, Manifest};
 use scenarios::{Exploration, ValidScenario};
@@ -139,7 +140,9 @@ fn undecided(result: &Exploration) -> String {
         // Skip limits, which are listed separately, and `sometimes` checks, which matter only if no run reached the
         // mark.
         let open = summary.failed.iter().filter(|check| !check.is_fail());
-        for check in open.filter(|check| check.name != CHECK && !check.name.starts_with("sometimes ")) {
+        for check in
+            open.filter(|check| check.name != CHECK && CheckSpec::sometimes_mark(&check.name).is_none())
+        {
             checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
         }
     }

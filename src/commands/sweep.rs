@@ -122,9 +122,8 @@ pub fn exit_code(plan: &Plan, result: &Sweep, worlds: &RunTable) -> ExitCode {
     if result.stopped {
         return signals::stopped_code();
     }
-    let nothing = result.conclusions.first().is_some_and(|words| words == "no point keeps all bounds");
     let unsound = result.best.is_some_and(|best| result.points[best].unexpected > 0);
-    ExitCode::from(u8::from(nothing || unsound))
+    ExitCode::from(u8::from(result.is_infeasible(plan) || unsound))
 }
 
 /// Minimum seeds for `--confirm`. With fewer, even winning on every seed is not statistically significant.

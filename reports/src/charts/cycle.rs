@@ -6,7 +6,7 @@ use checks::verdict::Witness;
 use sim_core::Call;
 
 use crate::data::violation_context::ViolationContext;
-use crate::data::witness::{entry_details, format_entry, shortest_cycle};
+use crate::data::witness::{format_transaction, shortest_cycle, time_and_outcome};
 use crate::draw::arrow::{Arrow, border_point, edge_style};
 use crate::draw::canvas::{Canvas, Paint, Rect, Type};
 use crate::draw::heading::{heading, violation};
@@ -46,14 +46,11 @@ pub fn cycle_graph(check: &str, witness: &Witness, case: &ViolationContext<'_>) 
         canvas.rounded_rect(rect, 8.0, &Paint::solid(Color(0xeaf2f9)).outlined(INK, 1.6));
         let name = format!("T{} · {}", i + 1, case.process_name(entry.process));
         canvas.text(rect.x + 12.0, rect.y + 22.0, &name, &LABEL.bold());
-        let steps = format_entry(entry, case);
-        let steps = steps.strip_prefix("txn ").unwrap_or(&steps);
-        for (line, text) in wrap(steps, SMALL.size, false, BOX.0 - 24.0, 3).iter().enumerate() {
+        let steps = format_transaction(entry, case);
+        for (line, text) in wrap(&steps, SMALL.size, false, BOX.0 - 24.0, 3).iter().enumerate() {
             canvas.text(rect.x + 12.0, rect.y + 43.0 + 18.0 * line as f64, text, &SMALL);
         }
-        let when = entry_details(entry, case);
-        let when: Vec<&str> = when.split(", ").skip(1).take(2).collect();
-        let when = when.join(", ");
+        let when = time_and_outcome(entry, case);
         let style = SMALL.color(MUTED);
         canvas.text(rect.x + 12.0, rect.bottom() - 9.0, &fit(&when, SMALL.size, false, BOX.0 - 24.0), &style);
     }

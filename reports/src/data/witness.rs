@@ -1,7 +1,7 @@
 //! Orders and formats the operations of a witness (the operations that prove a violation) for diagrams.
 
 use checks::verdict::Witness;
-use sim_core::{Answer, Call, Entry, Outcome, Reason, Time, Value};
+use sim_core::{Answer, Call, Entry, MicroOp, Outcome, Reason, Time, Value};
 
 use crate::data::violation_context::ViolationContext;
 
@@ -43,12 +43,29 @@ pub fn witness_operations<'a>(
 /// Formats an operation with its result: `read x3: 5`, `write x3 7`, `cas x3 1→2: false`.
 #[must_use]
 pub fn format_entry(entry: &Entry, case: &ViolationContext<'_>) -> String {
-    let request = case.format_call(&entry.operation);
     match &entry.outcome {
-        Outcome::Ok(Answer::Txn(steps)) => {
-            let steps: Vec<String> = steps.iter().map(|step| case.step(step)).collect();
-            format!("txn {}", steps.join(" "))
-        }
+        Outcome::Ok(Answer::Txn(steps)) => format!("txn {}", format_steps(steps, case)),
+        _ => with_outcome(case.format_call(&entry.operation), entry),
+    }
+}
+
+/// Like [`format_entry`], but shows a transaction as its steps alone.
+pub(crate) fn format_transaction(entry: &Entry, case: &ViolationContext<'_>) -> String {
+    match (&entry.outcome, &entry.operation.call) {
+        (Outcome::Ok(Answer::Txn(steps)), _) => format_steps(steps, case),
+        (_, Call::Txn(steps)) => with_outcome(format_steps(steps, case), entry),
+        _ => format_entry(entry, case),
+    }
+}
+
+fn format_steps(steps: &[MicroOp], case: &ViolationContext<'_>) -> String {
+    steps.iter().map(|step| case.step(step)).collect::<Vec<_>>().join(" ")
+}
+
+/// Appends an operation's result to `request`, unless the result is a transaction's steps or says nothing.
+fn with_outcome(request: String, entry: &Entry) -> String {
+    match &entry.outcome {
+        Outcome::Ok(Answer::Txn(_)) => request,
         Outcome::Ok(Answer::Value(Value::Nil)) if !reads(&entry.operation.call) => request,
         Outcome::Ok(Answer::Value(value)) => format!("{request}: {value}"),
         Outcome::Failed(_) => format!("{request}: failed"),
@@ -63,12 +80,6 @@ fn reads(call: &Call) -> bool {
 /// Describes an operation's client, start and end time, outcome, and the node that replied.
 #[must_use]
 pub fn entry_details(entry: &Entry, case: &ViolationContext<'_>) -> String {
-    let from = case.instant(entry.invoked);
-    let when = if entry.completed == Time::NEVER {
-        format!("from {from} on")
-    } else {
-        format!("{from} to {}", case.instant(entry.completed))
-    };
     let reason_text = |reason: &Reason| match reason {
         Reason::Timeout => "timed out",
         Reason::EndOfRun => "the run ended",
@@ -77,14 +88,28 @@ pub fn entry_details(entry: &Entry, case: &ViolationContext<'_>) -> String {
         Reason::Aborted => "aborted",
         Reason::Unstated => "no reason stated",
     };
-    let how = match &entry.outcome {
-        Outcome::Ok(_) => "ok".to_string(),
-        Outcome::Failed(reason) => format!("failed, {}", reason_text(reason)),
-        Outcome::Unknown(reason) => format!("unknown, {}", reason_text(reason)),
+    let why = match &entry.outcome {
+        Outcome::Ok(_) => String::new(),
+        Outcome::Failed(reason) | Outcome::Unknown(reason) => format!(", {}", reason_text(reason)),
     };
     let by =
         entry.answered_by.map_or_else(String::new, |node| format!(", answered by {}", case.node_name(node)));
-    format!("{}, {when}, {how}{by}", case.process_name(entry.process))
+    format!("{}, {}{why}{by}", case.process_name(entry.process), time_and_outcome(entry, case))
+}
+
+/// Describes an operation's start and end time, and its outcome in one word.
+pub(crate) fn time_and_outcome(entry: &Entry, case: &ViolationContext<'_>) -> String {
+    let from = case.instant(entry.invoked);
+    let outcome = match entry.outcome {
+        Outcome::Ok(_) => "ok",
+        Outcome::Failed(_) => "failed",
+        Outcome::Unknown(_) => "unknown",
+    };
+    if entry.completed == Time::NEVER {
+        format!("from {from} on, {outcome}")
+    } else {
+        format!("{from} to {}, {outcome}", case.instant(entry.completed))
+    }
 }
 
 /// Returns the shortest cycle among the witness's edges, as edge indexes in cycle order.

@@ -41,6 +41,11 @@ impl Axis {
     /// Creates an axis of simulated time from 0 to `end_ns`, with about `wanted` ticks. Values are in nanoseconds.
     #[must_use]
     pub fn time(end_ns: u64, wanted: usize) -> Axis {
+        Axis::titled_time(end_ns, wanted, "simulated time")
+    }
+
+    /// Like [`Axis::time`], with `title` before the unit.
+    pub(crate) fn titled_time(end_ns: u64, wanted: usize, title: &str) -> Axis {
         let (unit, size) = match end_ns {
             n if n >= 72_000_000_000_000 => ("h", 3.6e12),
             n if n >= 1_200_000_000_000 => ("min", 60e9),
@@ -53,7 +58,7 @@ impl Axis {
         let (step, decimals) = tick_step(end / size, wanted);
         let ticks = multiples(0.0, end / size, step);
         let ticks: Vec<_> = ticks.map(|tick| (tick * size, fixed(tick, decimals))).collect();
-        Axis { scale: Scale::Linear, from: 0.0, to: end, ticks, title: format!("simulated time ({unit})") }
+        Axis { scale: Scale::Linear, from: 0.0, to: end, ticks, title: format!("{title} ({unit})") }
     }
 
     /// Creates a linear axis from zero to the first tick at or above `greatest`.

@@ -6,17 +6,20 @@
 //! still fail shows how inevitable the failure was at that instant.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;
 
 use sim_core::faults::intervention::{Change, Entity};
-use sim_core::records::trace::TraceLine;
-use sim_core::{SimDuration, Time};
+use sim_core::nodes::erased::AnyNode;
+use sim_core::records::trace::{Trace, TraceLine};
+use sim_core::{Fingerprint, Observer, SimDuration, SimEvent, Time, Violation};
 
 use crate::debug::explanation::{Explanation, story};
 use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::attempt;
+use crate::runner::driver::{drive_until_panic, names};
 use crate::runner::failure_predicate::FailureOracle;
 use crate::runner::parallel::par_filter;
 use crate::runner::replay::lines;
@@ -151,7 +154,7 @@ pub fn diagnose(
         let change =
             Change::Reseed { entity: entity.clone(), from: SimDuration(decided.open.0), seed: other };
         let changed = ValidScenario::bare(with_change(scenario, change.clone()));
-        Some(NearestPass { change, parting: first_divergence(loaded, &changed, seed, proven) })
+        Some(NearestPass { parting: first_divergence(loaded, &changed, &change, seed, proven), change })
     });
     let faults = fault_roles(&judge, scenario, &story.lines);
     Ok(Diagnosis { check: judge.target.check.clone(), detail, story, chance, decided, faults, passing })
@@ -232,18 +235,16 @@ fn active_entities(loaded: &ValidScenario, seed: u64, from: Time, until: Time) -
     for line in lines(loaded, seed, until).into_iter().filter(|line| line.at >= from) {
         match line.what {
             "send" | "reply" | "attempt" if line.who != line.peer => {
+                // Only clients make attempts.
+                if line.what == "attempt" {
+                    clients.insert(line.who.clone());
+                }
                 links.insert((line.who, line.peer));
             }
             "arm" | "sync" | "boot" => {
                 nodes.insert(line.who);
             }
             _ => {}
-        }
-    }
-    // Identify clients by the attempts that they send.
-    for (from, _) in &links {
-        if !nodes.contains(from) && from.starts_with('c') {
-            clients.insert(from.clone());
         }
     }
     let faults = attempt(loaded, seed).record.faults;
@@ -258,10 +259,11 @@ fn active_entities(loaded: &ValidScenario, seed: u64, from: Time, until: Time) -
     own.chain(injected.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect()
 }
 
-/// Returns the first pair of trace lines at which two runs diverge.
+/// Returns the first pair of trace lines at which two runs diverge. `other` is `one` with the reseed `change`.
 fn first_divergence(
     one: &ValidScenario,
     other: &ValidScenario,
+    change: &Change,
     seed: u64,
     until: Time,
 ) -> Option<(TraceLine, TraceLine)> {
@@ -269,6 +271,30 @@ fn first_divergence(
         (a.at, &a.who, a.what, &a.peer, &a.text) == (b.at, &b.who, b.what, &b.peer, &b.text)
     };
     // The reseed itself appears in the trace but does not count as a difference.
-    let events = |of| lines(of, seed, until).into_iter().filter(|line| !line.text.starts_with("Reseed"));
+    let events = |of| lines_without(change.name(), of, seed, until).into_iter();
     events(one).zip(events(other)).find(|pair| !same(pair))
+}
+
+/// Returns a run's trace lines up to `until`, except those that inject a fault or an intervention of this kind.
+fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
+    let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
+    let (mut lines, mut injected) = (Vec::new(), InjectedKinds(Vec::new()));
+    let trace = Trace::new(names(scenario, model), Time::ZERO, |line: TraceLine| lines.push(line));
+    drive_until_panic(scenario, model, seed, until, Some(&mut (trace, &mut injected)));
+    // Each injection has one `fault` line.
+    let mut kinds = injected.0.iter();
+    lines.retain(|line| line.what != "fault" || kinds.next().is_none_or(|own| own != kind));
+    lines
+}
+
+/// Collects the kind of each injection, in order.
+struct InjectedKinds(Vec<String>);
+
+impl Observer<AnyNode> for InjectedKinds {
+    fn before(&mut self, _: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+        if let SimEvent::Injected(injection) = event {
+            self.0.push(injection.fault.clone());
+        }
+        ControlFlow::Continue(())
+    }
 }

@@ -185,7 +185,7 @@ impl Outcome {
     #[must_use]
     pub fn never_fired(&self) -> Vec<&str> {
         let unseen = self.checks.iter().filter(|check| check.verdict.word() == "unknown");
-        unseen.filter_map(|check| check.name.strip_prefix("sometimes ")).collect()
+        unseen.filter_map(|check| CheckSpec::sometimes_mark(&check.name)).collect()
     }
 
     /// Returns the JSON document that `run --json` prints.

@@ -229,7 +229,13 @@ impl FromStr for Bandwidth {
 
 impl fmt::Display for Bandwidth {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&format!("{}/s", Bytes(self.0 as u64)))
+        // The tolerance absorbs rounding errors from parsing, as in `1.1Mbit/s`.
+        let is_whole = self.0 >= 1.0 && (self.0 - self.0.round()).abs() <= self.0 * 1e-12;
+        if is_whole {
+            f.pad(&format!("{}/s", Bytes(self.0 as u64)))
+        } else {
+            f.pad(&format!("{}bit/s", self.0 * 8.0))
+        }
     }
 }
 
@@ -279,5 +285,15 @@ mod tests {
         for text in ["", "-1B", "1parsec", "NaNB"] {
             assert!(text.parse::<Bytes>().is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_bandwidth_prints_in_bits_unless_it_is_whole_bytes() {
+        let printed = |text: &str| text.parse::<Bandwidth>().expect(text).to_string();
+        for text in ["4bit/s", "0.5bit/s", "1001bit/s", "10MB/s"] {
+            assert_eq!(printed(text), text);
+        }
+        assert_eq!(printed("8bit/s"), "1B/s");
+        assert_eq!(printed("1.1Mbit/s"), printed("137500B/s"));
     }
 }

@@ -8,15 +8,13 @@ use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Value};
 use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::consistency::weak::sessions::Guarantee;
-use crate::verdict::Verdict;
+use crate::verdict::{Verdict, nothing_to_check};
 
 /// Turns a pass into an unknown verdict if `missing` reports missing evidence. Returns other verdicts unchanged.
 #[must_use]
 pub fn unless_vacuous(verdict: Verdict, missing: impl FnOnce() -> Option<&'static str>) -> Verdict {
     match verdict {
-        Verdict::Pass => {
-            missing().map_or(Verdict::Pass, |what| Verdict::Unknown(format!("nothing to check: {what}")))
-        }
+        Verdict::Pass => missing().map_or(Verdict::Pass, |what| Verdict::Unknown(nothing_to_check(what))),
         other => other,
     }
 }

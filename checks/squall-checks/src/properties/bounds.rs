@@ -6,7 +6,7 @@ use sim_core::{Entry, Record, SimDuration, Time};
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::{Metrics, Phases, downtime, resolution, share_ok};
 use crate::properties::DetailedVerdict;
-use crate::verdict::{self, Verdict, unknown};
+use crate::verdict::{self, Verdict, nothing_to_check, unknown};
 
 fn fail(anomaly: &str, headline: String) -> DetailedVerdict {
     verdict::fail(anomaly, headline, Vec::new())
@@ -25,7 +25,7 @@ pub fn share(record: &Record, from: SimDuration, until: SimDuration, bounds: (f6
     let asked = InFlight::of(record).others(record).filter(|entry| range.contains(&entry.invoked));
     match share_ok(asked) {
         Some(share) => within("share of successful operations", share, bounds),
-        None => unknown("nothing to check: no operations in the checked period"),
+        None => unknown(nothing_to_check("no operations in the checked period")),
     }
 }
 
@@ -34,7 +34,7 @@ pub fn share(record: &Record, from: SimDuration, until: SimDuration, bounds: (f6
 pub fn metric(metrics: &Metrics, name: &str, bounds: (f64, f64)) -> DetailedVerdict {
     match metrics.get(name) {
         Some(value) => within(name, *value, bounds),
-        None => unknown(format!("nothing to check: this run has no metric {name}")),
+        None => unknown(nothing_to_check(&format!("this run has no metric {name}"))),
     }
 }
 
@@ -74,7 +74,7 @@ pub fn count(record: &Record, mark: &str, (lower, upper): (u64, u64)) -> Detaile
     let found = record.marks.get(mark).copied().unwrap_or(0);
     let line = format!("{mark}: {found} (required: {lower} to {upper})");
     if found == 0 && lower == 0 && is_idle(record) {
-        return unknown(format!("nothing to check: no operation succeeded, so {mark} could not happen"));
+        return unknown(nothing_to_check(&format!("no operation succeeded, so {mark} could not happen")));
     }
     if (lower..=upper).contains(&found) { (Verdict::Pass, line) } else { fail("out of bounds", line) }
 }
@@ -223,7 +223,7 @@ pub fn objective(record: &Record, goal: &Goal) -> DetailedVerdict {
 #[must_use]
 pub fn objective_over(record: &Record, goal: &Goal, period: Option<SimDuration>) -> DetailedVerdict {
     let Some(budget) = budget_over(record, goal, period) else {
-        return unknown("nothing to check: no operations");
+        return unknown(nothing_to_check("no operations"));
     };
     // A run that spans several periods has a separate budget for each.
     if let Some(period) = period.filter(|period| record.ended.0 >= 2 * period.0) {

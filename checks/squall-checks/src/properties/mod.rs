@@ -12,7 +12,7 @@ use sim_core::{Entry, Record, SimDuration, Time};
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::{Metrics, Phases, elections_won, share_ok, sustained_recovery};
 use crate::stats::summary::percentile;
-use crate::verdict::{Verdict, fail, unknown};
+use crate::verdict::{Verdict, fail, nothing_to_check, unknown};
 
 pub use crate::verdict::DetailedVerdict;
 
@@ -42,7 +42,7 @@ fn check_success_rate(
     among: impl Fn(&Entry) -> bool,
 ) -> DetailedVerdict {
     match share {
-        None => unknown("nothing to check: no operations in the checked period"),
+        None => unknown(nothing_to_check("no operations in the checked period")),
         Some(share) if share >= min_share => {
             let line = format!(
                 "{} of operations{when} succeeded (required: {})",
@@ -138,7 +138,7 @@ pub fn recovers(record: &Record, phases: &Phases, within: SimDuration) -> Detail
             fail("slow recovery", headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
         }
         None if record.history.entries.iter().all(|entry| entry.invoked < phases.heal_at) => {
-            unknown("nothing to check: no operations after the last fault")
+            unknown(nothing_to_check("no operations after the last fault"))
         }
         None => {
             let headline = "no lasting recovery after the last fault".to_string();
@@ -154,7 +154,7 @@ pub fn latency(record: &Record, share: f64, bound: SimDuration) -> DetailedVerdi
     let mut took: Vec<SimDuration> = ok.map(|entry| entry.completed.since(entry.invoked)).collect();
     took.sort_unstable();
     match percentile(&took, share) {
-        None => unknown("nothing to check: no operation succeeded"),
+        None => unknown(nothing_to_check("no operation succeeded")),
         Some(at) if at <= bound => {
             (Verdict::Pass, format!("{} of operations took up to {at} (limit: {bound})", percent(share)))
         }
@@ -176,7 +176,7 @@ pub fn latency(record: &Record, share: f64, bound: SimDuration) -> DetailedVerdi
 pub fn steady(record: &Record, max_elections: u32) -> DetailedVerdict {
     let won = elections_won(record);
     if won == 0 {
-        return unknown("nothing to check: no node became leader");
+        return unknown(nothing_to_check("no node became leader"));
     }
     let detail = format!("{won} elections won (limit: {max_elections})");
     if won <= u64::from(max_elections) {

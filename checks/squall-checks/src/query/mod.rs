@@ -23,7 +23,7 @@ use crate::consistency::weak::{isolation, sequential, sessions};
 use crate::consistency::workloads::set_full;
 use crate::histories::key_names::NamedHistory;
 use crate::histories::{Clock, FileDetails, ParsedHistory};
-use crate::verdict::Verdict;
+use crate::verdict::{Verdict, is_nothing_to_check, nothing_to_check};
 use dispatch::{CheckTarget, Level};
 use maelstrom::Checker;
 use workload::Workload;
@@ -250,14 +250,14 @@ impl Query {
             let fresh = Bounds { versions: Some(0), ..*bounds };
             let is_open = match &answer.verdict {
                 Verdict::Pass => invariant.judge(named, initial, &fresh).is_fail(),
-                Verdict::Unknown(reason) => reason.starts_with("nothing to check"),
+                Verdict::Unknown(reason) => is_nothing_to_check(reason),
                 Verdict::Fail(_) => false,
             };
             if is_open {
                 let option = if bounds.settle.is_some() { "--settle" } else { "--age" };
-                answer.verdict = Verdict::Unknown(format!(
-                    "nothing to check: {option} requires times, and the events have none"
-                ));
+                answer.verdict = Verdict::Unknown(nothing_to_check(&format!(
+                    "{option} requires times, and the events have none"
+                )));
             }
         }
         if answer.verdict.is_fail() && invariant.is_by_key() {

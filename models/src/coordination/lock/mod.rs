@@ -43,7 +43,7 @@ sim_core::node_kinds! {
 /// Returns the display name of the lock holder. Workers are the first nodes, so the node index is also the worker
 /// number.
 fn holder_name(holder: Option<Peer>) -> String {
-    holder.map_or_else(|| "nobody".to_string(), |worker| format!("worker{}", worker.index()))
+    holder.map_or_else(|| StateSnapshot::NOBODY.to_string(), |worker| format!("worker{}", worker.index()))
 }
 
 fn lock(lock: Lock) -> String {

@@ -297,7 +297,7 @@ impl CrdtNode {
         for key in glance.keys().to_vec() {
             match self.objects.states.get(&key) {
                 Some(state) => glance.object(key, state.value()),
-                None => glance.object(key, "–"),
+                None => glance.object(key, StateSnapshot::NO_VALUE),
             }
         }
     }

@@ -330,7 +330,7 @@ impl AntiEntropyNode {
             let row = key.and_then(|key| self.rows.get(&key.0));
             match row {
                 Some((_, value)) => glance.object(key, value),
-                None => glance.object(key, "–"),
+                None => glance.object(key, StateSnapshot::NO_VALUE),
             }
         }
     }

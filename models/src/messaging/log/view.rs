@@ -22,7 +22,7 @@ use crate::interface::{DiskView, ReplicaState, Replicas};
 use crate::kit::wal::peek;
 
 fn name(peer: Option<Peer>) -> String {
-    peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
+    peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
 }
 
 /// Formats a list of nodes: `n0 n1 n2`.

@@ -9,7 +9,7 @@ use crate::interface::DiskView;
 use crate::kit::wal::peek;
 
 fn name(peer: Option<Peer>) -> String {
-    peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
+    peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
 }
 
 /// Summarises a node's state as text.

@@ -16,7 +16,7 @@ use crate::kit::wal::peek;
 
 /// Formats an optional node, using "nobody" for `None`.
 fn name(peer: Option<Peer>) -> String {
-    peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string())
+    peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
 }
 
 fn role(database: &Database) -> &'static str {

@@ -227,7 +227,7 @@ impl QuorumNode {
         for key in glance.keys().to_vec() {
             match self.held.get(&key) {
                 Some(held) => glance.object(key, held.cell.answer()),
-                None => glance.object(key, "–"),
+                None => glance.object(key, StateSnapshot::NO_VALUE),
             }
         }
         for ((home, key), hint) in self.hints.iter().take(MAX_HINTS_SHOWN) {

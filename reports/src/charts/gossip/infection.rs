@@ -40,9 +40,7 @@ pub fn infection(input: &Distributions) -> Option<String> {
     let legend = [(BLUE, "median of the runs"), (NARROW, "half of the runs"), (WIDE, "95% of the runs")];
     let legend = legend.map(|(color, word)| LegendEntry { paint: Paint::solid(color), word: word.into() });
     y = draw_legend(&mut canvas, MARGIN, y, &legend) + 8.0;
-    let mut x = Axis::time(end, 10);
-    let unit = x.title.rsplit(' ').next().unwrap_or_default().to_string();
-    x.title = format!("time since {since} {unit}");
+    let x = Axis::titled_time(end, 10, &format!("time since {since}"));
     let mut share = Axis::from_zero(1.0, 4, of);
     share.ticks = (0..=4).map(|i| (f64::from(i) / 4.0, format!("{}%", 25 * i))).collect();
     let chart = Chart { rect: Rect::new(LEFT, y, WIDTH - LEFT - MARGIN, HEIGHT), x, y: share };

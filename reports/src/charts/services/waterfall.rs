@@ -60,9 +60,8 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
     let mut canvas = Canvas::new("waterfall", run.width());
     let top = heading(&mut canvas, "a request's trace", &run_name(record), &subtitle) + 16.0;
     let rect = Rect::new(LEFT, top, canvas.width() - LEFT - MARGIN - 96.0, ROW_HEIGHT * rows.len() as f64);
-    let x = Axis { title: "time since the request started".into(), ..Axis::time(whole, 8) };
-    let title = format!("{} {}", x.title, Axis::time(whole, 8).title.trim_start_matches("simulated time "));
-    let chart = Chart { rect, x: Axis { title, ..x }, y: Axis::unlabelled(1.0) };
+    let x = Axis::titled_time(whole, 8, "time since the request started");
+    let chart = Chart { rect, x, y: Axis::unlabelled(1.0) };
     chart.grid(&mut canvas);
     for (index, (depth, span)) in rows.iter().enumerate() {
         let y = top + ROW_HEIGHT * index as f64;

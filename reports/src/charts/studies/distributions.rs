@@ -200,9 +200,8 @@ fn subtitle(input: &Distributions) -> String {
     let share = percent(bad as f64 / runs as f64);
     let counts = format!("{} of {} failed", whole(bad as u64), count(runs as u64, "run"));
     let interval = format!("{share}; 95% interval {} to {}", percent(low), percent(high));
-    let key = "dot: median · bracket: middle 95% · triangles: failed runs";
-    let key = if bad == 0 { key.trim_end_matches(" · triangles: failed runs") } else { key };
-    format!("{counts} ({interval}) · {key}")
+    let triangles = if bad == 0 { "" } else { " · triangles: failed runs" };
+    format!("{counts} ({interval}) · dot: median · bracket: middle 95%{triangles}")
 }
 
 #[cfg(test)]

@@ -1,6 +1,17 @@
 //! A change to one field of a node's state, as used in failure explanations.
 
 use sim_core::Time;
+use sim_core::records::recording::StateSnapshot;
+
+/// Returns whether a field's text stands for an object without a value.
+pub(super) fn is_no_value(text: &str) -> bool {
+    ["", StateSnapshot::NO_VALUE, "nil"].contains(&text)
+}
+
+/// Returns whether a field's text stands for anything absent, such as a value, a vote or a leader.
+pub(super) fn is_nothing(text: &str) -> bool {
+    is_no_value(text) || [StateSnapshot::NOBODY, "none", "Nil"].contains(&text)
+}
 
 /// A change to one field of a node's state snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use sim_core::records::recording::{Field, StateSnapshot};
 use sim_core::records::trace::{Trace, TraceLine};
 use sim_core::{Fingerprint, Key, Observer, SimEvent, Step, Time, Value, Violation};
 
-use super::change::StateChange;
+use super::change::{StateChange, is_no_value};
 use super::facts::Facts;
 use super::steps;
 use crate::format::validated::ValidScenario;
@@ -132,7 +132,7 @@ impl RunIndex {
         } else {
             true
         };
-        let is_odd = nodes == 1 || is_value && ["", "–", "nil"].contains(&change.before.as_str());
+        let is_odd = nodes == 1 || is_value && is_no_value(&change.before);
         if says && is_odd { self.reason(change.line) } else { String::new() }
     }
 

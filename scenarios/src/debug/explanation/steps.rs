@@ -3,7 +3,7 @@
 use sim_core::records::trace::TraceLine;
 use sim_core::{Entry, Injection, Outcome, Reason, Time, Value};
 
-use super::change::StateChange;
+use super::change::{StateChange, is_nothing};
 use super::subject::returned_value;
 use crate::format::escape::{shortened, visible};
 
@@ -72,11 +72,6 @@ pub(super) fn state_change(nodes: &[&str], items: &[&str], change: &StateChange,
         format!("{who}: {field}{is} {after}, no longer {before}")
     };
     format!("{text} {reason}").trim_end().to_string()
-}
-
-/// Returns whether a field's text represents an absent value.
-fn is_nothing(value: &str) -> bool {
-    ["", "–", "nobody", "none", "nil", "Nil"].contains(&value)
 }
 
 /// Describes a disagreement: each view and the nodes that have it.

@@ -4,7 +4,7 @@
 use sim_core::records::trace::TraceLine;
 use sim_core::{Call, Entry, SimDuration, Time, Value};
 
-use super::change::StateChange;
+use super::change::{StateChange, is_no_value};
 use super::message_paths::{MessageGroup, group_messages};
 use super::select::{Explainer, Rank};
 use super::steps;
@@ -176,5 +176,5 @@ impl Explainer<'_> {
 
 /// Returns whether a change lost a value, as opposed to overwriting it with a newer value.
 fn is_lost(change: &StateChange) -> bool {
-    change.is_boot || ["", "–", "nil"].contains(&change.after.as_str())
+    change.is_boot || is_no_value(&change.after)
 }

@@ -403,9 +403,19 @@ impl CheckSpec {
             CheckSpec::Count(mark, ..) => format!("count {mark}"),
             CheckSpec::Steady(_) => "steady".into(),
             CheckSpec::Reaches(mark) => format!("reaches {mark}"),
-            CheckSpec::Sometimes(mark) => format!("sometimes {mark}"),
+            CheckSpec::Sometimes(mark) => format!("{}{mark}", CheckSpec::SOMETIMES),
             CheckSpec::Own(own) => own.display_name(),
         }
+    }
+
+    /// Start of the name of a `Sometimes` check. Results and stored runs identify a check only by its name.
+    const SOMETIMES: &str = "sometimes ";
+
+    /// Returns the mark that the check with this name waits for, if it is a `Sometimes` check.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sometimes_mark(name: &str) -> Option<&str> {
+        name.strip_prefix(CheckSpec::SOMETIMES)
     }
 }
 

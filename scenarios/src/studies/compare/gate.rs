@@ -76,9 +76,7 @@ impl FromStr for Gate {
                 "for {metric}, {way} is better, so {text} would reject an improvement; write {metric}{instead}{size}"
             ));
         }
-        let read: Requirement = format!("{metric}<={size}")
-            .parse()
-            .map_err(|why: String| if why.contains("expected") { wrong() } else { why })?;
+        let read = Requirement::parse(&format!("{metric}<={size}")).map_err(|error| error.message(wrong))?;
         let (metric, relative) = (metric.to_string(), size.ends_with('%'));
         Ok(Gate {
             metric,

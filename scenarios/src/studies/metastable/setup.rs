@@ -66,13 +66,16 @@ impl Setup {
     /// Combines the user's options with defaults derived from the scenario.
     ///
     /// # Errors
-    /// The scenario has no usable trigger or no time to recover, or a range is invalid or does not fit the run.
+    /// The scenario has no usable trigger or no time to recover, or a range is empty, invalid or does not fit the run.
     pub fn new(
         scenario: &str,
         overrides: &[String],
         wanted: SearchOptions,
         seeds: Seeds<u64>,
     ) -> Result<Setup, ScenarioError> {
+        if seeds.is_empty() {
+            return refuse("`metastable` requires at least one seed");
+        }
         let base = load(scenario, overrides)?.scenario;
         let duration = match wanted.duration {
             Some(parameter) => parameter,

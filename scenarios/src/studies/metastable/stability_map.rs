@@ -264,7 +264,7 @@ impl StabilityMap {
             "load": setup.load.as_ref().map(|load| &load.0),
             "recovered": setup.recovered.text,
             "durations_ns": { "shortest": setup.duration.low, "longest": setup.duration.high },
-            "seeds": { "first": setup.seeds.start, "last": setup.seeds.end - 1 },
+            "seeds": { "first": setup.seeds.start, "last": setup.seeds.end.saturating_sub(1) },
             "regions": regions,
             "thresholds": columns,
             "least_sizes": self.least_sizes,
@@ -316,5 +316,11 @@ mod tests {
         let (region, threshold, words) = found(0.1, 0.1);
         assert_eq!((region, threshold), (Region::Overloaded, Threshold::Never));
         assert!(words.contains("2 of 20 runs are overloaded without a trigger"), "{words}");
+    }
+
+    #[test]
+    fn an_empty_range_of_seeds_is_rejected() {
+        let error = Setup::new("service/metastable", &[], Default::default(), 0..0).expect_err("no seeds");
+        assert!(error.to_string().contains("at least one seed"), "{error}");
     }
 }

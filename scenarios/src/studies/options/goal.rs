@@ -81,6 +81,26 @@ impl Requirement {
     }
 }
 
+/// Why a text is not a [`Requirement`].
+pub(crate) enum BoundError {
+    /// The text does not have the form of a bound.
+    Syntax,
+    /// The bound has a time unit, but the metric with this name is not a duration.
+    NotADuration(String),
+}
+
+impl BoundError {
+    /// Returns the message for users. `syntax` makes the message for a syntax error.
+    pub(crate) fn message(self, syntax: impl FnOnce() -> String) -> String {
+        match self {
+            BoundError::Syntax => syntax(),
+            BoundError::NotADuration(metric) => {
+                format!("{metric} is not a duration; give the bound without a time unit")
+            }
+        }
+    }
+}
+
 impl FromStr for Requirement {
     type Err = String;
 
@@ -90,7 +110,14 @@ impl FromStr for Requirement {
         let wrong = || {
             format!("expected a bound such as latency_ms_p99<200 or availability>=0.999, found \"{text}\"")
         };
-        let at = text.find(['<', '>']).ok_or_else(wrong)?;
+        Requirement::parse(text).map_err(|error| error.message(wrong))
+    }
+}
+
+impl Requirement {
+    /// Like `from_str`, but with a typed error.
+    pub(crate) fn parse(text: &str) -> Result<Requirement, BoundError> {
+        let at = text.find(['<', '>']).ok_or(BoundError::Syntax)?;
         let (metric, rest) = text.split_at(at);
         let below = rest.starts_with('<');
         let (or_equal, bound) = match rest[1..].strip_prefix('=') {
@@ -99,28 +126,28 @@ impl FromStr for Requirement {
         };
         let metric = metric.trim();
         if metric.is_empty() {
-            return Err(wrong());
+            return Err(BoundError::Syntax);
         }
-        let bound = match quantity(bound).map_err(|_| wrong())? {
+        let bound = match quantity(bound).map_err(|_| BoundError::Syntax)? {
             (number, Unit::Suffix(suffix)) if suffix.is_empty() => number,
             // Parse as a decimal, because 99.9 / 100 is not exactly 0.999 in floating point.
             (number, Unit::Suffix(suffix)) if suffix == "%" => {
-                format!("{number}e-2").parse().map_err(|_| wrong())?
+                format!("{number}e-2").parse().map_err(|_| BoundError::Syntax)?
             }
             (ns, Unit::Time) => {
-                ns / unit_ns(metric).ok_or_else(|| {
-                    format!("{metric} is not a duration; give the bound without a time unit")
-                })?
+                ns / unit_ns(metric).ok_or_else(|| BoundError::NotADuration(metric.to_string()))?
             }
-            _ => return Err(wrong()),
+            _ => return Err(BoundError::Syntax),
         };
         Ok(Requirement { metric: metric.to_string(), below, or_equal, bound, text: text.to_string() })
     }
 }
 
-/// Returns the length in nanoseconds of the time unit in a metric's name, if it has any.
+/// Returns the length in nanoseconds of the time unit in a metric's name, if it has any. The unit of a rate, as in
+/// `throughput_per_s`, does not count.
 fn unit_ns(metric: &str) -> Option<f64> {
-    let has = |unit: &str| metric.split('_').any(|part| part == unit);
+    let parts: Vec<&str> = metric.split('_').collect();
+    let has = |unit: &str| (0..parts.len()).any(|i| parts[i] == unit && (i == 0 || parts[i - 1] != "per"));
     [("ns", 1.0), ("us", 1e3), ("ms", 1e6), ("s", 1e9)]
         .into_iter()
         .find(|(unit, _)| has(unit))
@@ -150,5 +177,12 @@ mod tests {
         assert!(!Objective::of("availability").expect("known").minimize);
         assert!(Objective::of("operations").is_err());
         assert!(!Objective::of("most:operations").expect("said").minimize);
+    }
+
+    #[test]
+    fn a_rate_is_not_a_duration() {
+        let error = "throughput_per_s>=5ms".parse::<Requirement>().expect_err("a rate");
+        assert!(error.contains("not a duration"), "{error}");
+        assert_eq!("throughput_per_s>=5".parse::<Requirement>().expect("a number").bound, 5.0);
     }
 }

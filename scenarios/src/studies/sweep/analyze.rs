@@ -269,12 +269,12 @@ fn levels(column: &[f64], grid: bool) -> Vec<usize> {
 /// Returns the summary sentences: the recommended point or why there is none, with caveats and sensitivities.
 fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
     let mut sentences = Vec::new();
-    if let Some(objective) = &plan.spec.objective {
-        sentences.push(match sweep.best {
-            None => "no point keeps all bounds".to_string(),
-            Some(best) => recommendation(plan, sweep, objective, best),
-        });
-        sentences.extend(sweep.best.and_then(|best| smaller_point_note(plan, sweep, objective, best)));
+    if sweep.is_infeasible(plan) {
+        sentences.push("no point keeps all bounds".to_string());
+    }
+    if let Some((objective, best)) = plan.spec.objective.as_ref().zip(sweep.best) {
+        sentences.push(recommendation(plan, sweep, objective, best));
+        sentences.extend(smaller_point_note(plan, sweep, objective, best));
     }
     let unsound = sweep.points.iter().filter(|point| point.unexpected > 0).count();
     if unsound > 0 {
@@ -405,6 +405,12 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
 }
 
 impl Sweep {
+    /// Returns whether the sweep ran to its end with an objective, and no point qualifies as the best.
+    #[must_use]
+    pub fn is_infeasible(&self, plan: &Plan) -> bool {
+        !self.stopped && plan.spec.objective.is_some() && self.best.is_none()
+    }
+
     /// Returns the JSON document that `sweep --json` prints.
     #[must_use]
     pub fn to_json(&self, plan: &Plan) -> Value {
@@ -420,7 +426,7 @@ impl Sweep {
             "scenario": plan.scenario,
             "design": if plan.spec.latin.is_some() { "latin hypercube" } else { "grid" },
             "parameters": paths,
-            "seeds": { "first": plan.seeds.start, "last": plan.seeds.end - 1 },
+            "seeds": { "first": plan.seeds.start, "last": plan.seeds.end.saturating_sub(1) },
             "points": self.points,
             "best": self.best.map(label),
             "confirmed": confirmed,

@@ -79,13 +79,16 @@ impl Plan {
     /// Builds a plan from `spec`, with no halving, confirmation or sharding. Set those fields afterwards.
     ///
     /// # Errors
-    /// The spec is malformed or incomplete, or a point gives an invalid scenario.
+    /// The spec is malformed or incomplete, there are no seeds, or a point gives an invalid scenario.
     pub fn new(
         scenario: &str,
         overrides: &[String],
         spec: Spec,
         seeds: Range<u64>,
     ) -> Result<Plan, ScenarioError> {
+        if seeds.is_empty() {
+            return refuse("`sweep` requires at least one seed");
+        }
         let read = |text: &String| text.parse::<Parameter>();
         let parameters: Vec<Parameter> =
             spec.parameters.iter().map(read).collect::<Result<_, _>>().or_else(refuse)?;
@@ -191,5 +194,16 @@ impl Plan {
         let all = variants(&self.candidates);
         let chosen: Vec<_> = which.iter().map(|index| all[*index]).collect();
         runs.extend(campaign.run(&chosen, &Seeds::of(self.part, self.seeds.start, seeds)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Plan, Spec};
+
+    #[test]
+    fn an_empty_range_of_seeds_is_rejected() {
+        let error = Plan::new("service/metastable", &[], Spec::default(), 0..0).expect_err("no seeds");
+        assert!(error.to_string().contains("at least one seed"), "{error}");
     }
 }

@@ -83,6 +83,11 @@ impl LogEntry {
 }
 
 impl StateSnapshot {
+    /// The text of a field that names a node, when it names none. Explanations treat it as absent.
+    pub const NOBODY: &str = "nobody";
+    /// The text of an object that has no value. Explanations treat it as absent.
+    pub const NO_VALUE: &str = "–";
+
     /// Creates an empty snapshot. `keys` selects the objects that a key-value store should report.
     #[must_use]
     pub fn new(keys: Vec<Option<Key>>) -> StateSnapshot {

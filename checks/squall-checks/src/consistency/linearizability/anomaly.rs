@@ -101,7 +101,7 @@ impl Explainer<'_> {
     fn taken_twice(&self) -> Option<Diagnosis> {
         let takes = |op: &Op<'_>| matches!(op.call, Call::Dequeue | Call::Pop);
         for (index, op) in self.deeds.iter().enumerate().filter(|(_, op)| takes(op)) {
-            let seen = op.observed_value()?;
+            let Some(seen) = op.observed_value() else { continue };
             let other = (0..index)
                 .find(|&other| takes(&self.deeds[other]) && self.deeds[other].observed_value() == Some(seen));
             let brought = self.deeds.iter().filter(|other| other.produces(seen)).count();

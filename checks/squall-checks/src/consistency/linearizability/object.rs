@@ -10,7 +10,7 @@ use super::hash::BuildQuickHasher;
 use super::partition::parts;
 use super::spec::{Op, SearchResult, Spec};
 use super::{Model, Options, search};
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// The sequential specification of a custom data type. Clients call its custom operations with `Invoke(n)`.
 ///
@@ -52,7 +52,7 @@ const MAX_WITNESS_OPS: usize = 12;
 #[must_use]
 pub fn check_object<O: Object>(history: &History, object: &O, options: &Options) -> Verdict {
     if !history.entries.iter().any(Entry::is_ok) {
-        return Verdict::Unknown("nothing to check: no operation succeeded".into());
+        return Verdict::Unknown(nothing_to_check("no operation succeeded"));
     }
     let mut open = None;
     for part in parts(history, Model::Register) {

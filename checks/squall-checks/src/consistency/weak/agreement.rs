@@ -3,7 +3,7 @@
 
 use sim_core::{Entry, Measure, Record, SimDuration, Time};
 
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Returns the time from which replicas should converge: the end of the last write or the last fault, whichever is
 /// later.
@@ -42,14 +42,10 @@ fn any_replica_has_data(record: &Record, last: &Measure) -> bool {
 #[must_use]
 pub fn check(record: &Record, within: SimDuration) -> Verdict {
     let Some(last) = record.measures.get("replicas_unsettled").and_then(|samples| samples.last()) else {
-        return Verdict::Unknown(
-            "nothing to check: this model does not report the state of replicas".to_string(),
-        );
+        return Verdict::Unknown(nothing_to_check("this model does not report the state of replicas"));
     };
     if !any_replica_has_data(record, last) {
-        return Verdict::Unknown(
-            "nothing to check: all replicas are empty at the end of the run".to_string(),
-        );
+        return Verdict::Unknown(nothing_to_check("all replicas are empty at the end of the run"));
     }
     let quiet = quiet_from(record);
     if last.at < quiet + within {

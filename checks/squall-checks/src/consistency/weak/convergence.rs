@@ -9,7 +9,7 @@ use sim_core::{Call, MicroOp, Outcome, SimDuration, Time, Value};
 use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome, register};
 use crate::histories::key_names::NamedHistory;
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Checks that all reads of a key agree if they begin at least `settle` after its last write ended. Supports registers,
 /// lists, maps, counters and sets.
@@ -68,9 +68,7 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration) -> Verdict {
         }
     }
     match compared {
-        0 => Verdict::Unknown(
-            "nothing to check: no written key was read twice after its writes had settled".to_string(),
-        ),
+        0 => Verdict::Unknown(nothing_to_check("no written key was read twice after its writes had settled")),
         _ => Verdict::Pass,
     }
 }

@@ -14,7 +14,7 @@ use crate::consistency::transactions::{Log, TxnOutcome, register};
 use crate::histories::KeyNames;
 use crate::histories::key_names::{NamedHistory, begun_at, ended_at};
 use crate::metric::replicas::lost_writes::stored as kept_by_log;
-use crate::verdict::{Verdict, Witness, WitnessEdge};
+use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// A transaction and the value that it wrote to, or read from, one key.
 #[derive(Clone, Copy)]
@@ -127,12 +127,12 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Ver
     }
     match judged {
         true => Verdict::Pass,
-        false if !has_checkable_write(&log) => Verdict::Unknown(
-            "nothing to check: no write of a register and no change of a set succeeded".to_string(),
-        ),
-        false => Verdict::Unknown(format!(
-            "nothing to check: no read began {settle} after the last write of its key"
-        )),
+        false if !has_checkable_write(&log) => {
+            Verdict::Unknown(nothing_to_check("no write of a register and no change of a set succeeded"))
+        }
+        false => Verdict::Unknown(nothing_to_check(&format!(
+            "no read began {settle} after the last write of its key"
+        ))),
     }
 }
 

@@ -14,7 +14,7 @@ use sim_core::{MicroOp, SimDuration, Time, Value};
 use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome, register};
 use crate::histories::key_names::NamedHistory;
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Checks for lost updates, using reads that began at least `settle` after their key's last write ended.
 #[must_use]
@@ -33,8 +33,8 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Ver
         Err(verdict) => return verdict,
     };
     if !known.writes.iter().any(|write| late[write.key as usize].last.is_some()) {
-        let why = "nothing to check: no key was read after its writes had settled";
-        return Verdict::Unknown(why.to_string());
+        let why = nothing_to_check("no key was read after its writes had settled");
+        return Verdict::Unknown(why);
     }
     let covered = known.closure(late.iter().flat_map(|reads| reads.saw.iter().copied()));
     let lost: Vec<usize> = known

@@ -12,7 +12,7 @@ use sim_core::{Call, Entry, History, Key, Measure, Record, SimDuration, Time, Va
 use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
 use crate::metric::messaging::backlog;
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// The delivery guarantee of a consumer group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +81,7 @@ pub fn check_run(record: &Record, guarantee: &DeliveryGuarantee) -> Verdict {
     let appends = appends(history);
     let (groups, unknown) = groups(record, &appends);
     if groups.is_empty() {
-        return Verdict::Unknown("nothing to check: no consumer handled a record".to_string());
+        return Verdict::Unknown(nothing_to_check("no consumer handled a record"));
     }
     if let Some(effect) = unknown.first() {
         let (value, name) = (effect.value, name(record, effect));
@@ -124,9 +124,9 @@ pub fn check_run(record: &Record, guarantee: &DeliveryGuarantee) -> Verdict {
         return Verdict::Pass;
     }
     let after = guarantee.after;
-    Verdict::Unknown(format!(
-        "nothing to check: the run ended less than {after} after the first acknowledged record or the last fault"
-    ))
+    Verdict::Unknown(nothing_to_check(&format!(
+        "the run ended less than {after} after the first acknowledged record or the last fault"
+    )))
 }
 
 struct Anomaly {

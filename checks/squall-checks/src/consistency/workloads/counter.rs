@@ -7,7 +7,7 @@
 use sim_core::{Call, Entry, History, Key, Outcome, Value};
 
 use crate::consistency::intern::Table;
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Running totals of the attempted and the acknowledged increments and decrements.
 #[derive(Clone, Copy, Debug, Default)]
@@ -68,7 +68,7 @@ pub fn check(history: &History, initial: i64) -> Verdict {
         }
     }
     match reads {
-        0 => Verdict::Unknown("nothing to check: no read of a counter succeeded".to_string()),
+        0 => Verdict::Unknown(nothing_to_check("no read of a counter succeeded")),
         _ => Verdict::Pass,
     }
 }
@@ -83,7 +83,7 @@ fn outside(i: usize, entry: &Entry, min: i128, max: i128) -> Option<Witness> {
     }
     let (anomaly, why) = match value {
         Value::Int(n) if i128::from(*n) < min => {
-            ("lost increment", "less than what had been acknowledged before")
+            (LOST_INCREMENT, "less than what had been acknowledged before")
         }
         Value::Int(_) => ("phantom increment", "more than the sum of all attempted increments"),
         _ => ("not a number", "no number"),
@@ -101,6 +101,9 @@ fn outside(i: usize, entry: &Entry, min: i128, max: i128) -> Option<Witness> {
     })
 }
 
+/// The anomaly of a read that is too low.
+const LOST_INCREMENT: &str = "lost increment";
+
 /// Maximum number of additions that a witness lists.
 const SHOWN_MAX: usize = 5;
 
@@ -108,7 +111,7 @@ const SHOWN_MAX: usize = 5;
 /// otherwise those attempted before it ended.
 fn show_additions(history: &History, read: usize, witness: &mut Witness) {
     let it = &history.entries[read];
-    let too_little = witness.anomaly == "lost increment";
+    let too_little = witness.anomaly == LOST_INCREMENT;
     let is_relevant = |(_, other): &(usize, &Entry)| {
         let before = match too_little {
             true => other.is_ok() && other.completed_index < it.invoked_index,

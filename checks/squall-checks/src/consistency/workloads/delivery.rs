@@ -10,7 +10,7 @@ use sim_core::{Call, Entry, History, Key, Record, SimDuration, Time, Value};
 use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
 use crate::histories::key_names::{NamedHistory, format_instant};
-use crate::verdict::{Verdict, Witness, WitnessEdge};
+use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// The appends and successful reads of one log, as history indexes.
 #[derive(Default)]
@@ -43,7 +43,7 @@ pub(super) fn after_faults(verdict: Verdict, record: &Record, settle: SimDuratio
     if verdict != Verdict::Pass || record.history.entries.iter().any(is_late) {
         return verdict;
     }
-    Verdict::Unknown(format!("nothing to check: no log was read {settle} after the last fault ended"))
+    Verdict::Unknown(nothing_to_check(&format!("no log was read {settle} after the last fault ended")))
 }
 
 /// Checks a history of `Append` and `Read`. Reads that begin at least `settle` after a log's last append count as
@@ -72,9 +72,9 @@ fn judge_named(named: NamedHistory<'_>, settle: SimDuration, clients: Option<u32
     if judged {
         return Verdict::Pass;
     }
-    Verdict::Unknown(format!(
-        "nothing to check: no log with acknowledged records was read {settle} after its last append"
-    ))
+    Verdict::Unknown(nothing_to_check(&format!(
+        "no log with acknowledged records was read {settle} after its last append"
+    )))
 }
 
 /// Groups the operations by log. Returns an error if a value was appended twice to one log.

@@ -14,7 +14,7 @@ use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
 use crate::histories::key_names::{NamedHistory, format_instant};
 use crate::metric::messaging::backlog;
-use crate::verdict::{Verdict, Witness, WitnessEdge};
+use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// The contents of one store, according to its last read.
 struct Store<'h> {
@@ -140,16 +140,16 @@ fn judge(
         }
     }
     if !orders.values().any(|order| entries[*order].is_ok()) {
-        return Verdict::Unknown("nothing to check: no operation succeeded".to_string());
+        return Verdict::Unknown(nothing_to_check("no operation succeeded"));
     }
     if reads.is_empty() {
-        return Verdict::Unknown("nothing to check: nobody read the effects".to_string());
+        return Verdict::Unknown(nothing_to_check("nobody read the effects"));
     }
     if let Some((key, _)) = reads.iter().find(|(_, read)| entries[**read].invoked < quiet + settle) {
         let place = store_label(&named, *key);
-        return Verdict::Unknown(format!(
-            "nothing to check: {place} was not read {settle} after the last operation and the last fault"
-        ));
+        return Verdict::Unknown(nothing_to_check(&format!(
+            "{place} was not read {settle} after the last operation and the last fault"
+        )));
     }
     let places: Vec<Store<'_>> =
         reads.iter().map(|(key, read)| Store::of(named.history, *key, *read)).collect();

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use sim_core::{Call, Entry, History, Key, Value};
 
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Maximum number of ranges of possible sums to track. Each addition with an unknown outcome can double the number.
 const RANGES_MAX: usize = 1 << 16;
@@ -24,7 +24,7 @@ pub(crate) fn check(history: &History, marked: &[usize], initial: i64) -> Verdic
         }
     }
     if reads.is_empty() {
-        return Verdict::Unknown("nothing to check: no final read succeeded".to_owned());
+        return Verdict::Unknown(nothing_to_check("no final read succeeded"));
     }
     for (key, reads) in reads {
         let Some(sums) = possible_sums(history, key, initial) else {

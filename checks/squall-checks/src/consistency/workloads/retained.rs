@@ -10,7 +10,7 @@ use super::delivery::{Log, LogAnomaly, after_faults, logs, witness};
 use super::effects::call_value;
 use crate::consistency::intern::Table;
 use crate::histories::key_names::NamedHistory;
-use crate::verdict::Verdict;
+use crate::verdict::{Verdict, nothing_to_check};
 
 /// A retention policy: the records that a log must retain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,9 +72,9 @@ fn judge_named(
     if is_judged {
         return Verdict::Pass;
     }
-    Verdict::Unknown(format!(
-        "nothing to check: no log was read {settle} after its last append while it had to keep a record"
-    ))
+    Verdict::Unknown(nothing_to_check(&format!(
+        "no log was read {settle} after its last append while it had to keep a record"
+    )))
 }
 
 /// Checks one log. Returns `Ok(true)` if some final read was required to contain a record. `gone` gives the time from

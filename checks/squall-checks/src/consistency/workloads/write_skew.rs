@@ -9,7 +9,7 @@ use sim_core::{MicroOp, Value};
 use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::histories::key_names::NamedHistory;
-use crate::verdict::{Verdict, Witness, WitnessEdge};
+use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// A transaction's external reads (those before it wrote the key) and written keys.
 #[derive(Default)]
@@ -64,9 +64,7 @@ fn judge(history: NamedHistory<'_>) -> Verdict {
     };
     match all.iter().any(decides) {
         true => Verdict::Pass,
-        false => {
-            Verdict::Unknown("nothing to check: no transaction read one key and wrote another".to_string())
-        }
+        false => Verdict::Unknown(nothing_to_check("no transaction read one key and wrote another")),
     }
 }
 

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use serde_json::json;
 use sim_core::Disk;
+use sim_core::records::recording::StateSnapshot;
 
 use crate::consensus::raft::config::Raft;
 use crate::consensus::raft::log::entry::Payload;
@@ -28,7 +29,7 @@ pub(crate) fn stored(raft: &Raft, disk: &Disk) -> Option<DiskView> {
 }
 
 fn describe(restored: &Restored, out: &mut String) -> std::fmt::Result {
-    let vote = restored.vote.map_or_else(|| "nobody".to_string(), |peer| peer.to_string());
+    let vote = restored.vote.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string());
     writeln!(out)?;
     writeln!(out, "  term {}, voted for {vote}", restored.term)?;
     let (base, last) = (restored.log.base(), restored.log.last());

@@ -84,7 +84,9 @@ impl RaftNode {
     }
 
     fn describe(&self, out: &mut String, moment: &ObservedAt) -> std::fmt::Result {
-        let name = |peer: Option<Peer>| peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string());
+        let name = |peer: Option<Peer>| {
+            peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
+        };
         write!(out, "{} {} in term {}", self.me, self.role.name(), self.term)?;
         writeln!(out, ", voted for {}, follows {}", name(self.vote), name(self.leader))?;
         let (base, last) = (self.log.base(), self.log.last());
@@ -126,7 +128,9 @@ impl RaftNode {
 
     /// Fills in the per-step state snapshot: role, term, vote, log tail, membership and the tracked objects.
     pub fn glance(&self, glance: &mut StateSnapshot) {
-        let name = |peer: Option<Peer>| peer.map_or_else(|| "nobody".to_string(), |peer| peer.to_string());
+        let name = |peer: Option<Peer>| {
+            peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
+        };
         glance.put("role", self.role.name());
         glance.put("term", self.term);
         glance.headline("voted for", name(self.vote));

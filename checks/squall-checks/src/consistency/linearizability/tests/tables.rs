@@ -1,5 +1,7 @@
 //! Hand-written histories with the expected verdict and anomaly name for each model.
 
+use crate::consistency::linearizability::explain::Explainer;
+use crate::consistency::linearizability::partition::parts;
 use crate::consistency::linearizability::{Model, Options, check};
 use crate::histories::{NilReads, ReadOptions, read_bytes};
 use crate::verdict::Verdict;
@@ -191,4 +193,18 @@ fn transactions_on_several_registers() {
 fn what_a_model_has_not_is_unknown() {
     assert_eq!(judge(Model::Queue, "0 < read; 0 > read 1"), "unknown");
     assert_eq!(judge(Model::Mutex, "0 < write 1; 0 > write 1"), "unknown");
+}
+
+/// Classifies the whole history, because shrinking would remove the dequeue that found nothing.
+#[test]
+fn an_element_taken_twice_is_found_after_an_empty_dequeue() {
+    let text = "1 < dequeue; 1 > dequeue nil; 0 < enqueue 1; 0 > enqueue 1; \
+                1 < dequeue; 1 > dequeue 1; 2 < dequeue; 2 > dequeue 1";
+    let reading = ReadOptions { nil_reads: NilReads::Absent, ..ReadOptions::default() };
+    let history = read_bytes("table", history(text).as_bytes(), &reading).expect(text).history;
+    let (model, options) = (Model::Queue, Options::default());
+    let parts = parts(&history, model);
+    let explainer =
+        Explainer { history: &history, model, key: parts[0].key, deeds: &parts[0].deeds, options: &options };
+    assert_eq!(explainer.classify().0, "taken twice");
 }

@@ -13,7 +13,7 @@ mod records;
 use sim_core::History;
 
 use crate::query::QueryResult;
-use crate::verdict::{Verdict, Witness};
+use crate::verdict::{Verdict, Witness, nothing_to_check};
 use log::Logs;
 
 /// The anomalies found so far: the first witness of each kind, and the number of cases.
@@ -59,7 +59,7 @@ pub(crate) fn check(history: &History) -> QueryResult {
     let verdict = match findings.kinds.into_iter().next() {
         Some((witness, _)) => Verdict::Fail(Box::new(witness)),
         None if logs.keys.values().all(|log| log.reader_of.is_empty()) => {
-            Verdict::Unknown("nothing to check: no poll returned a record".to_owned())
+            Verdict::Unknown(nothing_to_check("no poll returned a record"))
         }
         None => Verdict::Pass,
     };
