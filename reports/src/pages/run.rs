@@ -134,7 +134,7 @@ fn html_document(title: &str, head: Markup, above: Markup, body: Markup) -> Stri
 
 /// The command that repeats a run or a campaign; nothing if `command` is empty.
 pub(crate) fn replay_command(command: &str) -> Markup {
-    html! { @if !command.is_empty() { p { "Again: " code { (command) } } } }
+    html! { @if !command.is_empty() { p { "Reproduce: " code { (command) } } } }
 }
 
 /// Embeds each chart as a `<figure>`, together with the version of the same name in `narrow`, if any.

@@ -50,7 +50,7 @@ fn what_verdicts_name_is_explained() {
 fn settings_of_a_model_are_its_own() {
     for (name, says) in [
         ("AntiEntropy", "writers"),
-        ("Rumor.hunt_limit", "turned away"),
+        ("Rumor.hunt_limit", "call is rejected"),
         ("model.Detectors.detector", "NfdE"),
         ("Phi", "threshold"),
         ("model.Raft.reads.Lease.drift_ppm", "field model.Raft.reads.Lease.drift_ppm"),

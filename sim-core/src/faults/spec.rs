@@ -86,7 +86,7 @@ impl FaultSpec {
             duration.validate().map_err(|why| invalid("lasts", why))?;
         }
         if matches!(self.fault, Fault::Stale(_)) && self.duration.is_none() {
-            return Err(invalid("lasts", "Stale brings data back when it ends; give it a `duration`".into()));
+            return Err(invalid("lasts", "Stale reverts sectors when it ends; set `duration`".into()));
         }
         if matches!(self.fault, Fault::HotKey(_)) && self.target != Target::Clients {
             return Err(invalid(
@@ -106,7 +106,7 @@ impl FaultSpec {
         if self.target == Target::Cause && !self.when.has_cause() {
             return Err(invalid(
                 "target",
-                "Cause is the node whose event struck; it needs a trigger On(...) or InOrder(...)".into(),
+                "Cause is the node that triggered the fault; it needs a trigger On(...) or InOrder(...)".into(),
             ));
         }
         Ok(())

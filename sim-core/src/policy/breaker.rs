@@ -246,7 +246,7 @@ impl BreakerConfig {
         }
         match self.trips {
             TripCondition::Within { window, least, .. } if window < SimDuration(10) || least == 0 => {
-                Err("opens_when: Within needs a window of some length, and minimum_calls of at least 1"
+                Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more"
                     .into())
             }
             TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),

@@ -37,7 +37,7 @@ pub fn faults(outcome: &Outcome) -> String {
     let missed = match missed {
         0 => String::new(),
         _ => format!(
-            "  {missed} more struck nobody: no node had the role, {whose} targets were down, or `min_running` or `quiet_period` spared them\n"
+            "  {missed} more had no target: no node had the role, {whose} targets were down, or `min_running` or `quiet_period` spared them\n"
         ),
     };
     format!("\nfaults\n{}{more}{missed}", table::pairs(2, &listed))

@@ -130,7 +130,7 @@ impl Crdt {
         match (self.via, self.sends) {
             (Dissemination::Push, _) => {}
             (Dissemination::Rumor { .. } | Dissemination::Plumtree { .. }, DeltaMode::States) => {
-                return fail("via", "rumors and payloads are deltas: mode: Deltas".into());
+                return fail("via", "Rumor and Plumtree spread deltas; set `mode: Deltas`".into());
             }
             (Dissemination::Plumtree { tree, .. }, _) => {
                 if nodes < 2 {
@@ -148,7 +148,7 @@ impl Crdt {
             }
             (Dissemination::Rumor { .. }, _) => {}
             (Dissemination::AntiEntropy(_), DeltaMode::Deltas) => {
-                return fail("via", "comparisons exchange states: mode: States".into());
+                return fail("via", "AntiEntropy exchanges whole states; set `mode: States`".into());
             }
             (Dissemination::AntiEntropy(compare), _) => {
                 compare.check().map_err(|reason| ("via".to_string(), reason))?

@@ -361,7 +361,7 @@ impl HealthCheck {
             ));
         }
         if self.down_after == 0 || self.up_after == 0 {
-            return Err("unhealthy_threshold and healthy_threshold: at least 1 answer".into());
+            return Err("unhealthy_threshold and healthy_threshold: must be at least 1".into());
         }
         Ok(())
     }

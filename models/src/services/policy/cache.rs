@@ -106,7 +106,7 @@ impl CacheConfig {
             return Err("capacity: at least 1".into());
         }
         if self.refresh_after.is_some() && self.early.is_some() {
-            return Err("refresh_after: excludes xfetch_beta, which computes entries again too".into());
+            return Err("refresh_after: cannot be combined with xfetch_beta; set only one".into());
         }
         match self.early {
             Some(beta) if !(beta.is_finite() && beta > 0.0) => {

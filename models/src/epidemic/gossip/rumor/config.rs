@@ -152,7 +152,7 @@ impl Rumor {
             );
         }
         if self.hunts > 0 && self.connections.is_none() {
-            return fail("hunts", "nobody is turned away without connection_limit".into());
+            return fail("hunts", "requires `connection_limit`: without it no call is rejected".into());
         }
         if self.connections.is_some() && matches!(self.pace, CallSchedule::Freely(_)) {
             return fail("connections", "a limit for each cycle needs schedule: Cycles(…)".into());
