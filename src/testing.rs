@@ -207,7 +207,7 @@ fn describe_checks(outcome: &Outcome) -> String {
 fn failure_location(outcome: &Outcome, check: &CheckResult) -> String {
     let Verdict::Fail(witness) = &check.verdict else { return String::new() };
     let record = &outcome.record;
-    let entry = witness.entries.last().and_then(|place| record.history.entries.get(*place));
+    let entry = witness.entries.last().and_then(|index| record.history.entries.get(*index));
     let violation = record.violation.as_ref().map(|violation| (violation.at, violation.node));
     let reply = entry.and_then(|entry| Some((entry.completed, entry.answered_by?)));
     let Some((at, node)) = reply.or(violation) else { return String::new() };

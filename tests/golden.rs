@@ -76,8 +76,8 @@ fn a_part_does_what_it_always_did(part: usize) {
             complaints.push(format!("{name}\n  was\n{then}  is\n{now}"));
         }
     }
-    let told = "if that is right, SQUALL_UPDATE_GOLDEN=NAME writes the file of a scenario anew";
-    assert!(complaints.is_empty(), "{}\n{told}", complaints.join("\n"));
+    let hint = "if that is right, SQUALL_UPDATE_GOLDEN=NAME writes the file of a scenario anew";
+    assert!(complaints.is_empty(), "{}\n{hint}", complaints.join("\n"));
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
         let missed = found.runs.iter().filter(|run| !run.result.as_ref().is_ok_and(|run| run.as_expected));
         complaints.extend(missed.map(|run| format!("squall run {name} --seed {}", run.seed)));
         if count >= SEEDS_FOR_SHARES {
-            complaints.extend(found.unexpected.iter().map(|why| format!("{name}: {why}")));
+            complaints.extend(found.unexpected.iter().map(|reason| format!("{name}: {reason}")));
         }
     }
     assert!(runs >= names.len(), "only {runs} runs for {} scenarios", names.len());

@@ -90,9 +90,9 @@ fn functions_are_short() {
     for path in files(CODE, ".rs") {
         for (name, line, length) in functions(&fs::read_to_string(&path).expect("text")) {
             if length > FUNCTION_LINES_MAX {
-                let place = shown(&path);
+                let location = shown(&path);
                 complaints.push(format!(
-                    "{place}:{line}: fn {name} has {length} lines, {FUNCTION_LINES_MAX} at most"
+                    "{location}:{line}: fn {name} has {length} lines, {FUNCTION_LINES_MAX} at most"
                 ));
             }
         }
@@ -336,8 +336,8 @@ fn packages_include_their_own_files_only() {
             for file in included(&fs::read_to_string(&path).expect("text")) {
                 let file = path.with_file_name(&file).canonicalize().expect("an included file");
                 // A folder with a manifest of its own is another package.
-                let own = file.ancestors().skip(1).find(|folder| folder.join("Cargo.toml").is_file());
-                if own != Some(&folder) {
+                let owner = file.ancestors().skip(1).find(|folder| folder.join("Cargo.toml").is_file());
+                if owner != Some(&folder) {
                     complaints.push(format!(
                         "{} includes {} of another package",
                         shown(&path),

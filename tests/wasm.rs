@@ -51,8 +51,8 @@ fn golden() -> Vec<String> {
 
 #[test]
 fn fingerprints_are_equal_on_wasm32() {
-    if let Some(why) = missing() {
-        println!("skipped: {why}");
+    if let Some(reason) = missing() {
+        println!("skipped: {reason}");
         return;
     }
     let golden = golden();

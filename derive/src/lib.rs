@@ -30,11 +30,11 @@ pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 }
 
 fn implementation(input: &DeriveInput) -> Result<TokenStream> {
-    let mut own = Notes::of(&input.ident, &input.attrs)?;
-    own.prefer_name(input.ident.unraw().to_string());
+    let mut type_notes = Notes::of(&input.ident, &input.attrs)?;
+    type_notes.prefer_name(input.ident.unraw().to_string());
     let shape = match &input.data {
         Data::Struct(data) if matches!(data.fields, Fields::Unnamed(_)) => unnamed(&data.fields),
-        Data::Struct(data) => named(&own, false, &fields(&data.fields, own.has_default)?),
+        Data::Struct(data) => named(&type_notes, false, &fields(&data.fields, type_notes.has_default)?),
         Data::Enum(data) => {
             let mut variants = Vec::new();
             for variant in &data.variants {
@@ -48,13 +48,13 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
                 };
                 variants.extend(notes.member(&shape, false));
             }
-            named(&own, true, &variants)
+            named(&type_notes, true, &variants)
         }
         Data::Union(_) => return Err(Error::new_spanned(&input.ident, "a union cannot be described")),
     };
     let name = &input.ident;
     let (parameters, arguments, bounds) = input.generics.split_for_impl();
-    let (of_trait, constant) = if own.is_remote {
+    let (of_trait, constant) = if type_notes.is_remote {
         (quote!(), quote!(DERIVED))
     } else {
         (quote!(sim_core::types::describe::Describe for), quote!(SHAPE))
@@ -124,9 +124,9 @@ impl Notes {
                         Some("rename") => name = text_of(&meta).unwrap_or(name),
                         Some("alias") => aliases.extend(text_of(&meta)),
                         Some("rename_all" | "rename_all_fields" | "flatten") => {
-                            let why =
+                            let reason =
                                 "`Describe` does not follow this attribute; name each member with `rename`";
-                            return Err(Error::new_spanned(meta, why));
+                            return Err(Error::new_spanned(meta, reason));
                         }
                         _ => {}
                     }

@@ -415,8 +415,8 @@ mod tests {
             ("time,url\n", "found none"),
             ("", "found none"),
         ] {
-            let told = parse_arrival_times(text).expect_err(text).to_string();
-            assert!(told.contains(expected), "{text:?}: {told}");
+            let message = parse_arrival_times(text).expect_err(text).to_string();
+            assert!(message.contains(expected), "{text:?}: {message}");
         }
     }
 }

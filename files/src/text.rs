@@ -27,8 +27,8 @@ pub fn text(bytes: &[u8]) -> Result<Cow<'_, str>> {
     if bytes.starts_with(&[0x1f, 0x8b]) {
         let mut unpacked = Vec::with_capacity(bytes.len().saturating_mul(8).min(1 << 28));
         let read = flate2::read::MultiGzDecoder::new(bytes).read_to_end(&mut unpacked);
-        read.map_err(|why| {
-            unreadable(format!("this gzip file is cut off or damaged ({why}); get it again"))
+        read.map_err(|reason| {
+            unreadable(format!("this gzip file is cut off or damaged ({reason}); get it again"))
         })?;
         return Ok(Cow::Owned(decoded(&unpacked)?.into_owned()));
     }
@@ -154,7 +154,10 @@ mod tests {
             "{message}"
         );
         for (byte, character) in [(0x80, "\"€\""), (0x93, "\"“\""), (0x9f, "\"Ÿ\""), (0xa3, "\"£\"")] {
-            assert!(text(&[b'a', byte]).is_err_and(|why| why.to_string().contains(character)), "{character}");
+            assert!(
+                text(&[b'a', byte]).is_err_and(|reason| reason.to_string().contains(character)),
+                "{character}"
+            );
         }
         assert!(text(b"\xff\xfea\0b").is_err(), "half a character");
         let message = text(&[0x1f, 0x8b, 8, 0, 0]).expect_err("half a file").to_string();

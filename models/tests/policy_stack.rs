@@ -24,7 +24,7 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
     let script: Vec<&str> = script.split_whitespace().collect();
     let (mut stack, mut rng, mut acts) = (Stack::new(layers), Rng::from_key(1), PolicyActions::default());
     let mut due: BTreeMap<(Time, u32), Due> = BTreeMap::new();
-    let (mut number, mut sent, mut told) = (0, 0, Vec::new());
+    let (mut number, mut sent, mut log) = (0, 0, Vec::new());
     for (tag, (ms, key)) in calls.iter().enumerate() {
         due.insert((Time(ms * 1_000_000), number), Due::Begin(tag as u64, *key));
         number += 1;
@@ -52,7 +52,7 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
                         TiedRequest::Awaited => " alone",
                         TiedRequest::Of(_) => " twin",
                     };
-                    told.push(format!("{ms}:send{tag}.{n}{tells}{tied}"));
+                    log.push(format!("{ms}:send{tag}.{n}{tells}{tied}"));
                     let item = script[sent.min(script.len() - 1)];
                     sent += 1;
                     if let Some((after, end)) =
@@ -67,23 +67,23 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
                         due.insert((at, number), Due::Answer(attempt, outcome));
                     }
                 }
-                PolicyAction::Cancel { why, .. } => {
-                    let word = match why {
+                PolicyAction::Cancel { why: reason, .. } => {
+                    let word = match reason {
                         CancelReason::Late => "late",
                         CancelReason::Lost => "lost",
                         CancelReason::Tied => "take back",
                         CancelReason::Left => "leave",
                     };
-                    told.push(format!("{ms}:{word}"));
+                    log.push(format!("{ms}:{word}"));
                 }
                 PolicyAction::Wake { at, token } => drop(due.insert((at, number), Due::Wake(token))),
-                PolicyAction::Done { tag, outcome } => told.push(format!("{ms}:end{tag} {}", outcome.word())),
-                PolicyAction::Mark(mark) => told.push(format!("{ms}:({mark})")),
+                PolicyAction::Done { tag, outcome } => log.push(format!("{ms}:end{tag} {}", outcome.word())),
+                PolicyAction::Mark(mark) => log.push(format!("{ms}:({mark})")),
             }
         }
     }
     assert_eq!(stack.live(), 0, "nothing is left when all calls have ended");
-    told.join(" ")
+    log.join(" ")
 }
 
 fn retry(attempts: u32, wait: u64) -> Layer {
@@ -185,8 +185,8 @@ fn what_is_called_off_is_no_failure() {
     let hedge =
         Layer::Hedge(HedgeConfig { after: HedgeDelay::Fixed(SimDuration::ms(1)), copies: 1, tied: true });
     let calls = [(0, 0), (20, 0), (40, 0)];
-    let told = play(&[hedge, breaker()], &calls, Time::NEVER, "5b 4+");
-    assert!(!told.contains("breaker opened") && told.ends_with("end2 ok"), "{told}");
+    let log = play(&[hedge, breaker()], &calls, Time::NEVER, "5b 4+");
+    assert!(!log.contains("breaker opened") && log.ends_with("end2 ok"), "{log}");
 }
 
 #[test]

@@ -30,8 +30,8 @@ fn cluster(settings: &TaskQueue) -> Cluster {
 }
 
 /// Makes a worker finish and acknowledge a delivered task.
-fn work(stage: &mut Cluster, worker: u32, own: (u64, u64)) {
-    stage.fire(worker, Timer::Work(own));
+fn work(stage: &mut Cluster, worker: u32, delivery: (u64, u64)) {
+    stage.fire(worker, Timer::Work(delivery));
     stage.deliver();
 }
 

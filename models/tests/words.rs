@@ -23,7 +23,7 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-fn holds<M: Model>(folders: &[&str], least: usize) {
+fn holds<M: Model>(folders: &[&str], min: usize) {
     let known = M::WORDS.expect("words").marks;
     let mut files = Vec::new();
     folders.iter().for_each(|folder| {
@@ -41,7 +41,7 @@ fn holds<M: Model>(folders: &[&str], least: usize) {
             }
         }
     }
-    assert!(found >= least, "{}: {found} marks in the sources", M::NAME);
+    assert!(found >= min, "{}: {found} marks in the sources", M::NAME);
 }
 
 #[test]

@@ -130,11 +130,11 @@ fn a_session_never_sees_an_older_state() {
     let mut stage = servers(3, Reads::Local);
     let write = stage.write(2, 7);
     stage.deliver_if(|from, to, _| from != 0 && to != 0);
-    let told = stage.replies_to(write).into_iter().find_map(|(_, reply)| match reply {
+    let returned = stage.replies_to(write).into_iter().find_map(|(_, reply)| match reply {
         Reply::Told(_, token) => Some(token),
         _ => None,
     });
-    let token: Token = told.expect("the position of the write");
+    let token: Token = returned.expect("the position of the write");
     let read = stage.read_after(0, token);
     assert_eq!(values(&stage, read), []);
     stage.deliver();

@@ -101,7 +101,7 @@ fn entry() -> impl Strategy<Value = Entry> {
 }
 
 fn record() -> impl Strategy<Value = Record> {
-    let nodes = vec((name(), name()).prop_map(|(name, place)| NodeInfo { name, place }), 0..40);
+    let nodes = vec((name(), name()).prop_map(|(name, zone)| NodeInfo { name, place: zone }), 0..40);
     let parts = (vec(life(), 0..40), vec(status(), 0..40), vec(fault(), 0..30), vec(entry(), 0..40));
     let violation = (time(), node(), name()).prop_map(|(at, node, property)| Violation {
         at,
@@ -125,7 +125,8 @@ fn record() -> impl Strategy<Value = Record> {
 }
 
 fn finding() -> impl Strategy<Value = Finding> {
-    let edge = (0..45usize, 0..45usize, name()).prop_map(|(from, to, why)| WitnessEdge { from, to, why });
+    let edge =
+        (0..45usize, 0..45usize, name()).prop_map(|(from, to, reason)| WitnessEdge { from, to, why: reason });
     let witness = (name(), name(), vec(name(), 0..4), vec(0..45usize, 0..20), vec(edge, 0..12));
     let verdict = prop_oneof![
         Just(Verdict::Pass),

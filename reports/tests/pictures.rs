@@ -149,14 +149,14 @@ fn a_timeline_shows_who_is_cut_off() {
             let looks: Vec<&str> =
                 svg.split("fill=\"url(#").skip(1).filter_map(|rest| rest.split(')').next()).collect();
             let is_cut_off =
-                |look: &&str| looks.iter().filter(|own| *own == look).count() == cut_off.len() + 1;
+                |look: &&str| looks.iter().filter(|other| *other == look).count() == cut_off.len() + 1;
             assert!(looks.iter().any(is_cut_off), "{looks:?}");
         } else {
             let names: Vec<String> =
                 cut_off.iter().map(|node| record.nodes[node.index()].name.clone()).collect();
-            let told =
+            let listed =
                 svg.split("99 cut off: ").nth(1).and_then(|rest| rest.split('<').next()).expect("a list");
-            assert!(names.iter().all(|name| told.split(' ').any(|own| own == name)), "{told}");
+            assert!(names.iter().all(|name| listed.split(' ').any(|other| other == name)), "{listed}");
         }
     }
 }

@@ -11,18 +11,18 @@ use crate::made::{findings, record, stale_read};
 #[test]
 fn a_violation_is_told_first() {
     let (record, findings) = (stale_read(), findings("stale-read"));
-    let told = story(&Run { findings: &findings, ..Run::of(&record) }, None);
-    assert!(told.sentence.starts_with("Stale read: A read of x3 answered 6"), "{}", told.sentence);
-    assert!((3..=6).contains(&told.moments.len()), "{:?}", told.moments);
-    assert!(told.moments.is_sorted_by_key(|moment| moment.at));
-    let violation = told.moments.iter().find(|moment| moment.kind == "violation").expect("the violation");
+    let summary = story(&Run { findings: &findings, ..Run::of(&record) }, None);
+    assert!(summary.sentence.starts_with("Stale read: A read of x3 answered 6"), "{}", summary.sentence);
+    assert!((3..=6).contains(&summary.moments.len()), "{:?}", summary.moments);
+    assert!(summary.moments.is_sorted_by_key(|moment| moment.at));
+    let violation = summary.moments.iter().find(|moment| moment.kind == "violation").expect("the violation");
     assert!(violation.text.starts_with("stale read: "), "{}", violation.text);
 }
 
 #[test]
 fn an_empty_run_has_a_story() {
-    let told = story(&Run::of(&record("", 0, Vec::new())), Some(&Recording::default()));
-    assert_eq!((told.sentence.as_str(), told.moments.len()), ("0 nodes.", 0));
+    let summary = story(&Run::of(&record("", 0, Vec::new())), Some(&Recording::default()));
+    assert_eq!((summary.sentence.as_str(), summary.moments.len()), ("0 nodes.", 0));
 }
 
 #[test]

@@ -20,7 +20,7 @@ pub(crate) fn compared_scenarios(text: &str, origin: &str) -> Option<Vec<String>
     let mut names: Vec<String> = Vec::new();
     if let Kind::List(policies) = &document.root().field("candidates")?.kind {
         for policy in policies {
-            if let Some(Kind::Text(name)) = policy.field("scenario").map(|own| &own.kind)
+            if let Some(Kind::Text(name)) = policy.field("scenario").map(|field| &field.kind)
                 && !names.contains(name)
             {
                 names.push(name.clone());
@@ -108,10 +108,10 @@ pub fn load(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, S
                 wrong_type_message(name_or_path, &text).map_or(wrong, ScenarioError::Comparison)
             }),
         },
-        Err(why) if why.kind() == std::io::ErrorKind::NotFound => match nth_capsule(name_or_path) {
+        Err(reason) if reason.kind() == std::io::ErrorKind::NotFound => match nth_capsule(name_or_path) {
             Some(capsule) => from_capsule(name_or_path, &capsule?, overrides),
             None => Err(ScenarioError::not_in_library(name_or_path)),
         },
-        Err(why) => Err(ScenarioError::Unreadable { path: name_or_path.to_string(), why }),
+        Err(reason) => Err(ScenarioError::Unreadable { path: name_or_path.to_string(), why: reason }),
     }
 }

@@ -128,14 +128,15 @@ fn the_page_on_checkers_shows_what_they_say() {
         let question = Query::new(&QueryArgs { model, initial, ..QueryArgs::default() }).expect("a question");
         let answer = question.ask(&foreign).answer();
         assert_eq!(answer.verdict.word().to_uppercase(), word, "{file}");
-        let told = format!("{word} {file} ({} operations)\n{answer}", foreign.history.entries.len());
-        assert!(CHECKERS.contains(told.trim_end()), "the page does not show this:\n{told}");
+        let expected = format!("{word} {file} ({} operations)\n{answer}", foreign.history.entries.len());
+        assert!(CHECKERS.contains(expected.trim_end()), "the page does not show this:\n{expected}");
     }
 }
 
 /// Returns the error that a change suggested in a header comment causes, if any.
 fn refused(name: &str, action: &Action) -> Option<String> {
-    let takes = |name: &str, overrides: &[String]| load(name, overrides).err().map(|why| why.to_string());
+    let takes =
+        |name: &str, overrides: &[String]| load(name, overrides).err().map(|reason| reason.to_string());
     match action {
         // A comparison's overrides go to its candidates.
         Action::Set(_) if library::text(name).is_none() => None,
@@ -156,9 +157,9 @@ fn what_the_comments_suggest_can_be_typed() {
     let mut complaints = Vec::new();
     for name in library::names().into_iter().chain(library::comparisons()) {
         let comment = Header::of_library(name);
-        complaints.extend(comment.first_problem().map(|why| format!("{name}: {why}")));
+        complaints.extend(comment.first_problem().map(|reason| format!("{name}: {reason}")));
         let found = comment.changes.iter().filter_map(|change| refused(name, &change.action));
-        complaints.extend(found.map(|why| format!("{name}: {why}")));
+        complaints.extend(found.map(|reason| format!("{name}: {reason}")));
     }
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
 }
@@ -241,7 +242,7 @@ fn the_pages_of_the_library_have_no_broken_link() {
         figures: vec![Figure { file: "timeline.svg".into(), title: title.clone() }],
         output: Some("verdict      PASS".into()),
     };
-    let library = contents::library(&overview, &note, &material).unwrap_or_else(|why| panic!("{why}"));
+    let library = contents::library(&overview, &note, &material).unwrap_or_else(|reason| panic!("{reason}"));
     assert!(library.summary.contains("- [Raft](library/raft.md)\n  - [healthy](library/raft/healthy.md)\n"));
     let mut pages = library.pages;
     for entry in fs::read_dir(book.join("src")).expect("a folder") {

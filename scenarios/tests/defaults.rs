@@ -15,7 +15,7 @@ use sim_core::policy::retry::RetryConfig as Retries;
 use sim_core::{ClientConfig, ConsistencyLevel, DiskConfig, Distribution, Load, SimDuration, WorkloadConfig};
 
 fn check(built: &Scenario, text: &str) {
-    let read = Scenario::parse(text, "text").unwrap_or_else(|why| panic!("{why}"));
+    let read = Scenario::parse(text, "text").unwrap_or_else(|reason| panic!("{reason}"));
     assert_eq!(*built, read, "\n{}", built.to_text());
 }
 

@@ -156,26 +156,26 @@ const OVERRIDES: &[&str] = &[
 
 #[test]
 fn what_is_wrong_is_shown_in_place() {
-    let mut told = String::new();
+    let mut output = String::new();
     for (right, wrong) in SPOILED {
         assert!(GOOD.contains(right), "the table is out of date: {right}");
-        told += &format!(
+        output += &format!(
             "### {} → {}\n{}\n\n",
             right.trim(),
             wrong.trim(),
             message(&GOOD.replacen(right, wrong, 1), &[])
         );
     }
-    insta::assert_snapshot!("spoiled", told);
+    insta::assert_snapshot!("spoiled", output);
 }
 
 #[test]
 fn what_is_wrong_with_an_override_is_shown_in_it() {
-    let mut told = String::new();
+    let mut output = String::new();
     for line in OVERRIDES {
-        told += &format!("### --set {line}\n{}\n\n", message(GOOD, &[line]));
+        output += &format!("### --set {line}\n{}\n\n", message(GOOD, &[line]));
     }
-    insta::assert_snapshot!("overrides", told);
+    insta::assert_snapshot!("overrides", output);
 }
 
 /// Model settings that do not fit the cluster, as (scenario, override).
@@ -193,12 +193,12 @@ const MISFITS: &[(&str, &str)] = &[
 
 #[test]
 fn what_does_not_fit_a_cluster_is_told() {
-    let mut told = String::new();
+    let mut output = String::new();
     for (name, line) in MISFITS {
         let error = scenarios::load(name, &[(*line).to_string()]).expect_err(line);
-        told += &format!("### {name} --set {line}\n{error}\n\n");
+        output += &format!("### {name} --set {line}\n{error}\n\n");
     }
-    insta::assert_snapshot!("misfits", told);
+    insta::assert_snapshot!("misfits", output);
 }
 
 #[test]
@@ -263,16 +263,16 @@ fn layers_that_mean_nothing_to_a_client_are_refused_with_the_reason() {
             "set only one of them",
         ),
     ] {
-        let told = message(&GOOD.replace(patience, instead), &[]);
-        assert!(told.contains(field) && told.contains(says), "{instead}\n{told}");
+        let output = message(&GOOD.replace(patience, instead), &[]);
+        assert!(output.contains(field) && output.contains(says), "{instead}\n{output}");
     }
     let closed = GOOD.replace("Open(rate: \"50/s\")", "Closed(think: \"0\")");
     for (instead, says) in [
         ("policies: [Coalesce, Timeout(\"1s\")],", "open loop"),
         ("policies: [TokenBucket((rate: \"1/s\", burst: 1)), Timeout(\"1s\")],", "think time above 0"),
     ] {
-        let told = message(&closed.replace(patience, instead), &[]);
-        assert!(told.contains(says), "{instead}\n{told}");
+        let output = message(&closed.replace(patience, instead), &[]);
+        assert!(output.contains(says), "{instead}\n{output}");
     }
     let layers = "policies: [Coalesce, Timeout(\"1s\"), Deadline(margin: \"1ms\"), Retry((attempts: 3)), Timeout(\"200ms\")],";
     assert!(ValidScenario::parse("test.ron", &GOOD.replace(patience, layers), &[]).is_ok());

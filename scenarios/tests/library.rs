@@ -20,10 +20,10 @@ fn every_scenario_goes_as_it_says() {
     let mut complaints = Vec::new();
     for name in library::names() {
         let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
-        let own = loaded.seed();
+        let seed = loaded.seed();
         let stop = AtomicBool::new(false);
-        let found = explore(&loaded, &Seeds::all(own..own + 1), &mut Campaign::new(2, &(), &stop));
-        complaints.extend(found.unexpected.iter().map(|why| format!("{name}: {why}")));
+        let found = explore(&loaded, &Seeds::all(seed..seed + 1), &mut Campaign::new(2, &(), &stop));
+        complaints.extend(found.unexpected.iter().map(|reason| format!("{name}: {reason}")));
         complaints.extend(unshown(&loaded, &found));
     }
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
@@ -34,13 +34,15 @@ fn every_scenario_goes_as_it_says() {
 fn unshown(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
     let (seed, scenario) = (loaded.seed(), &loaded.scenario);
     let known = found.runs.iter().find(|run| run.seed == seed).and_then(|run| run.result.clone().ok());
-    let own = known.unwrap_or_else(|| SeedSummary::of(run(loaded, seed, &RunOptions::default())));
+    let result = known.unwrap_or_else(|| SeedSummary::of(run(loaded, seed, &RunOptions::default())));
     let mut complaints = match &scenario.expect {
         Expect::Violates { check, .. } => {
-            let shown = own.failed.iter().any(|own| own.name == *check && own.is_fail());
+            let shown = result.failed.iter().any(|result| result.name == *check && result.is_fail());
             if shown { Vec::new() } else { vec![format!("does not violate {check}")] }
         }
-        Expect::Holds => own.failed.iter().map(|own| format!("{}: {}", own.name, own.detail)).collect(),
+        Expect::Holds => {
+            result.failed.iter().map(|result| format!("{}: {}", result.name, result.detail)).collect()
+        }
     };
     let comment = library::comment(&loaded.name).unwrap_or_default();
     let quoted = found.marks.keys().filter(|mark| comment.contains(&format!("`{mark}`")));
@@ -48,7 +50,7 @@ fn unshown(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
         CheckSpec::Reaches(mark) | CheckSpec::Sometimes(mark) => Some(mark),
         _ => None,
     });
-    let missing = asked.chain(quoted).filter(|mark| own.marks.get(*mark).is_none_or(|times| *times == 0));
+    let missing = asked.chain(quoted).filter(|mark| result.marks.get(*mark).is_none_or(|times| *times == 0));
     complaints.extend(missing.map(|mark| format!("never makes the mark {mark:?}")));
     complaints.iter().map(|what| format!("{}, default seed {seed}: {what}", loaded.name)).collect()
 }
@@ -80,14 +82,14 @@ fn people_are_told_in_words() {
         if loaded.scenario.cluster.nodes > 1000 {
             continue;
         }
-        let mut told = Vec::new();
+        let mut trace = Vec::new();
         let until = Time::ZERO + SimDuration::ms(1200);
         let options = ReplayOptions { until, ..ReplayOptions::whole(TraceFormat::Text) };
-        write_trace(&loaded, loaded.seed(), &options, &mut told).expect("written");
+        write_trace(&loaded, loaded.seed(), &options, &mut trace).expect("written");
         let nodes = scenarios::debug::inspect::inspect(&loaded, loaded.seed(), until).to_string();
-        let told = String::from_utf8(told).expect("text");
+        let trace = String::from_utf8(trace).expect("text");
         complaints.extend(
-            told.lines().chain(nodes.lines()).find(|l| holds_rust(l)).map(|l| format!("{name}: {l}")),
+            trace.lines().chain(nodes.lines()).find(|l| holds_rust(l)).map(|l| format!("{name}: {l}")),
         );
     }
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));

@@ -36,7 +36,7 @@ fn system((model, nodes, update): (&str, u32, &str), rate: f64, set: &[&str]) ->
         run: (duration: "45s"), checks: [])"#
     );
     let set: Vec<String> = set.iter().map(|line| line.to_string()).collect();
-    ValidScenario::parse(model, &text, &set).unwrap_or_else(|why| panic!("{model}: {why}"))
+    ValidScenario::parse(model, &text, &set).unwrap_or_else(|reason| panic!("{model}: {reason}"))
 }
 
 fn outcome(loaded: &ValidScenario, seed: u64) -> Outcome {
@@ -71,12 +71,12 @@ fn has_no_store(model: &str) -> bool {
 #[test]
 fn outage_recovery_and_availability_agree_at_any_rate() {
     let pause = r#"faults=[(when: At("12s"), target: All, fault: Pause, lasts: "20s")]"#;
-    for own in SYSTEMS {
+    for setup in SYSTEMS {
         // The lock serialises operations of 13 ms each, so 200 per second would overload it.
-        let dense = if own.0 == "LockService()" { 5.0 } else { 200.0 };
+        let dense = if setup.0 == "LockService()" { 5.0 } else { 200.0 };
         let rates = [0.2, 2.0, dense];
-        let [sparse @ .., dense] = rates.map(|rate| outcome(&system(own, rate, &[pause]), 1).metrics);
-        assert!((19_900.0..23_000.0).contains(&dense["outage_ms_longest"]), "{own:?}: {dense:?}");
+        let [sparse @ .., dense] = rates.map(|rate| outcome(&system(setup, rate, &[pause]), 1).metrics);
+        assert!((19_900.0..23_000.0).contains(&dense["outage_ms_longest"]), "{setup:?}: {dense:?}");
         for (found, rate) in sparse.iter().zip(rates) {
             let pairs = [
                 ("outage_ms_longest", "outage_resolution_ms"),
@@ -88,15 +88,18 @@ fn outage_recovery_and_availability_agree_at_any_rate() {
                 let tolerance = found[resolution] + dense[resolution];
                 assert!(
                     (found[name] - dense[name]).abs() <= tolerance,
-                    "{own:?} at {rate}/s: {name}: {found:?}"
+                    "{setup:?} at {rate}/s: {name}: {found:?}"
                 );
-                assert!(found[resolution] <= 3_000.0 / rate, "{own:?} at {rate}/s: {resolution}: {found:?}");
+                assert!(
+                    found[resolution] <= 3_000.0 / rate,
+                    "{setup:?} at {rate}/s: {resolution}: {found:?}"
+                );
             }
             // Each end of the outage can change the outcome of one operation, and retries one more.
             let tolerance = 3.0 / found["operations"];
             assert!(
                 (found["availability"] - dense["availability"]).abs() <= tolerance,
-                "{own:?} at {rate}/s"
+                "{setup:?} at {rate}/s"
             );
         }
     }
@@ -130,15 +133,15 @@ fn assert_harmless(name: &str, outcome: &Outcome) {
 
 #[test]
 fn a_healthy_run_has_no_outage_failover_loss_or_failure() {
-    for own in SYSTEMS {
+    for setup in SYSTEMS {
         for (seed, rate, start) in [(1, 0.2, "5s"), (2, 20.0, "5s"), (3, 20.0, "0s")] {
             let start = format!("clients[0].start={start}");
             // The run ends just after an invocation. Clients that start at once retry until there is a leader.
             let retry = r#"clients[0].retry=(timeout: "500ms", attempts: 200, backoff: Fixed("20ms"))"#;
-            let found = outcome(&system(own, rate, &[&start, retry, "run.duration=20000100us"]), seed);
-            assert_harmless(own.0, &found);
-            assert_eq!(found.metrics["availability"], 1.0, "{own:?}");
-            assert!(found.metrics["outage_ms_longest"] < 100.0, "{own:?} at {rate}/s: {:?}", found.metrics);
+            let found = outcome(&system(setup, rate, &[&start, retry, "run.duration=20000100us"]), seed);
+            assert_harmless(setup.0, &found);
+            assert_eq!(found.metrics["availability"], 1.0, "{setup:?}");
+            assert!(found.metrics["outage_ms_longest"] < 100.0, "{setup:?} at {rate}/s: {:?}", found.metrics);
         }
     }
     let swim = r#"Swim(period: "1s", timeout: "300ms", indirect: 3, phases: Together, choice: Random,
@@ -155,7 +158,7 @@ fn a_healthy_run_has_no_outage_failover_loss_or_failure() {
 #[test]
 fn a_longer_drain_or_settle_time_never_recovers_a_loss() {
     let mut losses = 0;
-    for own in SYSTEMS {
+    for setup in SYSTEMS {
         for fault in ["Crash(Wipe)", "Crash(KeepAll)", "Partition(shape: Isolate)"] {
             let target = if fault.starts_with("Crash") { "All" } else { "One" };
             let faults =
@@ -163,9 +166,9 @@ fn a_longer_drain_or_settle_time_never_recovers_a_loss() {
             let runs = [("0s", "0s"), ("0s", "5s"), ("5s", "5s"), ("20s", "5s")].map(|(settle, drain)| {
                 let run = format!(r#"run=(duration: "9s", settle: "{settle}", drain: "{drain}")"#);
                 let set = [faults.as_str(), &run, "clients[0].workload.keys=100"];
-                lost(&outcome(&system(own, 20.0, &set), 1))
+                lost(&outcome(&system(setup, 20.0, &set), 1))
             });
-            assert!(runs.is_sorted_by_key(|lost| *lost > 0.0), "{own:?} after {fault}: {runs:?}");
+            assert!(runs.is_sorted_by_key(|lost| *lost > 0.0), "{setup:?} after {fault}: {runs:?}");
             losses += u32::from(runs[3] > 0.0);
         }
     }
@@ -200,7 +203,7 @@ fn a_backlog_is_late_and_not_lost() {
                     retry: (timeout: "1s", attempts: 5), start: "1s", stop: Some("5s"))],
                 run: (duration: "5s", settle: "{settle}"), checks: [{check}])"#
             );
-            outcome(&ValidScenario::parse(model, &text, &[]).unwrap_or_else(|why| panic!("{why}")), 1)
+            outcome(&ValidScenario::parse(model, &text, &[]).unwrap_or_else(|reason| panic!("{reason}")), 1)
         });
         let detail = &short.checks[0].detail;
         assert!(detail.starts_with("late") && detail.contains(words), "{detail}");

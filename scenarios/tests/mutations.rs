@@ -70,17 +70,19 @@ fn change() -> impl Strategy<Value = Change> {
 
 fn apply(text: &str, change: &Change) -> String {
     let chars: Vec<char> = text.chars().collect();
-    let place = |share: f64| (share * chars.len() as f64) as usize;
+    let index_at = |share: f64| (share * chars.len() as f64) as usize;
     let text = |chars: &[char]| chars.iter().collect::<String>();
     match change {
         Change::Remove(at, length) => {
-            let (from, to) = (place(*at), (place(*at) + length).min(chars.len()));
+            let (from, to) = (index_at(*at), (index_at(*at) + length).min(chars.len()));
             text(&chars[..from]) + &text(&chars[to..])
         }
-        Change::Insert(at, piece) => text(&chars[..place(*at)]) + piece + &text(&chars[place(*at)..]),
+        Change::Insert(at, piece) => text(&chars[..index_at(*at)]) + piece + &text(&chars[index_at(*at)..]),
         Change::Copy(from, to, length) => {
-            let end = (place(*from) + length).min(chars.len());
-            text(&chars[..place(*to)]) + &text(&chars[place(*from)..end]) + &text(&chars[place(*to)..])
+            let end = (index_at(*from) + length).min(chars.len());
+            text(&chars[..index_at(*to)])
+                + &text(&chars[index_at(*from)..end])
+                + &text(&chars[index_at(*to)..])
         }
     }
 }

@@ -28,17 +28,17 @@ const SHOP: &str = r#"(
 
 #[test]
 fn the_crash_and_the_deployment_have_their_shares() {
-    let loaded = ValidScenario::parse("inline", SHOP, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("inline", SHOP, &[]).unwrap_or_else(|reason| panic!("{reason}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
-    let [own] = &objectives(&loaded.scenario, &outcome.record)[..] else { panic!("one objective") };
+    let [item] = &objectives(&loaded.scenario, &outcome.record)[..] else { panic!("one objective") };
     // The budget is 200 failures per 1,000 requests, and the run covers half the period. The deployment causes 100
     // failures and the crash 50.
     let found: Vec<(&str, u64)> =
-        own.account.causes.iter().map(|own| (own.name.as_deref().unwrap_or(""), own.missed)).collect();
+        item.account.causes.iter().map(|item| (item.name.as_deref().unwrap_or(""), item.missed)).collect();
     let [("deployment of web", replaced), ("Crash of db0", crashed)] = found[..] else { panic!("{found:?}") };
     assert!(replaced.abs_diff(100) <= 2 && crashed.abs_diff(50) <= 2, "{found:?}");
-    assert!((own.account.budget.spent - 0.375).abs() < 0.01, "{:?}", own.account.budget);
-    assert!((own.account.causes[1].spent - 0.125).abs() < 0.006, "{:?}", own.account.causes);
+    assert!((item.account.budget.spent - 0.375).abs() < 0.01, "{:?}", item.account.budget);
+    assert!((item.account.causes[1].spent - 0.125).abs() < 0.006, "{:?}", item.account.causes);
     assert!(
         outcome.checks[0].detail.contains("of the error budget of 204s spent"),
         "{}",

@@ -173,7 +173,10 @@ impl Uses {
         self.field("Balancer.zone_aware", balancer.zone_aware);
         self.field("Balancer.per_connection", balancer.per_connection);
         self.field("Balancer.outliers", balancer.outliers.is_some());
-        self.field("Balancer.outliers.rate", balancer.outliers.is_some_and(|own| own.rate.is_some()));
+        self.field(
+            "Balancer.outliers.rate",
+            balancer.outliers.is_some_and(|outliers| outliers.rate.is_some()),
+        );
         self.field("Balancer.outlier_detection", balancer.outlier_detection.is_some());
         self.field("Balancer.retries", balancer.retries.is_some());
         self.field("Balancer.slow_start", balancer.slow_start.is_some());
@@ -246,10 +249,10 @@ impl Uses {
             self.field("Rollout.rollback", rollout.rollback.is_some());
             let version = rollout.version.as_ref();
             self.field("Rollout.version", version.is_some());
-            version.iter().flat_map(|own| &own.steps).for_each(|steps| self.steps(steps));
+            version.iter().flat_map(|config| &config.steps).for_each(|steps| self.steps(steps));
         }
         spec.disruption_budget.iter().for_each(|budget| self.variant("DisruptionBudget", budget));
-        spec.autoscale.iter().for_each(|own| self.variant("ScaleRule", &own.rule));
+        spec.autoscale.iter().for_each(|config| self.variant("ScaleRule", &config.rule));
         self.field("Service.discovery", !spec.registered.is_empty());
         self.steps(&spec.steps);
         spec.routes.values().for_each(|steps| self.steps(steps));
@@ -295,7 +298,7 @@ fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
     loaded.scenario.clients.iter().for_each(|clients| uses.clients(clients));
     let model = &loaded.scenario.model;
     model.settings().into_iter().for_each(|service: &Service| uses.service(service));
-    model.settings().into_iter().for_each(|own: &Contention| uses.backoff(&own.backoff));
+    model.settings().into_iter().for_each(|config: &Contention| uses.backoff(&config.backoff));
     uses.0
 }
 
@@ -307,7 +310,7 @@ fn standard_name(policy: &str) -> String {
     let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
     let types = scenarios::catalog::types_in(&[scenarios::Scenario::SHAPE]);
     let member =
-        types.iter().filter(|own| own.name == of).find_map(|own| Member::find(&own.members, variant));
+        types.iter().filter(|item| item.name == of).find_map(|item| Member::find(&item.members, variant));
     format!("{of}::{}", member.map_or(variant, |member| member.name))
 }
 

@@ -144,7 +144,7 @@ fn a_model_of_another_crate_is_read_run_and_explained() {
     registry::add::<Oracle>();
     let loaded = scenarios::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[])
         .expect("a scenario");
-    assert_eq!(loaded.scenario.model.settings().map(|own: &Oracle| own.answer), Some(42));
+    assert_eq!(loaded.scenario.model.settings().map(|oracle: &Oracle| oracle.answer), Some(42));
     assert_eq!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 42 }));
     assert_ne!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 43 }));
     let again = Scenario::parse(&loaded.scenario.to_text(), "written").expect("what was written");
@@ -188,8 +188,8 @@ fn a_violation_of_an_invariant_of_ones_own_has_a_story() {
     let outcome = run(&loaded, 1, &RunOptions::default());
     let failed = outcome.checks.iter().find(|check| check.verdict.is_fail()).expect("a violation");
     let story = scenarios::debug::explanation::story(&loaded, 1, &outcome, failed);
-    let told: Vec<&str> = story.steps.iter().map(|step| step.text.as_str()).collect();
-    assert!(told.last().is_some_and(|last| last.ends_with(" acts for c0")), "{told:?}");
+    let texts: Vec<&str> = story.steps.iter().map(|step| step.text.as_str()).collect();
+    assert!(texts.last().is_some_and(|last| last.ends_with(" acts for c0")), "{texts:?}");
 }
 
 fn with_checks(checks: &str) -> String {
@@ -236,7 +236,7 @@ fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
 fn errors_in_a_check_have_a_place_and_the_nearest_name() {
     registry::add::<Oracle>();
     let column = with_checks("").lines().last().expect("a line").find("checks: [").expect("checks") + 10;
-    for (check, place, parts) in [
+    for (check, offset, parts) in [
         ("Curious(leest: 2)", 8, ["unknown field `leest`", "checks[0].Curious.leest"]),
         ("Curious(least: true)", 15, ["a whole number", "checks[0].Curious.least"]),
         ("Curious(least: 0)", 15, ["0 questions are always enough", "checks[0]"]),
@@ -246,7 +246,7 @@ fn errors_in_a_check_have_a_place_and_the_nearest_name() {
         ("Available(2)", 10, ["Available", "checks[0]"]),
     ] {
         let wrong = error(&with_checks(check));
-        for part in parts.into_iter().chain([format!("mine.ron:3:{}", column + place).as_str()]) {
+        for part in parts.into_iter().chain([format!("mine.ron:3:{}", column + offset).as_str()]) {
             assert!(wrong.contains(part), "{check}: {part}: {wrong}");
         }
     }

@@ -40,10 +40,10 @@ fn watching_a_run_does_not_change_it() {
     let loaded = solo(&[]);
     let plain = run(&loaded, 3, &RunOptions::default());
     let mut text = Vec::new();
-    let told = write_trace(&loaded, 3, &ReplayOptions::whole(TraceFormat::Text), &mut text)
+    let traced = write_trace(&loaded, 3, &ReplayOptions::whole(TraceFormat::Text), &mut text)
         .expect("memory takes all");
-    assert_eq!(told.record, plain.record);
-    assert_eq!(told.to_json(), plain.to_json());
+    assert_eq!(traced.record, plain.record);
+    assert_eq!(traced.to_json(), plain.to_json());
     let text = String::from_utf8(text).expect("text");
     for part in ["boot", "fault    Restart on n0", "request  ← c", "reply    → c", "invoke", ": ok "] {
         assert!(text.contains(part), "{part} is not in\n{}", &text[..2000]);
@@ -55,8 +55,8 @@ fn a_replay_can_tell_a_part() {
     let (from, until) = (Time::ZERO + SimDuration::secs(1), Time::ZERO + SimDuration::ms(1100));
     let mut text = Vec::new();
     let options = ReplayOptions { form: TraceFormat::JsonLines, from, until };
-    let told = write_trace(&solo(&[]), 3, &options, &mut text).expect("memory takes all");
-    assert_eq!(told.record.ended, until);
+    let traced = write_trace(&solo(&[]), 3, &options, &mut text).expect("memory takes all");
+    assert_eq!(traced.record.ended, until);
     let lines = String::from_utf8(text).expect("text");
     assert!(lines.lines().count() > 10);
     let mut lines = lines.lines();
@@ -88,7 +88,7 @@ fn a_violation_that_is_expected_is_as_expected() {
     let broken = explore(solo(&FORGETFUL[..1]));
     assert!(!broken.as_expected, "it was expected to hold");
     let never = explore(solo(&["checks[2]=Sometimes(\"pigs fly\")"]));
-    assert!(never.unexpected.iter().any(|why| why.contains("pigs fly")), "{:?}", never.unexpected);
+    assert!(never.unexpected.iter().any(|reason| reason.contains("pigs fly")), "{:?}", never.unexpected);
 }
 
 #[test]
@@ -177,11 +177,11 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
         let then = lease(Time(at), leader);
         assert_eq!((then["runs"].as_bool(), &then["until_ns"]), (Some(runs), &slow["until_ns"]), "{then}");
     }
-    let told = look(late).nodes[leader].view.clone();
-    assert!(told.contains("on its own clock, which reads 3.24s and runs 800000 ppm slow"), "{told}");
+    let view = look(late).nodes[leader].view.clone();
+    assert!(view.contains("on its own clock, which reads 3.24s and runs 800000 ppm slow"), "{view}");
     assert!(
-        told.contains("safe while no clock drifts by more than 200 ppm, which the leader's clock exceeds"),
-        "{told}"
+        view.contains("safe while no clock drifts by more than 200 ppm, which the leader's clock exceeds"),
+        "{view}"
     );
     // The partitioned leader serves lease reads until the lease expires, and no longer.
     let mut text = Vec::new();

@@ -7,7 +7,7 @@ use sim_core::Record;
 
 fn record(set: &[&str]) -> Record {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    let loaded = load("raft/healthy", &set).unwrap_or_else(|why| panic!("{set:?}: {why}"));
+    let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{set:?}: {reason}"));
     run(&loaded, 3, &RunOptions::default()).record
 }
 
@@ -18,9 +18,9 @@ fn first_leader(record: &Record) -> &str {
 
 #[test]
 fn one_node_has_another_timeout() {
-    let own = "cluster.versions=[(nodes:[\"n3\"],model:Raft(election_timeout:Uniform(min:\"20ms\",max:\"25ms\"),heartbeat:\"10ms\"))]";
+    let versions = "cluster.versions=[(nodes:[\"n3\"],model:Raft(election_timeout:Uniform(min:\"20ms\",max:\"25ms\"),heartbeat:\"10ms\"))]";
     assert_ne!(first_leader(&record(&["faults=[]"])), "n3");
-    assert_eq!(first_leader(&record(&["faults=[]", own])), "n3", "the least patient server leads first");
+    assert_eq!(first_leader(&record(&["faults=[]", versions])), "n3", "the least patient server leads first");
     let same = "cluster.versions=[(nodes:[\"n3\"],model:Raft())]";
     assert_eq!(record(&["model=Raft()"]).fingerprint, record(&["model=Raft()", same]).fingerprint);
 }
@@ -42,16 +42,17 @@ fn an_upgrade_takes_effect_at_the_next_boot() {
 
 #[test]
 fn what_is_no_version_is_refused() {
-    let why =
+    let reason =
         |set: &str| load("raft/healthy", &[set.to_string()]).map(|_| ()).expect_err("invalid").to_string();
-    assert!(why("cluster.versions=[(nodes:[\"n9\"],model:Raft())]").contains("there is no node \"n9\""));
-    let other = why("cluster.versions=[(nodes:[\"n1\"],model:Solo(durable:true))]");
+    assert!(reason("cluster.versions=[(nodes:[\"n9\"],model:Raft())]").contains("there is no node \"n9\""));
+    let other = reason("cluster.versions=[(nodes:[\"n1\"],model:Solo(durable:true))]");
     assert!(other.contains("all nodes run Raft"), "{other}");
     let probed = r#"Service(users: (calls: [(to: "db")]), services: {
         "db": (instances: 4, workers: 50, liveness: (check: TcpSocket), steps: []) })"#;
     let version = format!("cluster.versions=[(nodes: [\"db1\"], model: {probed})]");
-    let own = load("service/graceful-shutdown", &[version]).map(|_| ()).expect_err("one version").to_string();
-    assert!(own.contains("services[\"db\"] has a kubelet"), "{own}");
+    let message =
+        load("service/graceful-shutdown", &[version]).map(|_| ()).expect_err("one version").to_string();
+    assert!(message.contains("services[\"db\"] has a kubelet"), "{message}");
 }
 
 /// Returns a graph in which users call `app` and `app` calls `db`. Only the route `good` of `db` succeeds.
@@ -72,7 +73,7 @@ fn answered(calls: &str) -> f64 {
         service(r#"Call((to: "db", route: "good"))"#),
         service(calls)
     );
-    let loaded = ValidScenario::parse("versions", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("versions", &text, &[]).unwrap_or_else(|reason| panic!("{reason}"));
     run(&loaded, 1, &RunOptions::default()).metrics["availability"]
 }
 

@@ -48,9 +48,9 @@ fn one_message_is_lost_late_or_doubled_and_the_others_are_as_before() {
     for other in (1..=90).filter(|number| ![4, 7, 9].contains(number)) {
         assert_eq!(arrival(&seen, other), arrival(&plain, other), "beat {other}");
     }
-    let told: Vec<(&str, usize)> =
+    let recorded: Vec<(&str, usize)> =
         after.faults.iter().map(|fault| (fault.fault.as_str(), fault.line)).collect();
-    assert_eq!(told, [("Drop", 0), ("Delay", 1), ("Duplicate", 2)], "each is in the record");
+    assert_eq!(recorded, [("Drop", 0), ("Delay", 1), ("Duplicate", 2)], "each is in the record");
     assert_eq!(after.faults[0].detail, "message 4 from n0 to n1");
     assert_eq!((after.network.lost, after.network.duplicated), (1, 1));
     assert_ne!(after.fingerprint, before.fingerprint);
@@ -170,13 +170,13 @@ fn scripted_clients_ask_what_is_written() {
         step(2_500, 1, OperationKind::Read, Some(5), None),
     ]);
     let entries = record(config).history.entries;
-    let told: Vec<_> = entries
+    let actual: Vec<_> = entries
         .iter()
         .map(|entry| (entry.invoked.0 / 1_000_000, entry.process % 2, entry.operation.clone()))
         .collect();
     let operation = |key, call| sim_core::Operation { key: Some(Key(key)), call };
     assert_eq!(
-        told,
+        actual,
         [
             (100, 0, operation(3, Call::Read)),
             (100, 1, operation(3, Call::Write(Value::Int(42)))),

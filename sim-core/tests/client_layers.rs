@@ -206,12 +206,17 @@ fn a_node_does_not_begin_with_what_is_too_late() {
         config.groups[0].processor.timers_apart = true;
         run(config)
     };
-    let told = busy("[Timeout(\"500ms\"), Deadline(margin: \"130ms\")]");
+    let informed = busy("[Timeout(\"500ms\"), Deadline(margin: \"130ms\")]");
     let untold = busy("[Timeout(\"500ms\")]");
     let answered = |record: &Record| record.history.entries.iter().filter(|e| e.is_ok()).count();
     let late = |record: &Record| mark(record, "too late to begin");
-    assert!(late(&told) > 80 && late(&untold) == 0, "{} {}", late(&told), late(&untold));
-    assert!(answered(&told) > 90 && answered(&untold) < 20, "{} {}", answered(&told), answered(&untold));
+    assert!(late(&informed) > 80 && late(&untold) == 0, "{} {}", late(&informed), late(&untold));
+    assert!(
+        answered(&informed) > 90 && answered(&untold) < 20,
+        "{} {}",
+        answered(&informed),
+        answered(&untold)
+    );
 }
 
 #[test]
@@ -220,11 +225,11 @@ fn another_client_moves_nobodys_draws() {
     let one = config(group(20.0, OperationKind::Read, Routing::Random, text), 0.3);
     let mut two = config(group(20.0, OperationKind::Read, Routing::Random, text), 0.3);
     two.clients.push(group(50.0, OperationKind::Read, Routing::Random, text));
-    let own = |record: Record, clients: u32| -> Vec<_> {
+    let entries_of = |record: Record, clients: u32| -> Vec<_> {
         let entries = record.history.entries.into_iter().filter(|e| e.process % clients == 0);
         entries.map(|e| (e.invoked, e.completed, e.attempts, e.answered_by)).collect()
     };
-    let (alone, beside) = (own(run(one), 1), own(run(two), 2));
+    let (alone, beside) = (entries_of(run(one), 1), entries_of(run(two), 2));
     assert_eq!(alone.len(), 200);
     assert_eq!(alone, beside);
 }

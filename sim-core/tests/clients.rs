@@ -276,7 +276,7 @@ impl Node for OneSlow {
     }
     fn on_message(&mut self, _: Peer, (): (), _: &mut Context<'_, (), Self::Timer>) {}
     fn on_timer(&mut self, id: Self::Timer, ctx: &mut Context<'_, (), Self::Timer>) {
-        self.waiting.retain(|own| *own != id);
+        self.waiting.retain(|other| *other != id);
         ctx.reply(id, Reply::done());
     }
     fn on_request(&mut self, request: Request, ctx: &mut Context<'_, (), Self::Timer>) {

@@ -327,10 +327,10 @@ fn a_plan_that_makes_no_sense_is_refused_with_its_place() {
 fn a_liar_repeats_itself_and_uses_other_names() {
     let numbers = |world: &World<Beater>, from: Peer, to: Peer, between: (Time, Time)| -> Vec<u64> {
         let seen = &world.states().get(to).expect("it is up").seen;
-        let told = seen
+        let received = seen
             .iter()
             .filter(|(sender, _, when)| *sender == from && *when >= between.0 && *when < between.1);
-        told.map(|(_, number, _)| *number).collect()
+        received.map(|(_, number, _)| *number).collect()
     };
     let (n2, before) = (Peer::node(2), (Time::ZERO, Time(2_000_000_000)));
     let lie = |how| world(with(Fault::Lie { how, share: Ratio::ONE }));
@@ -354,7 +354,7 @@ fn a_liar_repeats_itself_and_uses_other_names() {
 
 #[test]
 fn faults_wait_for_messages_and_for_events_in_order() {
-    let struck = |when: Trigger| -> Vec<Time> {
+    let times_of = |when: Trigger| -> Vec<Time> {
         let mut config = config(3, SimDuration::ms(100));
         config.groups[0].config.leader = true;
         config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
@@ -362,8 +362,8 @@ fn faults_wait_for_messages_and_for_events_in_order() {
     };
     let on =
         |event| Trigger::On { event, after: SimDuration::ZERO, skip: 0, times: 1, from: SimDuration::ZERO };
-    assert_eq!(struck(on(TriggerCondition::Sends("message".into()))), [Time(100_000_000)]);
-    let arrived = struck(on(TriggerCondition::Receives("message".into())));
+    assert_eq!(times_of(on(TriggerCondition::Sends("message".into()))), [Time(100_000_000)]);
+    let arrived = times_of(on(TriggerCondition::Receives("message".into())));
     assert!(arrived.len() == 1 && arrived[0] > Time(100_000_000) && arrived[0] < Time(110_000_000));
     let in_order = |events: &[TriggerCondition]| Trigger::InOrder {
         events: events.to_vec(),
@@ -373,9 +373,9 @@ fn faults_wait_for_messages_and_for_events_in_order() {
     let (mark, sends) =
         (TriggerCondition::Mark("third beat".into()), TriggerCondition::Sends("message".into()));
     // A node emits the mark after sending its third heartbeat, so the next message comes from another node.
-    assert_eq!(struck(in_order(&[mark.clone(), sends.clone()])), [Time(300_000_000)]);
-    assert_eq!(struck(in_order(&[mark.clone(), mark.clone(), mark, sends])), [Time(400_000_000)]);
-    assert_eq!(struck(in_order(&[TriggerCondition::Crashes, TriggerCondition::Boots])), []);
+    assert_eq!(times_of(in_order(&[mark.clone(), sends.clone()])), [Time(300_000_000)]);
+    assert_eq!(times_of(in_order(&[mark.clone(), mark.clone(), mark, sends])), [Time(400_000_000)]);
+    assert_eq!(times_of(in_order(&[TriggerCondition::Crashes, TriggerCondition::Boots])), []);
 }
 
 #[test]
@@ -414,9 +414,9 @@ fn a_fault_waits_for_the_first_answer_to_a_client() {
     };
     config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
     let record = record(config);
-    let (strike, first) = (&record.faults[0], &record.history.entries[0]);
-    assert_eq!(Some(strike.targets[0]), first.answered_by);
-    assert!(strike.at > first.invoked && strike.at < first.completed, "{:?}", strike.at);
+    let (injection, first) = (&record.faults[0], &record.history.entries[0]);
+    assert_eq!(Some(injection.targets[0]), first.answered_by);
+    assert!(injection.at > first.invoked && injection.at < first.completed, "{:?}", injection.at);
 }
 
 #[test]
@@ -431,10 +431,10 @@ fn a_calm_line_strikes_only_after_a_time_without_faults() {
     let mut world: World<Beater> = World::new(config).expect("a sound configuration");
     world.space_faults([SimDuration::ZERO, SimDuration::ms(1_500)]);
     let _ = world.run(at(9), &mut ());
-    let struck = world.finish().faults.into_iter().filter(|fault| fault.line == 1);
+    let injections = world.finish().faults.into_iter().filter(|fault| fault.line == 1);
     // The fault is injected at 1 s, skipped during and just after the pause from 2 s to 4 s, and then injected every
     // other second.
-    assert_eq!(struck.map(|fault| fault.at).collect::<Vec<_>>(), [at(1), at(6), at(8)]);
+    assert_eq!(injections.map(|fault| fault.at).collect::<Vec<_>>(), [at(1), at(6), at(8)]);
 }
 
 #[test]
@@ -446,9 +446,9 @@ fn nodes_are_struck_in_turn() {
         until: None,
     };
     config.faults.push(FaultLine::new(every, Target::InTurn, Fault::Restart));
-    let struck: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
-    assert!(struck.len() >= 4, "{struck:?}");
-    assert!(struck.iter().enumerate().all(|(turn, node)| node.index() == turn % 3), "{struck:?}");
+    let targets: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
+    assert!(targets.len() >= 4, "{targets:?}");
+    assert!(targets.iter().enumerate().all(|(turn, node)| node.index() == turn % 3), "{targets:?}");
 }
 
 #[test]

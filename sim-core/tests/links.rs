@@ -42,9 +42,9 @@ fn lines() -> Vec<TraceLine> {
 fn every_line_names_what_it_comes_of() {
     let lines = lines();
     assert!(lines.iter().zip(1..).all(|(line, number)| line.id == number), "numbered through");
-    let mut told = std::collections::BTreeMap::<&str, u32>::new();
+    let mut counts = std::collections::BTreeMap::<&str, u32>::new();
     for line in &lines {
-        *told.entry(line.what).or_default() += 1;
+        *counts.entry(line.what).or_default() += 1;
         let cause = line.cause.map(|cause| &lines[cause as usize - 1]);
         let is =
             |whats: &[&str]| cause.is_some_and(|cause| whats.contains(&cause.what) && cause.id < line.id);
@@ -76,6 +76,6 @@ fn every_line_names_what_it_comes_of() {
         assert!(holds, "{line:?}\n  comes of {cause:?}");
     }
     for what in ["message", "request", "drop", "synced", "complete", "resume", "up"] {
-        assert!(told.contains_key(what), "no {what} in {told:?}");
+        assert!(counts.contains_key(what), "no {what} in {counts:?}");
     }
 }

@@ -23,9 +23,9 @@ fn world() -> World<Beater> {
 }
 
 fn recording(part: RecordingRange) -> Recording {
-    let show = |node: &Beater, glance: &mut StateSnapshot| {
-        glance.headline("beats", node.number);
-        glance.item("seen", "last", node.seen.len());
+    let show = |node: &Beater, snapshot: &mut StateSnapshot| {
+        snapshot.headline("beats", node.number);
+        snapshot.item("seen", "last", node.seen.len());
     };
     let (mut world, mut recorder) = (world(), Recorder::new(part, StateSnapshot::default(), show));
     let _: ControlFlow<_> = world.run(at(2), &mut recorder);
@@ -45,29 +45,29 @@ const WHOLE: RecordingRange = RecordingRange { from: Time::ZERO, until: Time::NE
 /// Asserts that each recorded event's time, kind and cause match its line in the trace.
 fn compare(recording: &Recording, lines: &[TraceLine]) -> Vec<usize> {
     let (events, mut line, mut now) = (&recording.events, 0_usize, 0_u64);
-    let mut told: Vec<usize> = Vec::new();
+    let mut matched: Vec<usize> = Vec::new();
     for event in 0..events.len() {
         line += events.line[event] as usize;
         now += events.at[event];
-        let own = &lines[line - 1];
-        assert_eq!((own.at.0, own.what), (now, recording.texts[events.what[event] as usize].as_str()));
-        if own.what == "message" {
-            let sent = &lines[told[event - events.cause[event] as usize] - 1];
-            assert_eq!(Some(sent.id), own.cause);
+        let traced = &lines[line - 1];
+        assert_eq!((traced.at.0, traced.what), (now, recording.texts[events.what[event] as usize].as_str()));
+        if traced.what == "message" {
+            let sent = &lines[matched[event - events.cause[event] as usize] - 1];
+            assert_eq!(Some(sent.id), traced.cause);
             assert!(events.arrived[event - events.cause[event] as usize] > 0, "its arrival is known");
         }
-        told.push(line);
+        matched.push(line);
     }
-    told
+    matched
 }
 
 #[test]
 fn a_recording_has_the_events_of_the_trace() {
     let (recording, lines) = (recording(WHOLE), lines());
-    let told = compare(&recording, &lines);
+    let matched = compare(&recording, &lines);
     let left_out = ["arm", "disarm", "sync", "measure", "span"];
     let expected = lines.iter().filter(|line| !left_out.contains(&line.what)).count();
-    assert_eq!(told.len(), expected);
+    assert_eq!(matched.len(), expected);
     assert!(!recording.is_cut && recording.until == at(2));
     for what in ["drop", "crash", "complete", "fault", "heal"] {
         assert!(recording.texts.contains(what), "{what}");

@@ -113,7 +113,7 @@ pub fn finish<'a>(
 /// Returns the total number of runs (candidates × seeds) and the candidates' scenario hashes.
 pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>) {
     let runs = (seeds.end - seeds.start).saturating_mul(candidates.len() as u64);
-    (runs, candidates.iter().map(|own| own.loaded.hash.clone()).collect::<Vec<_>>())
+    (runs, candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect::<Vec<_>>())
 }
 
 /// Returns this process's command line, without the options that do not affect results.
@@ -138,8 +138,8 @@ fn canonical_command() -> String {
 pub fn report_incomplete(candidates: &[Candidate], worlds: &RunTable) -> Option<ExitCode> {
     let loaded = |key: RunKey| &candidates[key.candidate].loaded;
     if let Some((key, reason)) = worlds.limited().next() {
-        let (count, own) = (worlds.limited().count(), loaded(key));
-        let replay = command("run", &own.name, &own.overrides, key.seed);
+        let (count, scenario) = (worlds.limited().count(), loaded(key));
+        let replay = command("run", &scenario.name, &scenario.overrides, key.seed);
         say!(
             "squall: {count} run{} cut short; the first {reason}\n  {replay}",
             if count == 1 { "" } else { "s" }

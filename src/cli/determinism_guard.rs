@@ -46,14 +46,14 @@ pub fn report(result: Result<(), Nondeterminism>) -> Option<ExitCode> {
     Some(ExitCode::from(3))
 }
 
-/// Handles a command that needs a failing run but got none, for the reason `why`. If this same build stored the run as
+/// Handles a command that needs a failing run but got none, for the reason `reason`. If this same build stored the run as
 /// failing, reports nondeterminism instead.
-pub fn no_failure(args: &ScenarioArgs, seed: u64, why: &str) -> Result<ExitCode, CliError> {
+pub fn no_failure(args: &ScenarioArgs, seed: u64, reason: &str) -> Result<ExitCode, CliError> {
     let stored = crate::commands::replay::load_run(&args.scenario, &args.set).ok().filter(|capsule| {
         let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);
         is_own && capsule.seed == seed && capsule.fingerprint.is_some()
     });
-    let code = confirm(&stored).ok_or_else(|| cli_error(why))?;
+    let code = confirm(&stored).ok_or_else(|| cli_error(reason))?;
     say!("squall: if you have changed the capsule, remove its line `fingerprint`");
     Ok(code)
 }

@@ -49,13 +49,13 @@ impl MemoryGauge {
         let read = |path: &str| read_to_string(path).unwrap_or_default();
         let addresses = number_after(&read("/proc/self/limits"), "Max address space");
         let machine = number_after(&read("/proc/meminfo"), "MemTotal:").map(|kilobytes| kilobytes * 1024.0);
-        let own = read("/proc/self/cgroup");
-        let path = own.lines().find_map(|line| line.strip_prefix("0::")).unwrap_or("/");
+        let cgroups = read("/proc/self/cgroup");
+        let path = cgroups.lines().find_map(|line| line.strip_prefix("0::")).unwrap_or("/");
         let group = number_after(&read(&format!("/sys/fs/cgroup{path}/memory.max")), "");
         let bounds =
             [("VmSize:", addresses, ADDRESSES), ("VmRSS:", machine, MEMORY), ("VmRSS:", group, MEMORY)];
-        let bound = |(field, most, shares)| {
-            Some(MemoryLimit { field, most: most?, thresholds: shares, last_used: 0.0 })
+        let bound = |(field, max, shares)| {
+            Some(MemoryLimit { field, most: max?, thresholds: shares, last_used: 0.0 })
         };
         MemoryGauge(bounds.into_iter().filter_map(bound).collect())
     }
@@ -92,12 +92,12 @@ pub fn resident_bytes() -> Option<f64> {
 }
 
 /// Prints an out-of-memory message and exits with code 2, before a failed allocation can abort the process.
-pub fn exit_out_of_memory(terminal: bool, used: f64, most: f64) -> ! {
+pub fn exit_out_of_memory(terminal: bool, used: f64, max: f64) -> ! {
     clear(terminal);
     say!(
         "squall: out of memory: {} of {} in use; use fewer nodes or clients, a shorter run, or fewer parallel runs",
         rough_bytes(used),
-        rough_bytes(most)
+        rough_bytes(max)
     );
     std::process::exit(2)
 }
@@ -126,15 +126,19 @@ mod tests {
 
     #[test]
     fn only_a_process_that_grows_runs_short() {
-        let most = 1000.0 * 1024.0;
-        let mut gauge =
-            MemoryGauge(vec![MemoryLimit { field: "VmSize:", most, thresholds: ADDRESSES, last_used: 0.0 }]);
+        let max = 1000.0 * 1024.0;
+        let mut gauge = MemoryGauge(vec![MemoryLimit {
+            field: "VmSize:",
+            most: max,
+            thresholds: ADDRESSES,
+            last_used: 0.0,
+        }]);
         let mut judge = |kilobytes: u32| gauge.classify(&format!("VmPeak: 9 kB\nVmSize:\t {kilobytes} kB\n"));
         assert_eq!(
             [500, 700, 700, 650].map(&mut judge),
             [MemoryPressure::Enough, MemoryPressure::Scarce, MemoryPressure::Enough, MemoryPressure::Enough]
         );
-        assert_eq!(judge(950), MemoryPressure::Gone(950.0 * 1024.0, most));
+        assert_eq!(judge(950), MemoryPressure::Gone(950.0 * 1024.0, max));
     }
 
     #[test]

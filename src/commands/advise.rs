@@ -58,8 +58,8 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
         say!("squall: save this text to a file, edit it, and run `{} advise FILE`", program());
         return Ok(ExitCode::SUCCESS);
     };
-    let text =
-        files::read(Path::new(file)).map_err(|why| ScenarioError::Unreadable { path: file.clone(), why })?;
+    let text = files::read(Path::new(file))
+        .map_err(|reason| ScenarioError::Unreadable { path: file.clone(), why: reason })?;
     let study = Study::of(Requirements::parse(&text, file, &args.set)?, args.seeds.from..args.seeds.until)?;
     let (count, until) = (study.plan.candidates.len(), args.seeds.until - 1);
     say!("squall: up to {count} candidates with seeds {} to {until}", args.seeds.from);
@@ -72,8 +72,8 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
         (0..advice.labels.len()).filter_map(|candidate| study.verification(candidate, &worlds)).collect();
     let mut document = advice.to_json(&study);
     document["verification"] =
-        json!(verifications.iter().find(|own| own.candidate == document["recommended"]));
-    document["refuted"] = json!(verifications.iter().filter(|own| !own.holds).collect::<Vec<_>>());
+        json!(verifications.iter().find(|entry| entry.candidate == document["recommended"]));
+    document["refuted"] = json!(verifications.iter().filter(|entry| !entry.holds).collect::<Vec<_>>());
     let written = campaign::finish(&mut runs, folder.as_ref(), |folder| {
         folder.write("advise.json", format!("{document:#}\n").as_bytes())?;
         study.all_files(&advice)?.iter().try_for_each(|(name, text)| write_unless_edited(folder, name, text))
@@ -111,8 +111,8 @@ fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), Cl
         let last_line = found.trim_end().rfind('\n').map_or(0, |newline| newline + 1);
         if with_checksum(&found[..last_line]) != found {
             let path = folder.path().join(name);
-            let why = "this file exists and has been edited; move it, or choose another --out";
-            deferred_errors::defer(Err::<(), _>(cli_error(format!("{}: {why}", path.display()))));
+            let reason = "this file exists and has been edited; move it, or choose another --out";
+            deferred_errors::defer(Err::<(), _>(cli_error(format!("{}: {reason}", path.display()))));
             return Ok(());
         }
     }
@@ -157,7 +157,9 @@ fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> St
     });
     text.push_str(&table(advice));
     text.extend(verifications.iter().map(format_verification));
-    if advice.choice.is_some_and(|best| verifications.iter().all(|own| own.candidate != advice.labels[best]))
+    if advice
+        .choice
+        .is_some_and(|best| verifications.iter().all(|entry| entry.candidate != advice.labels[best]))
     {
         text.push_str("\nThe recommendation is not verified: the second reading did not finish.\n");
     }
@@ -204,23 +206,23 @@ fn format_verification(found: &Verification) -> String {
 fn table(advice: &Advice) -> String {
     let mut table = Table::new(0, &[Left(0), Right(9), Right(8), Right(10), Right(11), Left(12), Right(9)]);
     table.row(["", "reads p99", "writes", "no service", "lost writes", "consistency", "cost/hour"]);
-    for (index, (label, own)) in advice.labels.iter().zip(&advice.evidence).enumerate() {
+    for (index, (label, evidence)) in advice.labels.iter().zip(&advice.evidence).enumerate() {
         let mark = match () {
             () if advice.choice == Some(index) => "*",
-            () if own.misses.is_empty() => " ",
+            () if evidence.misses.is_empty() => " ",
             () => "-",
         };
-        let [reads, writes] = own.latency_ms.map(format_ms);
-        let lost = own.lost.map_or("–".into(), |lost| format!("{lost:.0}"));
-        let consistency = consistency_name(own.consistency).to_string();
+        let [reads, writes] = evidence.latency_ms.map(format_ms);
+        let lost = evidence.lost.map_or("–".into(), |lost| format!("{lost:.0}"));
+        let consistency = consistency_name(evidence.consistency).to_string();
         table.row([
             format!("{mark} {label}"),
             reads,
             writes,
-            format_ms(own.outage_ms),
+            format_ms(evidence.outage_ms),
             lost,
             consistency,
-            format_cost(own.cost),
+            format_cost(evidence.cost),
         ]);
     }
     format!("\n{}", table.render())
@@ -235,8 +237,9 @@ mod tests {
 
     #[test]
     fn without_a_finished_seed_nothing_is_said_of_candidates() {
-        let needs = Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|why| panic!("{why}"));
-        let study = Study::of(needs, 1..2).unwrap_or_else(|why| panic!("{why}"));
+        let needs =
+            Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|reason| panic!("{reason}"));
+        let study = Study::of(needs, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
         let text = summary(&study, &study.judge(&RunTable::default(), true), &[]);
         assert_eq!(text, "no result: no seed finished for all candidates\n");
     }

@@ -23,7 +23,7 @@ pub fn completions(args: &CompletionsArgs) -> Result<ExitCode, CliError> {
     let shell =
         shells.completer(&name).ok_or_else(|| cli_error(format!("no completion script for {name}")))?;
     let written = shell.write_registration("COMPLETE", "squall", "squall", "squall", &mut script);
-    written.map_err(|why| cli_error(format!("cannot generate the completion script: {why}")))?;
+    written.map_err(|reason| cli_error(format!("cannot generate the completion script: {reason}")))?;
     terminal::print(&String::from_utf8_lossy(&script))?;
     Ok(ExitCode::SUCCESS)
 }

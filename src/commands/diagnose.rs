@@ -51,19 +51,19 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         return Ok(code);
     }
     let stop = on_ctrl_c()?;
-    let trouble = Mutex::new(None);
+    let error = Mutex::new(None);
     let again = format!("{} --why", command("replay", &args.scenario.scenario, &args.scenario.set, seed));
     let on_story = |failed: &CheckResult, story: &Explanation| {
         if !args.json {
             let mut story = story.clone();
             scenarios::debug::message_labels::label_messages(&loaded, seed, &mut story.lines);
-            *trouble.lock().unwrap_or_else(PoisonError::into_inner) =
+            *error.lock().unwrap_or_else(PoisonError::into_inner) =
                 terminal::print(&format_steps(failed, &story, &again)).err();
         }
     };
     let diagnosis = match diagnose(&loaded, seed, args.check.as_deref(), &on_story, stop) {
         Ok(diagnosis) => diagnosis,
-        Err(why) => return determinism_guard::no_failure(&args.scenario, seed, &why),
+        Err(reason) => return determinism_guard::no_failure(&args.scenario, seed, &reason),
     };
     let check = Some(diagnosis.check.clone());
     if let Some(code) =
@@ -71,8 +71,8 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
     {
         return Ok(code);
     }
-    if let Some(trouble) = trouble.into_inner().unwrap_or_else(PoisonError::into_inner) {
-        return Err(trouble);
+    if let Some(error) = error.into_inner().unwrap_or_else(PoisonError::into_inner) {
+        return Err(error);
     }
     if stop.load(Ordering::Relaxed) {
         say!("squall: stopped early: what was found so far proves nothing");
@@ -141,7 +141,7 @@ fn decision(diagnosis: &Diagnosis) -> String {
     let mut text = format!("\nchance\n  {other} other seeds fail too\n");
     let (open, closed) = (runs(decided.shares.0, FUTURES), runs(decided.shares.1, FUTURES));
     let decisive = || decided.by.iter().filter(|(_, still)| *still <= DECISIVE_MAX_RATE);
-    let by = decisive().next().map_or_else(String::new, |(own, _)| format!(" by {}", entity(own)));
+    let by = decisive().next().map_or_else(String::new, |(actor, _)| format!(" by {}", entity(actor)));
     // Writing to a string does not fail.
     let _ = if decided.open == Time::ZERO {
         writeln!(
@@ -168,9 +168,9 @@ fn decision(diagnosis: &Diagnosis) -> String {
     if decisive().next().is_none() {
         text.push_str("  no single link, node, client or fault line decides\n");
     }
-    for (own, still) in decisive().take(SHOWN) {
+    for (actor, still) in decisive().take(SHOWN) {
         let still = runs(*still, FUTURES_PER_ENTITY);
-        let _ = writeln!(text, "  with new draws of {} alone, {still} runs fail", entity(own));
+        let _ = writeln!(text, "  with new draws of {} alone, {still} runs fail", entity(actor));
     }
     text
 }
@@ -200,11 +200,11 @@ fn summary(diagnosis: &Diagnosis) -> String {
         }
     }
     if let Some(passing) = &diagnosis.passing {
-        if let Change::Reseed { entity: own, from, seed } = &passing.change {
+        if let Change::Reseed { entity: actor, from, seed } = &passing.change {
             let _ = writeln!(
                 text,
                 "\nnearest run that passes\n  {} draws from seed {seed} from {from} on",
-                entity(own)
+                entity(actor)
             );
         }
         if let Some((here, there)) = &passing.parting {
@@ -221,7 +221,8 @@ fn summary(diagnosis: &Diagnosis) -> String {
 
 fn document(diagnosis: &Diagnosis) -> serde_json::Value {
     let decided = diagnosis.decided.as_ref().map(|decided| {
-        let by = decided.by.iter().map(|(own, still)| serde_json::json!({ "entity": own, "fails": still }));
+        let by =
+            decided.by.iter().map(|(actor, still)| serde_json::json!({ "entity": actor, "fails": still }));
         serde_json::json!({
             "open_ns": decided.open.0,
             "closed_ns": decided.closed.0,

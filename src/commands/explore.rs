@@ -77,7 +77,8 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
         folder.write(MANIFEST, manifest.to_text().as_bytes())?;
         return Ok(signals::shard_code(result.stopped));
     }
-    let written = campaign::finish(&mut campaign, folder.as_ref(), |own| write_result(own, &loaded, &result));
+    let written =
+        campaign::finish(&mut campaign, folder.as_ref(), |out_dir| write_result(out_dir, &loaded, &result));
     print(&loaded, &result, written, args.json)?;
     Ok(exit_code(&result))
 }

@@ -102,10 +102,10 @@ fn options() -> Vec<Item> {
     fn walk(command: &clap::Command, above: &str, found: &mut Vec<Item>) {
         let text =
             |about: Option<&clap::builder::StyledStr>| about.map(ToString::to_string).unwrap_or_default();
-        for own in command.get_subcommands().filter(|own| !own.is_hide_set()) {
-            let path = format!("{above}{}", own.get_name());
-            found.push(Item { name: path.clone(), about: text(own.get_about()) });
-            for argument in own.get_arguments().filter(|argument| !argument.is_hide_set()) {
+        for subcommand in command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set()) {
+            let path = format!("{above}{}", subcommand.get_name());
+            found.push(Item { name: path.clone(), about: text(subcommand.get_about()) });
+            for argument in subcommand.get_arguments().filter(|argument| !argument.is_hide_set()) {
                 let value =
                     argument.get_value_names().and_then(|names| names.first()).map(ToString::to_string);
                 let name = match argument.get_long() {
@@ -114,7 +114,7 @@ fn options() -> Vec<Item> {
                 };
                 found.push(Item { name: format!("{path} {name}"), about: text(argument.get_help()) });
             }
-            walk(own, &format!("{path} "), found);
+            walk(subcommand, &format!("{path} "), found);
         }
     }
     let mut found = Vec::new();

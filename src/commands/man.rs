@@ -15,7 +15,7 @@ pub fn man() -> Result<ExitCode, CliError> {
     let render = |command: clap::Command, page: &mut Vec<u8>| {
         clap_mangen::Man::new(command)
             .render(page)
-            .map_err(|why| cli_error(format!("cannot generate the manual page: {why}")))
+            .map_err(|reason| cli_error(format!("cannot generate the manual page: {reason}")))
     };
     render(command.clone(), &mut page)?;
     for sub in command.get_subcommands() {

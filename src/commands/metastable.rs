@@ -96,7 +96,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     let mut search = Search::new(&setup, &mut campaign);
     let found = meter.follow(|| search.run());
     let panicked = campaign::report_panics(search.panics());
-    let write = |own: &Folder| found.iter().try_for_each(|found| write_result(own, &setup, found));
+    let write = |out_dir: &Folder| found.iter().try_for_each(|found| write_result(out_dir, &setup, found));
     campaign::finish(&mut campaign, folder.as_ref(), write);
     let found = found?;
     if args.json {
@@ -164,9 +164,9 @@ fn worst_case_line(setup: &Setup, found: &StabilityMap) -> String {
     let Some(worst) = worst else { return String::new() };
     let runs = setup.seeds.end - setup.seeds.start;
     let stuck = (share(&worst.threshold) * runs as f64).round() as u64;
-    let most = 100.0 * wilson(stuck, runs, Z_95_ONE_SIDED).1;
+    let max = 100.0 * wilson(stuck, runs, Z_95_ONE_SIDED).1;
     let load = worst.load.as_ref().map_or(String::new(), |(_, load)| format!(" at load {load}"));
-    format!("never recovers: {stuck} of {runs} worlds{load}, at most {most:.0}% of all (95% confidence)\n\n")
+    format!("never recovers: {stuck} of {runs} worlds{load}, at most {max:.0}% of all (95% confidence)\n\n")
 }
 
 fn summary(setup: &Setup, found: &StabilityMap) -> String {
@@ -176,8 +176,8 @@ fn summary(setup: &Setup, found: &StabilityMap) -> String {
     let mut text = worst_case_line(setup, found);
     for (load, region) in &found.regions {
         text.push_str(&format!("load {}: {}\n", name(load), region_name(*region)));
-        let own = found.columns.iter().filter(|column| column.load == *load);
-        for column in own {
+        let at_load = found.columns.iter().filter(|column| column.load == *load);
+        for column in at_load {
             let size = column.size.as_ref().map_or(String::new(), |(_, size)| format!("size {size}: "));
             text.push_str(&format!("  {size}{}\n", describe_threshold(setup, &column.threshold)));
         }

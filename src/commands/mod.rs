@@ -49,7 +49,7 @@ pub fn command_line() -> ExitCode {
     match result {
         Ok(Ok(_)) if lacks_files => ExitCode::from(2),
         Ok(Ok(code)) => code,
-        Ok(Err(trouble)) => trouble.report(),
+        Ok(Err(error)) => error.report(),
         // The panic hook has already printed the message and location.
         Err(_) => {
             match error::panic_blame() {

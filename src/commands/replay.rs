@@ -117,7 +117,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     if args.until.is_some() {
         return Ok(ExitCode::SUCCESS);
     }
-    outcome.unapplied(&capsule.loaded).iter().for_each(|why| say!("squall: {why}"));
+    outcome.unapplied(&capsule.loaded).iter().for_each(|reason| say!("squall: {reason}"));
     print_checks(&capsule, &outcome);
     let differs = seed == capsule.seed && !matches_stored(&capsule, &outcome, dir.filter(|_| is_run))?;
     let code = if differs { 3 } else { u8::from(!outcome.as_expected) };
@@ -191,7 +191,7 @@ fn stored_run(dir: &Path, set: &[String]) -> Result<Capsule, CliError> {
             "{dir} has no {CAPSULE}: an earlier version of squall wrote it. With the scenario file of that time, run: {command}"
         )));
     }
-    let text = files::read(&path).map_err(|why| cli_error(format!("{}: {why}", path.display())))?;
+    let text = files::read(&path).map_err(|reason| cli_error(format!("{}: {reason}", path.display())))?;
     Ok(Capsule::parse(&text, &path.display().to_string())?)
 }
 
@@ -229,10 +229,10 @@ fn summary(found: &VerifyResult) -> String {
         0 => format!("{} runs replayed: all match the stored ones\n", found.runs),
         count => format!("{count} of {} runs differ from the stored ones\n", found.runs),
     };
-    for own in found.differences.iter().take(DIFFERENCES_SHOWN) {
-        let by = own.build.as_ref().map_or(String::new(), |build| format!(" (stored by squall {build})"));
-        let replay = command("replay", &own.scenario, &own.overrides, own.seed);
-        text.push_str(&format!("  {}{by}\n    {replay}\n", own.what));
+    for diff in found.differences.iter().take(DIFFERENCES_SHOWN) {
+        let by = diff.build.as_ref().map_or(String::new(), |build| format!(" (stored by squall {build})"));
+        let replay = command("replay", &diff.scenario, &diff.overrides, diff.seed);
+        text.push_str(&format!("  {}{by}\n    {replay}\n", diff.what));
     }
     if found.differences.len() > DIFFERENCES_SHOWN {
         text.push_str(&format!("  … and {} more\n", found.differences.len() - DIFFERENCES_SHOWN));

@@ -84,7 +84,7 @@ pub struct SweepArgs {
 pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let plan = plan(args)?;
     if let Some(code) =
-        determinism_guard::check_sample(plan.candidates.iter().map(|own| &own.loaded), plan.seeds.start)
+        determinism_guard::check_sample(plan.candidates.iter().map(|item| &item.loaded), plan.seeds.start)
     {
         return Ok(code);
     }
@@ -99,7 +99,7 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let stopping = on_ctrl_c()?;
     let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
     let meter = ProgressMeter::new("runs");
-    let mine = |hash: &str| plan.candidates.iter().any(|own| own.loaded.hash == hash);
+    let mine = |hash: &str| plan.candidates.iter().any(|item| item.loaded.hash == hash);
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
     let (result, worlds) = meter.follow(|| plan.run(&mut campaign));
@@ -108,7 +108,7 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
         folder.write(MANIFEST, Manifest::sweep(&args.scenario.set, &plan).to_text().as_bytes())?;
         return Ok(signals::shard_code(result.stopped));
     }
-    campaign::finish(&mut campaign, folder.as_ref(), |own| write_result(own, &plan, &result));
+    campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &plan, &result));
     print(&plan, &result, args.json)?;
     Ok(exit_code(&plan, &result, &worlds))
 }
@@ -131,8 +131,8 @@ const CONFIRM_MIN: u64 = 6;
 
 /// Splits `least:NAME` or `most:NAME` into the name and whether to minimize. The flag is `None` without a prefix.
 fn split_direction(text: &str) -> (&str, Option<bool>) {
-    let least = text.strip_prefix("least:").map(|name| (name, Some(true)));
-    least.or(text.strip_prefix("most:").map(|name| (name, Some(false)))).unwrap_or((text, None))
+    let min = text.strip_prefix("least:").map(|name| (name, Some(true)));
+    min.or(text.strip_prefix("most:").map(|name| (name, Some(false)))).unwrap_or((text, None))
 }
 
 /// Returns the sweep's objective, from `--minimize`, `--maximize`, or the first `--metric` with a `least:` or `most:`
@@ -243,18 +243,18 @@ fn summary(plan: &Plan, result: &Sweep) -> String {
             result.points.len() - POINTS_SHOWN
         );
     }
-    for (metric, own) in &result.sensitivity {
+    for (metric, effects) in &result.sensitivity {
         let _ = writeln!(
             text,
             "\n{metric} by parameter: standardized regression coefficient, first-order effect{}",
-            own.r_squared.map_or(String::new(), |r| format!(
+            effects.r_squared.map_or(String::new(), |r| format!(
                 " (the linear fit explains {:.0}% of the variance)",
                 100.0 * r
             ))
         );
         let mut table = Table::new(2, &[Left(0), Right(8), Right(6)]);
         for (parameter, (coefficient, share)) in
-            plan.parameters.iter().zip(own.coefficients.iter().zip(&own.first_order))
+            plan.parameters.iter().zip(effects.coefficients.iter().zip(&effects.first_order))
         {
             let coefficient = coefficient.map_or("–".to_string(), |value| format!("{value:+.3}"));
             let share = share.map_or("–".to_string(), |share| format!("{share:.3}"));

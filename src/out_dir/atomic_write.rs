@@ -12,7 +12,7 @@ pub fn make_dir(dir: &Path) -> Result<(), CliError> {
     if std::fs::metadata(dir).is_ok_and(|there| !there.is_dir()) {
         return Err(cli_error(format!("{}: not a directory; choose another path", dir.display())));
     }
-    std::fs::create_dir_all(dir).map_err(|why| cli_error(format!("{}: {why}", dir.display())))
+    std::fs::create_dir_all(dir).map_err(|reason| cli_error(format!("{}: {reason}", dir.display())))
 }
 
 /// Writes a file atomically, even across a power loss.
@@ -22,10 +22,12 @@ pub fn write_atomic(path: &Path, bytes: &[u8]) -> Result<(), CliError> {
     if let Ok(there) = std::fs::metadata(path)
         && !there.is_file()
     {
-        return std::fs::write(path, bytes).map_err(|why| cli_error(format!("{}: {why}", path.display())));
+        return std::fs::write(path, bytes)
+            .map_err(|reason| cli_error(format!("{}: {reason}", path.display())));
     }
     let path = &std::fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
-    disk::replace(&disk::RealDisk, path, bytes).map_err(|why| cli_error(format!("{}: {why}", path.display())))
+    disk::replace(&disk::RealDisk, path, bytes)
+        .map_err(|reason| cli_error(format!("{}: {reason}", path.display())))
 }
 
 /// Like `write_atomic`, but streams the content from `write` instead of holding it in memory.
@@ -41,7 +43,7 @@ pub fn write_atomic_with(
         }),
         _ => disk::replace_by(&std::fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf()), write),
     };
-    written.map_err(|why| cli_error(format!("{}: {why}", path.display())))
+    written.map_err(|reason| cli_error(format!("{}: {reason}", path.display())))
 }
 
 #[cfg(test)]

@@ -116,7 +116,8 @@ pub fn differences(dir: &Path, outcome: &Outcome) -> Result<Vec<String>, CliErro
     let stored = read(dir)?;
     let mut lines = Vec::new();
     for then in &stored.checks {
-        let now = outcome.checks.iter().find(|check| check.name == then.name).map(|own| own.verdict.word());
+        let now =
+            outcome.checks.iter().find(|check| check.name == then.name).map(|result| result.verdict.word());
         if now != Some(then.verdict.word()) {
             let (name, was) = (&then.name, then.verdict.word());
             lines.push(format!("{name} was {was}, is {}", now.unwrap_or("missing")));

@@ -21,8 +21,8 @@ pub fn write(loaded: &ValidScenario, record: &Record, dir: &Path) -> Result<Vec<
         ("goodput.csv".to_string(), tables::goodput(record)),
         ("traces.csv".to_string(), tables::traces(record)),
     ];
-    for (place, (goal, _)) in goals(&loaded.scenario).enumerate() {
-        let number = if place == 0 { String::new() } else { format!("-{}", place + 1) };
+    for (index, (goal, _)) in goals(&loaded.scenario).enumerate() {
+        let number = if index == 0 { String::new() } else { format!("-{}", index + 1) };
         files.push((format!("objective{number}.csv"), tables::objective(record, &goal)));
     }
     let mut written = Vec::new();

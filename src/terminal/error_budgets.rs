@@ -20,22 +20,25 @@ const REASONS_SHOWN: usize = 3;
 /// Formats the error budgets of a run's objectives. Empty if there are no objectives or no budget was spent.
 pub fn summary(loaded: &ValidScenario, outcome: &Outcome) -> String {
     let all = objectives(&loaded.scenario, &outcome.record);
-    all.iter().filter(|own| !own.account.causes.is_empty()).map(|own| format_budget(own, outcome)).collect()
+    all.iter()
+        .filter(|objective| !objective.account.causes.is_empty())
+        .map(|objective| format_budget(objective, outcome))
+        .collect()
 }
 
-fn format_budget(own: &Objective, outcome: &Outcome) -> String {
-    let share = Ratio::new(own.goal.share).map_or(String::new(), |share| share.to_string());
-    let period = own.period.map_or("the run".to_string(), in_days);
-    let checks::properties::error_budget::BudgetReport { budget, causes } = &own.account;
+fn format_budget(objective: &Objective, outcome: &Outcome) -> String {
+    let share = Ratio::new(objective.goal.share).map_or(String::new(), |share| share.to_string());
+    let period = objective.period.map_or("the run".to_string(), in_days);
+    let checks::properties::error_budget::BudgetReport { budget, causes } = &objective.account;
     let at = |at: Time| moment(at.0, outcome.record.ended.0);
-    let within = own.goal.within;
-    let mut text = match own.periods.iter().filter(|(_, spent)| *spent > 1.0).count() {
-        _ if own.periods.is_empty() => {
+    let within = objective.goal.within;
+    let mut text = match objective.periods.iter().filter(|(_, spent)| *spent > 1.0).count() {
+        _ if objective.periods.is_empty() => {
             format!("\nerror budget of {period} spent {}: {share} within {within}\n", percent(budget.spent))
         }
         over => format!(
             "\nerror budgets of {} periods of {period}, {over} of them overspent: {share} within {within}\n  in parts of one budget:\n",
-            own.periods.len()
+            objective.periods.len()
         ),
     };
     let table = || Table::new(2, &[Right(6), Left(0)]);
@@ -53,12 +56,12 @@ fn format_budget(own: &Objective, outcome: &Outcome) -> String {
     let _ = writeln!(
         text,
         "  burn rate {}  up to {:.1}, at {}",
-        sparkline(&own.stretches),
+        sparkline(&objective.stretches),
         budget.burn_max,
         at(budget.burn_at)
     );
     let mut by_period = table();
-    for (from, spent) in &own.periods {
+    for (from, spent) in &objective.periods {
         by_period.row([percent(*spent), format!("of its budget spent by the period from {} on", at(*from))]);
     }
     text + &by_period.render()
@@ -76,16 +79,17 @@ fn format_cause(cause: &Cause, at: &dyn Fn(Time) -> String) -> String {
         (Some(name), 1) => format!("{name} at {from}"),
         (Some(name), times) => format!("{name}, {times} times from {from} on"),
     };
-    let why = cause.why.iter().take(REASONS_SHOWN).map(|(why, count)| format!("{} {count}", why.words()));
+    let reason =
+        cause.why.iter().take(REASONS_SHOWN).map(|(reason, count)| format!("{} {count}", reason.words()));
     let operations = if cause.missed == 1 { "operation" } else { "operations" };
-    format!("{name}: {} {operations} ({})", cause.missed, why.collect::<Vec<_>>().join(", "))
+    format!("{name}: {} {operations} ({})", cause.missed, reason.collect::<Vec<_>>().join(", "))
 }
 
 /// Renders the burn rate as a sparkline, one character per window. The lowest bar means within budget, and each higher
 /// bar is a doubling.
 fn sparkline(stretches: &[BurnWindow]) -> String {
     const MARKS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
-    let mark = |own: &BurnWindow| match own.burn {
+    let mark = |window: &BurnWindow| match window.burn {
         burn if burn <= 0.0 => '·',
         burn if burn <= 1.0 => MARKS[0],
         burn => MARKS[(1 + (burn as u64).ilog2() as usize).min(MARKS.len() - 1)],

@@ -98,8 +98,8 @@ impl ProgressMeter {
     /// Returns the simulated end time and progress handle of each active run.
     fn running(&self) -> Vec<(Time, Arc<ProgressHandle>)> {
         let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
-        running.retain(|own| own.pulse.strong_count() > 0);
-        running.iter().filter_map(|own| Some((own.end, own.pulse.upgrade()?))).collect()
+        running.retain(|run| run.pulse.strong_count() > 0);
+        running.iter().filter_map(|run| Some((run.end, run.pulse.upgrade()?))).collect()
     }
 
     /// Stops the run that uses the most memory, unless a run is already stopping.
@@ -118,11 +118,11 @@ impl ProgressMeter {
         let mut work = self.done.load(Ordering::Relaxed) as f64;
         let (mut events, mut bytes) = (self.events.load(Ordering::Relaxed) as f64, 0.0);
         for (end, pulse) in self.running() {
-            let (own, at, weight) = pulse.read();
+            let (run_events, at, weight) = pulse.read();
             let share = at.0 as f64 / end.0.max(1) as f64;
             if share > 0.0 {
                 work += share;
-                events += own as f64;
+                events += run_events as f64;
                 bytes += weight as f64 / share;
             }
         }
@@ -163,7 +163,7 @@ impl Progress for ProgressMeter {
     fn began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
         let end = Time::ZERO + loaded.scenario.run.schedule().end_at;
         let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
-        running.retain(|own| own.pulse.strong_count() > 0);
+        running.retain(|run| run.pulse.strong_count() > 0);
         running.push(ActiveRun { end, pulse: Arc::downgrade(pulse) });
     }
     fn ended(&self, is_failure: bool, events: u64) {

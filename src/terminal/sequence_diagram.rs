@@ -46,7 +46,7 @@ pub fn diagram(lines: &[TraceLine]) -> Option<String> {
     let events: Vec<Event<'_>> = lines
         .iter()
         .filter_map(|line| {
-            let reply = || lines.iter().find(|own| Some(own.id) == line.cause && own.what == "reply");
+            let reply = || lines.iter().find(|other| Some(other.id) == line.cause && other.what == "reply");
             let client = || reply().map_or("", |reply| reply.peer.as_str());
             let who = if line.who.is_empty() { client() } else { line.who.as_str() };
             Some(Event { line, row: row(line, who)?, who })
@@ -66,7 +66,7 @@ pub fn diagram(lines: &[TraceLine]) -> Option<String> {
     }
     let widest = names.iter().map(|name| visible(name).chars().count()).max().unwrap_or_default();
     let width = (widest + 2).max(6);
-    let column = |name: &str| names.iter().position(|own| *own == name).unwrap_or_default();
+    let column = |name: &str| names.iter().position(|other| *other == name).unwrap_or_default();
     let heads = names.iter().map(|name| format!("{:<width$}", visible(name)));
     let mut text = format!("{:>12}  {}", "s", heads.collect::<String>().trim_end()) + "\n";
     for Event { line, row, who } in events {

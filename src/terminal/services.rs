@@ -20,7 +20,8 @@ pub fn summary(outcome: &Outcome) -> String {
 pub fn in_tables(metric: &str) -> bool {
     let Some(name) = metric.strip_prefix("measure_") else { return false };
     let known = |start: &str| name.strip_prefix(start).is_some_and(|rest| rest.starts_with('_'));
-    SERVICE_MEASURES.iter().any(|own| known(own)) || EDGE_PREFIXES.iter().any(|of| name.starts_with(of))
+    SERVICE_MEASURES.iter().any(|measure| known(measure))
+        || EDGE_PREFIXES.iter().any(|of| name.starts_with(of))
 }
 
 fn services(figures: &GraphStats) -> String {

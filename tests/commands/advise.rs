@@ -23,9 +23,10 @@ fn a_starter_file_leads_to_an_answer_and_to_a_comparison() {
     let document = json(&found);
     let candidates = document["candidates"].as_array().expect("candidates");
     let recommended =
-        candidates.iter().find(|own| own["label"] == document["recommended"]).expect("a choice");
+        candidates.iter().find(|candidate| candidate["label"] == document["recommended"]).expect("a choice");
     assert_eq!((&recommended["fits"], &recommended["lost_writes"]), (&true.into(), &0.0.into()));
-    let single = candidates.iter().find(|own| own["architecture"] == "one server").expect("one server");
+    let single =
+        candidates.iter().find(|candidate| candidate["architecture"] == "one server").expect("one server");
     assert!(single["reasons"].to_string().contains("without service (limit: 5s)"), "{single}");
 
     let compared = squall(&["compare", &designs.join("compare.ron").display().to_string(), "--seeds", "2"]);

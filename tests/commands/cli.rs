@@ -155,8 +155,12 @@ fn a_violation_is_found_explained_and_replayable() {
     let seed = failure["seed"].to_string();
     let run = squall(&["run", "raft/local-reads", "--seed", &seed]);
     assert!(out(&run).contains("FAIL"), "{}", out(&run));
-    let told = squall(&["replay", "raft/local-reads", "--seed", &seed]);
-    assert!(err(&told).contains("squall: linearizable: "), "it says what it ends with: {}", err(&told));
+    let replayed = squall(&["replay", "raft/local-reads", "--seed", &seed]);
+    assert!(
+        err(&replayed).contains("squall: linearizable: "),
+        "it says what it ends with: {}",
+        err(&replayed)
+    );
     let sound = squall(&["run", "raft/local-reads", "--seed", &seed, "--set", "expect=Holds"]);
     assert_eq!(code(&sound), 1, "where it is not expected, a violation is exit code 1");
 }
@@ -213,9 +217,9 @@ fn a_new_scenario_runs_and_is_never_written_over() {
 
 #[test]
 fn a_run_is_told_in_words_and_in_lines_of_json() {
-    let told = squall(&["replay", "raft/leader-crash", "--until", "1s"]);
-    assert_eq!(code(&told), 0, "{}", err(&told));
-    assert!(out(&told).contains("leader"), "{}", out(&told));
+    let output = squall(&["replay", "raft/leader-crash", "--until", "1s"]);
+    assert_eq!(code(&output), 0, "{}", err(&output));
+    assert!(out(&output).contains("leader"), "{}", out(&output));
     let lines = out(&squall(&["replay", "raft/leader-crash", "--until", "500ms", "--json"]));
     assert!(lines.lines().count() > 10);
     for line in lines.lines() {
@@ -240,11 +244,11 @@ fn messages_are_told_in_their_protocols_words() {
         ("lock/lease-election", "100ms", ["acquire lease after token 0", "lease granted, token 1"]),
         ("replication/replica-lag", "3s", ["lease of n", "append e1 after"]),
     ] {
-        let told = out(&squall(&["replay", scenario, "--until", until]));
+        let trace = out(&squall(&["replay", scenario, "--until", until]));
         for sample in samples {
-            assert!(told.contains(sample), "{scenario} has no \"{sample}\"");
+            assert!(trace.contains(sample), "{scenario} has no \"{sample}\"");
         }
-        assert!(!told.contains("sent time") && !told.contains("baggage"), "{scenario} prints a structure");
+        assert!(!trace.contains("sent time") && !trace.contains("baggage"), "{scenario} prints a structure");
     }
 }
 

@@ -59,8 +59,8 @@ fn a_cure_is_no_failure_and_unknown_marks_are_refused() {
     let found = outcome(&cured);
     assert!(found.as_expected, "nothing was purged, so nothing came back: {:?}", found.checks);
     for name in ["quorum/strict", "crdt/registers"] {
-        let why = load(name, &["checks=[Count(\"nonsense\",0,0)]".into()]).map(|_| ()).expect_err(name);
-        assert!(why.to_string().contains("makes the mark \"nonsense\""), "{name}: {why}");
+        let reason = load(name, &["checks=[Count(\"nonsense\",0,0)]".into()]).map(|_| ()).expect_err(name);
+        assert!(reason.to_string().contains("makes the mark \"nonsense\""), "{name}: {reason}");
     }
 }
 
@@ -123,7 +123,7 @@ fn long_jobs_have_their_own_latency_and_rate() {
 fn guards_know_the_whole_model() {
     let may = |name: &str, set: &[&str]| {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-        load(name, &set).map(|_| ()).map_err(|why| why.to_string())
+        load(name, &set).map(|_| ()).map_err(|reason| reason.to_string())
     };
     let busy = "clients[0].load=Closed(think: Fixed(\"0\"))";
     for sound in [
@@ -136,16 +136,16 @@ fn guards_know_the_whole_model() {
         let found = outcome(&loaded.expect(sound));
         assert!(found.record.violation.is_none(), "{sound}: its work takes time");
     }
-    let why = may("service/m-m-1", &[busy, "model.Service.services.front.steps=[]"]).expect_err("no work");
-    assert!(why.contains("time would not advance"), "{why}");
+    let reason = may("service/m-m-1", &[busy, "model.Service.services.front.steps=[]"]).expect_err("no work");
+    assert!(reason.contains("time would not advance"), "{reason}");
     // Clients are numbered across all groups.
     let two = "clients=[(count: 1, load: Open(rate: \"1/s\"), mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Own, \
                retry: (timeout: \"1s\", attempts: 1)), (count: 1, load: Open(rate: \"1/s\"), \
                mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Own, retry: (timeout: \"1s\", attempts: 1))]";
-    let why = may("service/m-m-1", &[two]).expect_err("client 1 would call a service instance");
+    let reason = may("service/m-m-1", &[two]).expect_err("client 1 would call a service instance");
     assert!(
-        why.contains("client 1 would call a service instance") && why.contains("set users.nodes to 2"),
-        "{why}"
+        reason.contains("client 1 would call a service instance") && reason.contains("set users.nodes to 2"),
+        "{reason}"
     );
     assert_eq!(
         may("service/m-m-1", &[two, "model.Service.users.nodes=2"]),
@@ -155,8 +155,8 @@ fn guards_know_the_whole_model() {
     // A leadership check is valid without clients.
     assert_eq!(may("raft/healthy", &["clients=[]", "checks=[Steady(3)]"]), Ok(()));
     // A cluster size set by an override is not adjusted automatically.
-    let why = may("service/m-m-1", &["model.Service.services.front.instances=3", "cluster.nodes=2"]);
-    assert!(why.expect_err("2 are too few").contains("this graph has 4 nodes"));
+    let reason = may("service/m-m-1", &["model.Service.services.front.instances=3", "cluster.nodes=2"]);
+    assert!(reason.expect_err("2 are too few").contains("this graph has 4 nodes"));
 }
 
 /// Runs a library scenario with overrides and returns each check's name and verdict.

@@ -24,11 +24,11 @@ fn perfetto_has_tracks_without_overlaps_and_whole_arrows() {
     let mut tracks: BTreeMap<(u64, u64), Vec<(f64, f64)>> = BTreeMap::new();
     let (mut begun, mut ended) = (Vec::new(), Vec::new());
     for event in events {
-        let place = (event["pid"].as_u64().expect("pid"), event["tid"].as_u64().expect("tid"));
+        let track = (event["pid"].as_u64().expect("pid"), event["tid"].as_u64().expect("tid"));
         match event["ph"].as_str().expect("ph") {
             "X" => {
                 let (from, length) = (event["ts"].as_f64().expect("ts"), event["dur"].as_f64().expect("dur"));
-                tracks.entry(place).or_default().push((from, from + length));
+                tracks.entry(track).or_default().push((from, from + length));
             }
             "s" => begun.push(event["id"].as_u64()),
             "f" => ended.push(event["id"].as_u64()),
@@ -36,10 +36,10 @@ fn perfetto_has_tracks_without_overlaps_and_whole_arrows() {
         }
     }
     assert!(tracks.len() > 5 && begun.len() > 100 && begun == ended, "{} tracks", tracks.len());
-    for (place, mut slices) in tracks {
+    for (track, mut slices) in tracks {
         slices.sort_by(|a, b| a.0.total_cmp(&b.0));
         // Allow for rounding, because times are fractional microseconds.
-        assert!(slices.windows(2).all(|pair| pair[0].1 <= pair[1].0 + 1e-4), "{place:?} overlaps");
+        assert!(slices.windows(2).all(|pair| pair[0].1 <= pair[1].0 + 1e-4), "{track:?} overlaps");
     }
 }
 
@@ -283,9 +283,9 @@ fn mermaid_fits_and_says_what_it_left_out() {
     let text = out(&output);
     assert!(text.starts_with("sequenceDiagram\n") && text.chars().count() <= 50_000);
     assert!(err(&output).contains("the diagram shows 0.000000 s to "), "{}", err(&output));
-    let why = squall(&["export", "raft/local-reads", "--to", "mermaid"]);
-    assert!(err(&why).contains("what led to the result of a failed check"), "{}", err(&why));
-    assert!((100..2_000).contains(&out(&why).lines().count()), "{}", out(&why));
+    let reason = squall(&["export", "raft/local-reads", "--to", "mermaid"]);
+    assert!(err(&reason).contains("what led to the result of a failed check"), "{}", err(&reason));
+    assert!((100..2_000).contains(&out(&reason).lines().count()), "{}", out(&reason));
     assert!(!text.contains([';', '#']), "these end a statement");
 }
 

@@ -128,7 +128,7 @@ fn a_printed_test_names_models_as_rust_does() {
     ];
     let mut found = BTreeMap::new();
     for name in scenarios::format::library::names() {
-        let model = scenarios::load(name, &[]).unwrap_or_else(|why| panic!("{why}")).scenario.model;
+        let model = scenarios::load(name, &[]).unwrap_or_else(|reason| panic!("{reason}")).scenario.model;
         found.insert(model.name(), model.type_path());
     }
     assert_eq!(found, paths, "a new model has its path in `paths!`");
@@ -145,11 +145,11 @@ fn scenarios_are_listed_by_tag() {
         let tags = item["tags"].as_array().expect("a list");
         assert!(tags.iter().any(|tag| tag == "bug") && source.contains("https://"), "{item}");
     }
-    for (wrong, told) in [
+    for (wrong, expected) in [
         (["scenarios", "--tag", "bgu"], "no scenario has the tag \"bgu\"; did you mean \"bug\"?"),
         (["models", "--tag", "bug"], "--tag requires `squall list scenarios`"),
     ] {
         let output = squall(&[&["list"], &wrong[..]].concat());
-        assert!(code(&output) == 2 && err(&output).contains(told), "{}", err(&output));
+        assert!(code(&output) == 2 && err(&output).contains(expected), "{}", err(&output));
     }
 }

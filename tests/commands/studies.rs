@@ -151,10 +151,10 @@ fn parts_merged_are_the_bytes_of_one_machine() {
 #[test]
 fn merge_refuses_what_does_not_fit() {
     let parts = shards("refused", COMPARE, 2);
-    let refused = |dirs: &[String], why: &str| {
+    let refused = |dirs: &[String], reason: &str| {
         let output = merge(dirs);
-        assert_eq!(code(&output), 2, "{why}");
-        assert!(err(&output).contains(why), "{why}: {}", err(&output));
+        assert_eq!(code(&output), 2, "{reason}");
+        assert!(err(&output).contains(reason), "{reason}: {}", err(&output));
     };
     refused(&parts[..1], "parts are missing: 1/2");
     refused(&[parts[0].clone(), parts[0].clone()], "are both part 0/2");
@@ -212,13 +212,13 @@ fn a_comparison_that_is_written_down_runs_by_its_name() {
         assert!(pair["ci95"].as_f64().expect("an interval") < 0.021 * base, "{pair}");
         assert!(pair["difference"].as_f64().expect("a number") < -0.7 * base, "{pair}");
     }
-    let own = folder("own").join("mine.ron");
+    let own_file = folder("own").join("mine.ron");
     let text = "(about: \"x\", candidates: [(label: \"few\", scenario: \"solo/restart\"), (label: \"many\", \
                 scenario: \"solo/restart\", set: [\"clients[0].count=6\"])], metrics: [\"messages\"], \
                 require: [\"error_rate<50%\"], seeds: 8)";
-    std::fs::write(&own, text).expect("written");
-    let own = own.to_string_lossy();
-    let mine = found(&["compare", &own, "--baseline", "many", "--json"]);
+    std::fs::write(&own_file, text).expect("written");
+    let own_file = own_file.to_string_lossy();
+    let mine = found(&["compare", &own_file, "--baseline", "many", "--json"]);
     assert_eq!((&mine["baseline"], &mine["worlds"]), (&"many".into(), &8.into()));
     assert_eq!(mine["bounds"][0]["kept"], serde_json::json!(["few", "many"]), "{mine:#}");
     let last = mine["conclusions"].as_array().and_then(|all| all.last()).expect("a sentence");
@@ -293,11 +293,11 @@ fn what_was_finished_stays() {
         let fewer: Vec<&str> =
             arguments.iter().map(|word| if *word == "6" || *word == "8" { "2" } else { word }).collect();
         assert_eq!(lines(&fewer).0, all, "{name}: fewer seeds");
-        let (both, said) = lines(other);
-        assert!(said.contains("keeping") && said.contains("of other scenarios"), "{name}: {said}");
+        let (both, message) = lines(other);
+        assert!(message.contains("keeping") && message.contains("of other scenarios"), "{name}: {message}");
         assert!(both.len() > all.len() && all.iter().all(|line| both.contains(line)), "{name}");
-        let (again, said) = lines(arguments);
-        assert!(said.contains(&format!("{} finished", all.len())), "{name}: {said}");
+        let (again, message) = lines(arguments);
+        assert!(message.contains(&format!("{} finished", all.len())), "{name}: {message}");
         assert_eq!(again, both, "{name}");
     }
 }

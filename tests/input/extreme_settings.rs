@@ -120,7 +120,7 @@ type Part = (String, bool, (String, Vec<Variation>));
 fn bracketed(parts: &[Part]) -> (String, Vec<Variation>) {
     let with = |varied: Option<(usize, &str)>| {
         let text = |(index, (label, is_optional, (ordinary, _))): (usize, &Part)| match varied {
-            Some((own, text)) if own == index => Some(format!("{label}{text}")),
+            Some((position, text)) if position == index => Some(format!("{label}{text}")),
             _ => (!is_optional).then(|| format!("{label}{ordinary}")),
         };
         format!("({})", parts.iter().enumerate().filter_map(text).collect::<Vec<_>>().join(", "))
@@ -163,30 +163,30 @@ impl Cases {
             (_, Value::Null) => self.add(path, shape, owner, false),
             _ if is_leaf(shape) => self.add(path, shape, owner, true),
             (Shape::Optional(inner), _) => self.walk(path, *inner, owner, value),
-            (Shape::List(own), Value::Array(items)) if !items.is_empty() => {
+            (Shape::List(child), Value::Array(items)) if !items.is_empty() => {
                 items
                     .iter()
                     .enumerate()
-                    .for_each(|(index, value)| self.walk(&item(path, index), *own, owner, value));
+                    .for_each(|(index, value)| self.walk(&item(path, index), *child, owner, value));
             }
             (Shape::Tuple(parts), Value::Array(items)) => {
-                for (index, (own, value)) in parts.iter().zip(items).enumerate() {
-                    self.walk(&item(path, index), *own, &item(owner, index), value);
+                for (index, (child, value)) in parts.iter().zip(items).enumerate() {
+                    self.walk(&item(path, index), *child, &item(owner, index), value);
                 }
             }
-            (Shape::Map([_, own]), Value::Object(entries)) if !entries.is_empty() => {
+            (Shape::Map([_, child]), Value::Object(entries)) if !entries.is_empty() => {
                 entries
                     .iter()
-                    .for_each(|(key, value)| self.walk(&format!("{path}[\"{key}\"]"), *own, owner, value));
+                    .for_each(|(key, value)| self.walk(&format!("{path}[\"{key}\"]"), *child, owner, value));
             }
             (Shape::Fields(_) | Shape::Named(_), Value::Object(entries)) => {
                 let description = shape.description();
-                let is_enum = description.as_ref().is_some_and(|own| own.is_enum);
-                let name = description.map_or(owner, |own| own.name);
+                let is_enum = description.as_ref().is_some_and(|child| child.is_enum);
+                let name = description.map_or(owner, |child| child.name);
                 let entry = |member: &Member| {
                     entries.iter().find(|(key, _)| member.is_named(key)).map(|(_, value)| value)
                 };
-                for member in shape.members().iter().filter(|own| !is_enum || entry(own).is_some()) {
+                for member in shape.members().iter().filter(|child| !is_enum || entry(child).is_some()) {
                     let value = entry(member).unwrap_or(&Value::Null);
                     self.walk(&field(path, member), member.shape, &field(name, member), value);
                 }
@@ -212,8 +212,10 @@ fn cases() -> Vec<Case> {
         cases.walk(&format!("model.{}", cases.model), shape, cases.model, &value[cases.model]);
     }
     // If no scenario uses a model, substitute it into `solo/restart`.
-    for model in
-        models.members().iter().filter(|own| scenarios.iter().all(|(_, it)| it.model.name() != own.name))
+    for model in models
+        .members()
+        .iter()
+        .filter(|member| scenarios.iter().all(|(_, it)| it.model.name() != member.name))
     {
         for (setting, text) in texts(model.shape, model.name, &mut Vec::new()).1 {
             let case = ("solo/restart", format!("model={}{text}", model.name));
@@ -226,7 +228,7 @@ fn cases() -> Vec<Case> {
 #[test]
 fn too_many_sentinels_are_refused_with_the_range() {
     let set = "model.Replication.sentinels=4294967295";
-    assert!(cases().iter().any(|(_, own)| own == set));
+    assert!(cases().iter().any(|(_, other)| other == set));
     let error = load("replication/switchover", &[set.into()]).expect_err("refused").to_string();
     assert!(error.contains("0 to 2, the nodes besides a primary and a replica"), "{error}");
 }

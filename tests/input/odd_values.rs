@@ -92,12 +92,12 @@ fn fault((name, set): &Case, options: &str) -> Option<String> {
     let mut command = Command::new("bash");
     let output =
         command.args(["-c", &script, env!("CARGO_BIN_EXE_squall"), name, set]).output().expect("bash runs");
-    let told = match output.status.code() {
+    let problem = match output.status.code() {
         Some(0..=2) => return None,
         None if output.status.signal() == Some(SIGXCPU) => "it goes on for ever".to_string(),
         _ => String::from_utf8_lossy(&output.stderr).into_owned(),
     };
-    Some(format!("squall run {name} --set '{set}': {told}"))
+    Some(format!("squall run {name} --set '{set}': {problem}"))
 }
 
 /// Runs the cases on two threads.

@@ -59,8 +59,8 @@ fn histories_of_other_hands_are_understood_or_refused() {
     };
     let file = dir.join("mixed-up.edn");
     std::fs::write(&file, "{:process 0, :type :invoke, :f :read}\n").expect("a file");
-    let told = err(&squall(&["run", path(&file)]));
-    assert!(told.contains("is a history, not a scenario: squall check"), "{told}");
+    let message = err(&squall(&["run", path(&file)]));
+    assert!(message.contains("is a history, not a scenario: squall check"), "{message}");
     // The first line of a Squall history is a header comment, which other tools may drop.
     let run =
         squall(&["run", "solo/restart", "--set", "run.duration=100ms", "--out", path(&dir.join("run"))]);
@@ -86,19 +86,19 @@ fn histories_of_other_hands_are_understood_or_refused() {
             event(1, "invoke", "read", "null", 0.5, unit),
             event(1, "ok", "read", "1", 0.75, unit),
         ];
-        let (code, told) = judge("times.jsonl", &text.concat(), "register");
-        assert!(code == 0 && told.contains("ordered by their time"), "{unit}: {told}");
+        let (code, message) = judge("times.jsonl", &text.concat(), "register");
+        assert!(code == 0 && message.contains("ordered by their time"), "{unit}: {message}");
     }
-    let (_, told) = judge(
+    let (_, message) = judge(
         "days.jsonl",
         "{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":1,\"time\":\"10:00\"}\n",
         "register",
     );
-    assert!(told.contains("non-numeric times are not used"), "{told}");
+    assert!(message.contains("non-numeric times are not used"), "{message}");
     // Two clients share one process number.
     let shared = "0 :invoke :write 2\n0 :invoke :read nil\n0 :ok :read 1\n0 :ok :write 2\n";
-    let (code, told) = judge("shared.txt", shared, "register");
-    assert!(code == 2 && told.contains("two clients with the same process number"), "{told}");
+    let (code, message) = judge("shared.txt", shared, "register");
+    assert!(code == 2 && message.contains("two clients with the same process number"), "{message}");
 }
 
 #[test]
@@ -117,12 +117,12 @@ fn a_scenario_and_a_comparison_mean_the_same_in_every_encoding() {
     let comparison = "(candidates: [(label: \"é\", scenario: \"solo/restart\")])\n";
     for (name, bytes) in variants(comparison) {
         std::fs::write(&file, bytes).expect("a file");
-        let told = err(&squall(&["run", path(&file)]));
-        assert!(told.contains("is a comparison, not a scenario"), "{name}: {told}");
+        let message = err(&squall(&["run", path(&file)]));
+        assert!(message.contains("is a comparison, not a scenario"), "{name}: {message}");
     }
     std::fs::write(&file, b"(\n  about: \"caf\xe9\",\n)").expect("a file");
-    let told = err(&squall(&["run", path(&file)]));
-    assert!(told.contains("line 2, column 14: byte 0xE9 is not UTF-8"), "{told}");
+    let message = err(&squall(&["run", path(&file)]));
+    assert!(message.contains("line 2, column 14: byte 0xE9 is not UTF-8"), "{message}");
 }
 
 /// A scenario that replays arrival times from a CSV file.
@@ -141,22 +141,22 @@ fn arrivals_are_read_whole_or_refused_with_their_place() {
         let run = squall(&["run", path(&scenario), "--json"]);
         (code(&run), run.stdout.clone(), err(&run))
     };
-    let (_, expected, told) = run(b"0.25\n0.5\n2.75\n");
-    assert!(told.contains("a.csv: 3 arrivals, 0.25 s to 2.75 s"), "{told}");
+    let (_, expected, message) = run(b"0.25\n0.5\n2.75\n");
+    assert!(message.contains("a.csv: 3 arrivals, 0.25 s to 2.75 s"), "{message}");
     for text in ["time;url\n0,25;/a\n0,5;/b\n2,75;/c\n", "Arrivals\n\ntime,url\n0.25,/a\n0.50,/b\n2.75,/c\n"]
     {
         for (name, bytes) in variants(text) {
-            let (code, found, told) = run(&bytes);
-            assert!(code == 0 && found == expected, "{name}: {told}");
+            let (code, found, message) = run(&bytes);
+            assert!(code == 0 && found == expected, "{name}: {message}");
         }
     }
-    for (text, place) in [
+    for (text, location) in [
         ("1734500000.5,/a\n", "line 1, column 1: \"1734500000.5\" counts from 1970"),
         ("1,200.5\n", "line 1, column 1: \"1,200.5\" is one number or two columns"),
         ("0.25\nnoon\n", "line 2, column 1: expected seconds"),
     ] {
-        let (code, _, told) = run(text.as_bytes());
-        assert!(code == 2 && told.contains(place) && told.contains("a.ron:3:"), "{told}");
+        let (code, _, message) = run(text.as_bytes());
+        assert!(code == 2 && message.contains(location) && message.contains("a.ron:3:"), "{message}");
     }
 }
 
@@ -172,10 +172,10 @@ fn arrivals_with_dates_count_from_the_earliest() {
         (run.stdout.clone(), err(&run))
     };
     let (expected, _) = run("0\n0.25\n2.75\n");
-    let (found, told) = run(
+    let (found, message) = run(
         "time,url\n2026-03-01T12:00:00Z,/a\n2026-03-01T12:00:00.250Z,/b\n2026-03-01T13:00:02.75+01:00,/c\n",
     );
-    assert!(found == expected && told.contains("0 s to 2.75 s after 2026-03-01T12:00:00Z"), "{told}");
+    assert!(found == expected && message.contains("0 s to 2.75 s after 2026-03-01T12:00:00Z"), "{message}");
 }
 
 /// The events are grouped by client, so only their dates give the order.
@@ -206,7 +206,7 @@ fn files_without_text_are_named_with_what_to_do() {
     let dir = folder("brought-binary");
     let (file, scenario) = (dir.join("a.csv"), dir.join("a.ron"));
     std::fs::write(&scenario, SCENARIO).expect("a file");
-    for (bytes, told) in [
+    for (bytes, expected) in [
         (
             &b"PK\x03\x04\x14\0\x06\0\x08\0[Content_Types].xml\xb5PK\x01\x02xl/workbook.xml"[..],
             "save the sheet as CSV",
@@ -222,7 +222,7 @@ fn files_without_text_are_named_with_what_to_do() {
             &["run", path(&scenario)],
         ] {
             let output = squall(arguments);
-            assert!(code(&output) == 2 && err(&output).contains(told), "{arguments:?}: {}", err(&output));
+            assert!(code(&output) == 2 && err(&output).contains(expected), "{arguments:?}: {}", err(&output));
         }
     }
 }

@@ -7,7 +7,7 @@ use scenarios::{Outcome, RunOptions, ValidScenario};
 
 fn loaded(name: &str, set: &[&str]) -> Result<ValidScenario, String> {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    load(name, &set).map_err(|why| why.to_string())
+    load(name, &set).map_err(|reason| reason.to_string())
 }
 
 /// Runs a scenario, and checks that no limit ended it.
@@ -52,8 +52,8 @@ fn a_service_accepts_any_routing_that_sends_no_request_to_an_instance() {
         assert_eq!(entries.iter().filter(|entry| entry.is_ok()).count(), operations, "{clients}");
     }
     for clients in [groups(&[(3, once, "Own")]), groups(&[(2, once, "OwnFrom(1)")])] {
-        let why = loaded("service/m-m-1", &[users, &clients]).map(drop).expect_err(&clients);
-        assert!(why.contains("would call a service instance"), "{why}");
+        let reason = loaded("service/m-m-1", &[users, &clients]).map(drop).expect_err(&clients);
+        assert!(reason.contains("would call a service instance"), "{reason}");
     }
 }
 

@@ -181,13 +181,13 @@ fn other_peoples_files_stay() {
         ["latency.svg", "history.jsonl", "hops.svg", "report.html", "services.csv", "objective-2.csv"]
     {
         assert_eq!(code(&into(&["run", "solo/restart", "--set", SHORT], &dir)), 0, "{foreign}");
-        let own = std::fs::read(dir.join(foreign)).ok();
+        let original = std::fs::read(dir.join(foreign)).ok();
         std::fs::write(dir.join(foreign), "my notes\n").expect("written");
         let output = into(&["run", "solo/restart", "--set", SHORT], &dir);
         assert!(code(&output) == 2 && err(&output).contains(foreign), "{foreign}: {}", err(&output));
         assert_eq!(lines(&dir.join(foreign)), ["my notes"]);
-        match own {
-            Some(own) => std::fs::write(dir.join(foreign), own).expect("written"),
+        match original {
+            Some(original) => std::fs::write(dir.join(foreign), original).expect("written"),
             None => std::fs::remove_file(dir.join(foreign)).expect("removed"),
         }
     }
@@ -216,8 +216,8 @@ fn a_stopped_command_ends_at_once_with_one() {
             assert!(child.try_wait().expect("it lives").is_none(), "it ended by itself");
             std::thread::sleep(Duration::from_millis(5));
         }
-        let told = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
-        assert!(told.expect("kill runs").success());
+        let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
+        assert!(killed.expect("kill runs").success());
         assert_eq!(child.wait().expect("it ends").code(), Some(1), "{log}");
         assert!(finished() > 0);
     }
@@ -275,7 +275,7 @@ fn a_world_that_panicked_is_an_internal_error() {
                 || set.to_string().contains(if arguments[0] == "compare" { "count=3" } else { "count=2" })
         };
         let all = campaign["scenarios"].as_object().expect("scenarios");
-        let (hash, _) = all.iter().find(|(_, own)| is_first(&own["set"])).expect("the first candidate");
+        let (hash, _) = all.iter().find(|(_, entry)| is_first(&entry["set"])).expect("the first candidate");
         let mut text = String::new();
         for line in lines(&dir.join(log)) {
             let mut run: serde_json::Value = serde_json::from_str(&line).expect("a line");
@@ -295,9 +295,9 @@ fn a_world_that_panicked_is_an_internal_error() {
         std::fs::write(dir.join(log), text).expect("written");
         let output = into(arguments, &dir);
         assert_eq!(code(&output), 3, "{}: {}", arguments[0], err(&output));
-        let told = err(&output) + &out(&output);
-        assert!(told.contains("an index out of bounds") && told.contains("--seed 2"), "{told}");
-        assert!(told.contains(not_best), "{told}");
+        let printed = err(&output) + &out(&output);
+        assert!(printed.contains("an index out of bounds") && printed.contains("--seed 2"), "{printed}");
+        assert!(printed.contains(not_best), "{printed}");
     }
 }
 
@@ -309,7 +309,7 @@ fn a_folder_repeats_itself() {
     let text = out(&squall(&["show", "solo/restart"]));
     std::fs::write(&file, &text).expect("written");
     let file = file.to_string_lossy().into_owned();
-    let own = |arguments: &[&str]| -> Vec<String> {
+    let to_owned = |arguments: &[&str]| -> Vec<String> {
         arguments
             .iter()
             .map(|word| if *word == "solo/restart" { file.clone() } else { word.to_string() })
@@ -318,7 +318,7 @@ fn a_folder_repeats_itself() {
     let run = ["run", "solo/restart", "--set", SHORT, "--seed", "5"];
     let commands: Vec<&[&str]> = vec![&run, EXPLORE, COMPARE, SWEEP, METASTABLE];
     for arguments in &commands {
-        let arguments = own(arguments);
+        let arguments = to_owned(arguments);
         let all: Vec<&str> = arguments.iter().map(String::as_str).collect();
         assert!(code(&into(&all, &dir.join(all[0]))) < 2);
     }
@@ -326,11 +326,11 @@ fn a_folder_repeats_itself() {
     for arguments in commands {
         let out_dir = dir.join(arguments[0]).to_string_lossy().into_owned();
         let output = squall(&["replay", &out_dir]);
-        let told = out(&output) + &err(&output);
-        assert_eq!(code(&output), 0, "{}: {told}", arguments[0]);
+        let printed = out(&output) + &err(&output);
+        assert_eq!(code(&output), 0, "{}: {printed}", arguments[0]);
         assert!(
-            told.contains("all match the stored ones") || told.contains("matches the stored one"),
-            "{told}"
+            printed.contains("all match the stored ones") || printed.contains("matches the stored one"),
+            "{printed}"
         );
     }
     let explored = dir.join("explore").to_string_lossy().into_owned();
@@ -383,8 +383,8 @@ fn a_folder_says_what_differs() {
         let text = format!("{before}fingerprint{}{other}{}", &after[..start], &after[start + 2..]);
         std::fs::write(&path, text).expect("written");
         let output = squall(&["replay", &dir.join(name).to_string_lossy()]);
-        let told = out(&output) + &err(&output);
-        assert_eq!(code(&output), 3, "{name}: {told}");
-        assert!(told.contains("fingerprint was"), "{told}");
+        let printed = out(&output) + &err(&output);
+        assert_eq!(code(&output), 3, "{name}: {printed}");
+        assert!(printed.contains("fingerprint was"), "{printed}");
     }
 }

@@ -25,18 +25,18 @@ fn is_kept(dir: &Path, option: &str) {
     for history in [dir.to_path_buf(), dir.join("history.jsonl")] {
         let judged = squall(&["check", text(&history), "--model", "key-value"]);
         assert_eq!(code(&judged), 0, "{}", err(&judged));
-        let told = err(&judged);
+        let message = err(&judged);
         assert!(
-            told.contains("cut short: stopped at")
-                && told.contains(option)
-                && told.contains(&format!("{operations} operations")),
-            "{told}"
+            message.contains("cut short: stopped at")
+                && message.contains(option)
+                && message.contains(&format!("{operations} operations")),
+            "{message}"
         );
     }
     let again = squall(&["replay", text(dir)]);
-    let told = err(&again);
-    assert!(code(&again) == 1 && told.contains("matches the stored one"), "{told}");
-    assert!(told.contains("limit: stopped at"), "{told}");
+    let message = err(&again);
+    assert!(code(&again) == 1 && message.contains("matches the stored one"), "{message}");
+    assert!(message.contains("limit: stopped at"), "{message}");
 }
 
 #[test]
@@ -61,8 +61,8 @@ fn ctrl_c_keeps_what_the_run_has() {
     command.args(LONG).args(["--out", text(&dir)]).stdout(Stdio::null()).stderr(Stdio::null());
     let mut child = command.spawn().expect("squall runs");
     std::thread::sleep(Duration::from_millis(700));
-    let told = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
-    assert!(told.expect("kill runs").success());
+    let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
+    assert!(killed.expect("kill runs").success());
     assert_eq!(child.wait().expect("it ends").code(), Some(1));
     is_kept(&dir, "Ctrl-C");
 }

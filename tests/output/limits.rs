@@ -20,8 +20,8 @@ fn limit(run: &serde_json::Value) -> String {
 fn a_run_at_its_limit_is_unknown_and_names_the_option() {
     let (run, code) = json(&["run", "raft/healthy", "--max-events", "5000", "--json"]);
     assert_eq!((&run["verdict"], &run["as_expected"], code), (&"unknown".into(), &false.into(), 1));
-    let told = limit(&run);
-    assert!(told.contains("5000 events") && told.contains("--max-events"), "{told}");
+    let message = limit(&run);
+    assert!(message.contains("5000 events") && message.contains("--max-events"), "{message}");
     let (memory, _) = json(&["run", "raft/healthy", "--max-memory", "1KB", "--json"]);
     assert!(limit(&memory).contains("--max-memory"), "{memory}");
 }
@@ -42,8 +42,8 @@ fn an_exploration_lists_the_seeds_at_their_limit_and_goes_on() {
     };
     let (one, two) = (events("1"), events("2"));
     assert_ne!(one, two, "this test needs two seeds of different length");
-    let most = one.max(two).to_string();
-    let output = squall(&["explore", "solo/restart", "--seeds", "2", "--max-events", &most]);
+    let max = one.max(two).to_string();
+    let output = squall(&["explore", "solo/restart", "--seeds", "2", "--max-events", &max]);
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     let longer = if one > two { 1 } else { 2 };
     assert!(text.contains("2 runs, 0 failed"), "{text}");
@@ -57,10 +57,10 @@ fn studies_of_worlds_that_a_limit_ended_name_it() {
     let vary =
         ["compare", "solo/restart", "--vary", "clients[0].count=3,5", "--metric", "availability_after"];
     let compared = squall(&[&vary[..], &short].concat());
-    let told = err(&compared);
+    let message = err(&compared);
     assert!(
-        code(&compared) == 1 && told.contains("4 runs cut short") && told.contains("--max-events"),
-        "{told}"
+        code(&compared) == 1 && message.contains("4 runs cut short") && message.contains("--max-events"),
+        "{message}"
     );
     let search = ["metastable", "raft/retry-storm", "--max-events", "20000", "--seeds", "1"];
     let found = squall(&search);
@@ -77,7 +77,7 @@ fn a_fault_that_triggers_itself_at_one_instant_ends() {
 /// Covers maximum values of numeric types, and clusters too large for any machine.
 #[test]
 fn figures_at_their_limits_are_no_fault_of_the_program() {
-    for (scenario, set, told) in [
+    for (scenario, set, expected) in [
         ("detector/phi-accrual", "model.Detectors.detector.Phi.first=106000d", None),
         ("quorum/strict", "clients[0].mix.value_bytes=4294967295", None),
         ("quorum/local-quorum-three-regions", "model.Quorum.per_region=4294967295", Some("is not n")),
@@ -90,11 +90,11 @@ fn figures_at_their_limits_are_no_fault_of_the_program() {
         let output = squall(&["run", scenario, "--set", set, "--max-events", "100000"]);
         let code = code(&output);
         assert!(
-            if told.is_some() { code == 2 } else { code < 2 },
+            if expected.is_some() { code == 2 } else { code < 2 },
             "{scenario} {set}: {code} {}",
             err(&output)
         );
-        assert!(err(&output).contains(told.unwrap_or("")), "{scenario} {set}: {}", err(&output));
+        assert!(err(&output).contains(expected.unwrap_or("")), "{scenario} {set}: {}", err(&output));
     }
 }
 
@@ -130,14 +130,15 @@ fn names_command_neither_a_terminal_nor_a_shell() {
     };
     let name = "./-a \u{1b}[31m'b.ron";
     let output = run(&["run", name]);
-    let told = String::from_utf8(output.stdout.clone()).expect("text");
+    let printed = String::from_utf8(output.stdout.clone()).expect("text");
     assert!(code(&output) < 2, "{}", err(&output));
-    assert!(!told.contains('\u{1b}') && !err(&output).contains('\u{1b}'), "{told}");
-    assert!(told.contains("␛]0;title␇"), "{told}");
+    assert!(!printed.contains('\u{1b}') && !err(&output).contains('\u{1b}'), "{printed}");
+    assert!(printed.contains("␛]0;title␇"), "{printed}");
     // The printed command must rerun the same file.
-    let again = told.lines().find_map(|line| line.strip_prefix("again        squall ")).expect("a command");
+    let again =
+        printed.lines().find_map(|line| line.strip_prefix("again        squall ")).expect("a command");
     let mut command = Command::new("bash");
     let script = format!("\"$0\" {again}");
     let output = command.current_dir(&dir).args(["-c", &script, env!("CARGO_BIN_EXE_squall")]).output();
-    assert_eq!(String::from_utf8_lossy(&output.expect("bash runs").stdout), told);
+    assert_eq!(String::from_utf8_lossy(&output.expect("bash runs").stdout), printed);
 }

@@ -49,9 +49,9 @@ pub fn fail(anomaly: &str, headline: impl Into<String>, entries: Vec<usize>) -> 
 
 /// Returns an unknown verdict with the given reason.
 #[must_use]
-pub fn unknown(why: impl Into<String>) -> DetailedVerdict {
-    let why = why.into();
-    (Verdict::Unknown(why.clone()), why)
+pub fn unknown(reason: impl Into<String>) -> DetailedVerdict {
+    let reason = reason.into();
+    (Verdict::Unknown(reason.clone()), reason)
 }
 
 /// Start of the reason for an unknown verdict whose run or history has no evidence either way.
@@ -73,7 +73,7 @@ pub fn with_detail(verdict: Verdict, passed: &str) -> DetailedVerdict {
     let detail = match &verdict {
         Verdict::Pass => passed.to_string(),
         Verdict::Fail(witness) => format!("{}: {}", witness.anomaly, witness.headline),
-        Verdict::Unknown(why) => why.clone(),
+        Verdict::Unknown(reason) => reason.clone(),
     };
     (verdict, detail)
 }

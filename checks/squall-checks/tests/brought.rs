@@ -16,8 +16,8 @@ pub(super) fn ask(text: &str, model: &str, strict: bool) -> (String, String) {
     let question = Query::new(&QueryArgs { model, ..QueryArgs::default() }).expect(model);
     let start = question.start(&reading.foreign).map(|(start, _)| format!("start {start}; "));
     let answer = question.ask(&reading.foreign).answer();
-    let told = format!("{}{}; {answer}", start.unwrap_or_default(), reading.notes.join("; "));
-    (answer.verdict.word().to_owned(), told)
+    let output = format!("{}{}; {answer}", start.unwrap_or_default(), reading.notes.join("; "));
+    (answer.verdict.word().to_owned(), output)
 }
 
 /// Converts shorthand events such as `0 invoke write 1` to EDN.
@@ -79,16 +79,16 @@ fn one_convention_for_reads_of_nil_and_first_values() {
 {"process":0,"type":"invoke","f":"read","value":null}
 {"process":0,"type":"ok","f":"read","value":null}"#;
     for text in [nil.as_str(), json] {
-        let (verdict, told) = ask(text, "register", false);
+        let (verdict, output) = ask(text, "register", false);
         assert!(
-            verdict == "unknown" && told.contains("1 read of nil may have read anything"),
-            "{text}: {told}"
+            verdict == "unknown" && output.contains("1 read of nil may have read anything"),
+            "{text}: {output}"
         );
         assert_eq!(ask(text, "register", true).0, "fail", "{text}");
     }
     let cas = edn(&["0 invoke cas [0 1]", "0 ok cas [0 1]"]);
-    let (verdict, told) = ask(&cas, "register", false);
-    assert!(verdict == "pass" && told.starts_with("start 0"), "{told}");
+    let (verdict, output) = ask(&cas, "register", false);
+    assert!(verdict == "pass" && output.starts_with("start 0"), "{output}");
     let initial = Some(sim_core::Value::Nil);
     let question =
         Query::new(&QueryArgs { model: "register", initial, ..QueryArgs::default() }).expect("a question");
@@ -117,7 +117,7 @@ fn clients_are_not_merged() {
     }
     let nameless = read(events.replace("client", "who").as_bytes(), &ReadOptions::default());
     assert!(
-        nameless.as_ref().is_err_and(|told| told.contains("test:2: expected a field `process`")),
+        nameless.as_ref().is_err_and(|message| message.contains("test:2: expected a field `process`")),
         "{nameless:?}"
     );
 }
@@ -134,11 +134,11 @@ fn keys_are_not_taken_for_values() {
         "0 invoke read nil",
         "0 info read nil",
     ]);
-    let (verdict, told) = ask(&mixed, "register", false);
-    assert!(verdict == "pass" && told.contains("1 operation without a key"), "{told}");
+    let (verdict, output) = ask(&mixed, "register", false);
+    assert!(verdict == "pass" && output.contains("1 operation without a key"), "{output}");
     let late = edn(&["0 invoke write 5", "0 ok write 5", "0 invoke read [1 nil]"]);
-    let told = read(late.as_bytes(), &ReadOptions::default()).expect_err("a mixture");
-    assert!(told.contains("test:3: this value is a pair [key value], but"), "{told}");
+    let output = read(late.as_bytes(), &ReadOptions::default()).expect_err("a mixture");
+    assert!(output.contains("test:3: this value is a pair [key value], but"), "{output}");
     // A register of pairs.
     let plain = edn(&["0 invoke write [1 5]", "0 ok write [1 5]", "0 invoke read nil", "0 ok read [1 5]"]);
     assert_eq!(ask(&plain, "register", true).0, "pass");
@@ -151,8 +151,8 @@ fn an_end_belongs_to_an_invocation_of_its_own_kind() {
         (["0 invoke write 1", "0 fail read nil"], "different function than the write"),
         (["0 invoke read [1 nil]", "0 ok read [2 5]"], "different key"),
     ] {
-        let told = read(edn(&events).as_bytes(), &ReadOptions::default()).expect_err("no pair");
-        assert!(told.contains("test:2: ") && told.contains(expected), "{told}");
+        let message = read(edn(&events).as_bytes(), &ReadOptions::default()).expect_err("no pair");
+        assert!(message.contains("test:2: ") && message.contains(expected), "{message}");
     }
 }
 
@@ -168,10 +168,10 @@ fn events_are_taken_in_the_order_that_they_tell() {
         ("1 invoke read nil", ":time 50"),
         ("1 ok read 0", ":time 60"),
     ]);
-    let (verdict, told) = ask(&overlapping, "register", false);
+    let (verdict, output) = ask(&overlapping, "register", false);
     assert!(
-        verdict == "pass" && told.contains("ordered by their time, which the lines contradict from line 3"),
-        "{told}"
+        verdict == "pass" && output.contains("ordered by their time, which the lines contradict from line 3"),
+        "{output}"
     );
     let shuffled = at(&[
         ("1 ok read 0", ":index 1"),
@@ -179,8 +179,8 @@ fn events_are_taken_in_the_order_that_they_tell() {
         ("1 invoke read nil", ":index 0"),
         ("0 invoke write 1", ":index 2"),
     ]);
-    let (verdict, told) = ask(&shuffled, "register", false);
-    assert!(verdict == "pass" && told.contains("ordered by their index"), "{told}");
+    let (verdict, output) = ask(&shuffled, "register", false);
+    assert!(verdict == "pass" && output.contains("ordered by their index"), "{output}");
     // Two concatenated histories are rejected, whether they are ordered by time or by index.
     for field in ["time", "index"] {
         let one: String = ["0 invoke write 1", "0 ok write 1", "0 invoke read nil", "0 ok read 1"]
@@ -188,9 +188,9 @@ fn events_are_taken_in_the_order_that_they_tell() {
             .enumerate()
             .map(|(i, event)| at(&[(*event, &format!(":{field} {i}"))]))
             .collect();
-        let told =
+        let output =
             read(format!("{one}{one}").as_bytes(), &ReadOptions::default()).expect_err("two histories");
-        assert!(told.contains(&format!("test:5: the {field} begins again here")), "{told}");
+        assert!(output.contains(&format!("test:5: the {field} begins again here")), "{output}");
         let other = one.replace(":process 0", ":process 1");
         let by_client = read(format!("{one}{other}").as_bytes(), &ReadOptions::default());
         assert_eq!(by_client.is_ok(), field == "time", "an index of each client's own tells no order");
@@ -217,8 +217,11 @@ fn events_at_one_instant_have_no_order() {
 fn what_a_spreadsheet_made_of_a_value_is_refused() {
     for value in ["1,5", "hello world", "\"[\"\"x\"\" 99]\"", "1 2"] {
         let text = format!("0\t:invoke\t:write\t{value}\n0\t:ok\t:write\t{value}\n");
-        let told = read(text.as_bytes(), &ReadOptions::default()).expect_err(value);
-        assert!(told.contains("test:1: expected the end of the line after the value"), "{value}: {told}");
+        let message = read(text.as_bytes(), &ReadOptions::default()).expect_err(value);
+        assert!(
+            message.contains("test:1: expected the end of the line after the value"),
+            "{value}: {message}"
+        );
     }
     let upper = "0\t:INVOKE\t:write\t1\n0\t:OK\t:write\t1\n";
     assert!(
@@ -257,8 +260,8 @@ fn maps_and_sets_are_equal_by_value() {
 fn a_history_in_which_nothing_ended_ok_is_not_judged() {
     let events = ["0 invoke write 1", "0 info write 1", "1 invoke read nil", "1 fail read nil"];
     for model in ["register", "sequential", "durability"] {
-        let (verdict, told) = ask(&edn(&events), model, false);
-        assert!(verdict == "unknown" && told.contains("not judged"), "{model}: {told}");
+        let (verdict, output) = ask(&edn(&events), model, false);
+        assert!(verdict == "unknown" && output.contains("not judged"), "{model}: {output}");
     }
 }
 
@@ -273,8 +276,8 @@ fn all_violated_keys_are_told() {
     };
     let text = [key(1, 4), key(2, 4), key(3, 5)].concat();
     for model in ["register", "durability"] {
-        let (verdict, told) = ask(&text, model, false);
-        assert!(verdict == "fail" && told.contains("2 violated keys: 1, 2"), "{model}: {told}");
+        let (verdict, output) = ask(&text, model, false);
+        assert!(verdict == "fail" && output.contains("2 violated keys: 1, 2"), "{model}: {output}");
     }
 }
 
@@ -314,7 +317,7 @@ fn encodings_and_line_ends_change_nothing() {
             assert_eq!(found, expected, "{name} with {saved}");
         }
         let latin: Vec<u8> = text.chars().map(|c| c as u8).collect();
-        let told = read(&latin, &options).expect_err("no UTF-8");
-        assert!(told.contains("byte 0xE9 is not UTF-8"), "{name}: {told}");
+        let message = read(&latin, &options).expect_err("no UTF-8");
+        assert!(message.contains("byte 0xE9 is not UTF-8"), "{name}: {message}");
     }
 }

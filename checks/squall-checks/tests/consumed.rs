@@ -78,9 +78,9 @@ fn each_mistake_has_its_name() {
 
 /// Returns whether the run is correct, by applying the definition directly.
 fn is_sound(appends: &[(i64, u64, u64, u64, char)], effects: &[(i64, u64)]) -> bool {
-    let first = |value: i64| effects.iter().find(|(own, _)| *own == value).map(|(_, at)| *at);
-    let count = |value: i64| effects.iter().filter(|(own, _)| *own == value).count();
-    let known = effects.iter().all(|(value, _)| appends.iter().any(|own| own.0 == *value && own.4 != '-'));
+    let first = |value: i64| effects.iter().find(|(item, _)| *item == value).map(|(_, at)| *at);
+    let count = |value: i64| effects.iter().filter(|(item, _)| *item == value).count();
+    let known = effects.iter().all(|(value, _)| appends.iter().any(|item| item.0 == *value && item.4 != '-'));
     let once = appends.iter().all(|(value, _, _, until, end)| {
         let must = *end == '+' && until + ONCE.after.0 <= 100;
         count(*value) <= 1 && (count(*value) == 1 || !must)

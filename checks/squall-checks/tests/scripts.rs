@@ -44,11 +44,11 @@ fn priorities_are_compared_as_numbers() {
         let wrong = queue(lesser, greater, lesser) + &queue(greater, lesser, greater);
         assert_eq!(ask(&wrong, "priority-queue", false).0, "fail", "{greater} {lesser}");
     }
-    for (one, other, why) in
+    for (one, other, reason) in
         [("1.5", "\"high\"", "1.5 and \"high\" have no known order"), ("1.0", "1", "have the same priority")]
     {
-        let (verdict, told) = ask(&queue(one, other, one), "priority-queue", false);
-        assert!(verdict == "unknown" && told.contains(why), "{told}");
+        let (verdict, output) = ask(&queue(one, other, one), "priority-queue", false);
+        assert!(verdict == "unknown" && output.contains(reason), "{output}");
     }
 }
 
@@ -73,9 +73,9 @@ fn balances_that_are_no_whole_numbers_are_no_violation() {
     for strange in ["10.5", "\"10 EUR\"", "100000000000000000000"] {
         let balances = format!("{{:a {strange} :b 5}}");
         for text in [reads(&balances, &balances), reads("{:a 10 :b 5}", &balances)] {
-            let (verdict, told) = ask(&text, "bank", false);
-            let why = format!("account \"a\" holds {strange}; balances have to be whole numbers");
-            assert!(verdict == "unknown" && told.contains(&why), "{told}");
+            let (verdict, output) = ask(&text, "bank", false);
+            let reason = format!("account \"a\" holds {strange}; balances have to be whole numbers");
+            assert!(verdict == "unknown" && output.contains(&reason), "{output}");
         }
     }
 }
@@ -86,8 +86,8 @@ fn a_counter_that_is_given_a_fraction_is_refused_in_its_own_words() {
     let reading = read(text.as_bytes(), &ReadOptions::default()).expect("a history");
     for model in ["counter", "counter-bounds"] {
         let question = Query::new(&QueryArgs { model, ..QueryArgs::default() }).expect(model);
-        let told = question.misfit(&reading.foreign).expect("a fraction").reason;
-        assert!(told.ends_with("adds whole numbers, and this operation adds 0.5"), "{told}");
+        let reason = question.misfit(&reading.foreign).expect("a fraction").reason;
+        assert!(reason.ends_with("adds whole numbers, and this operation adds 0.5"), "{reason}");
     }
 }
 
@@ -107,10 +107,10 @@ fn what_was_answered_false_did_not_happen() {
         } else {
             edn(&["1 invoke read nil", "1 ok read 1"])
         };
-        let (verdict, told) = ask(&(text + &more), model, false);
+        let (verdict, output) = ask(&(text + &more), model, false);
         assert!(
-            verdict == "pass" && told.contains("1 operation returned false, counted as failed"),
-            "{told}"
+            verdict == "pass" && output.contains("1 operation returned false, counted as failed"),
+            "{output}"
         );
     }
     // A register of booleans, and a queue whose enqueue returns whether it had capacity.
@@ -130,8 +130,8 @@ fn an_operation_that_a_model_lacks_is_called_as_its_file_calls_it() {
         let reading = read(text.as_bytes(), &options).expect(&text);
         let question = Query::new(&QueryArgs { model: "queue", ..QueryArgs::default() }).expect("a question");
         let found = |operation| operation_word(text.as_bytes(), &options, operation);
-        let told = question.misfit_called(&reading.foreign, found).expect("no operation of a queue").reason;
-        assert!(told.starts_with(&format!("a queue has no operation \"{word}\"; it has")), "{told}");
+        let reason = question.misfit_called(&reading.foreign, found).expect("no operation of a queue").reason;
+        assert!(reason.starts_with(&format!("a queue has no operation \"{word}\"; it has")), "{reason}");
     }
 }
 
@@ -145,22 +145,27 @@ fn an_index_that_counts_by_client_is_no_order() {
     let events = ["0 invoke write 1", "0 ok write 1", "1 invoke read nil", "1 ok read 0"];
     let logged = |fields: [&str; 4]| with(&[0, 1, 2, 3].map(|event| (events[event], fields[event])));
     // The lines and the times agree, and the read came too late to see 0.
-    let (verdict, told) = ask(
+    let (verdict, output) = ask(
         &logged([":index 0 :time 1", ":index 1 :time 2", ":index 0 :time 3", ":index 1 :time 4"]),
         "register",
         false,
     );
-    assert!(verdict == "fail" && told.contains("the index on line 3 is that of an earlier event"), "{told}");
+    assert!(
+        verdict == "fail" && output.contains("the index on line 3 is that of an earlier event"),
+        "{output}"
+    );
     let overlapping =
         logged([":index 0 :time 1", ":index 1 :time 5", ":index 0 :time 2", ":index 1 :time 3"]);
-    let (verdict, told) = ask(&overlapping, "register", false);
-    assert!(verdict == "pass" && told.contains("ordered by their time"), "{told}");
+    let (verdict, output) = ask(&overlapping, "register", false);
+    assert!(verdict == "pass" && output.contains("ordered by their time"), "{output}");
     // Two concatenated client logs, with nothing else to order them by.
-    let told =
+    let output =
         read(logged([":index 0", ":index 1", ":index 0", ":index 1"]).as_bytes(), &ReadOptions::default());
     assert!(
-        told.as_ref().is_err_and(|told| told.contains("test:3: this index is that of an earlier event")),
-        "{told:?}"
+        output
+            .as_ref()
+            .is_err_and(|output| output.contains("test:3: this index is that of an earlier event")),
+        "{output:?}"
     );
     // The index counts operations, not events, so the two writes are concurrent.
     let operations = with(&[
@@ -171,8 +176,8 @@ fn an_index_that_counts_by_client_is_no_order() {
         ("0 invoke read nil", ":index 2"),
         ("0 ok read 1", ":index 2"),
     ]);
-    let (verdict, told) = ask(&operations, "register", false);
-    assert!(verdict == "pass" && told.contains("events are in the order of the lines"), "{told}");
+    let (verdict, output) = ask(&operations, "register", false);
+    assert!(verdict == "pass" && output.contains("events are in the order of the lines"), "{output}");
 }
 
 /// Checks staleness with the bound `age`. Returns the verdict, and the detected time unit with the printed result.
@@ -195,8 +200,8 @@ fn an_age_is_judged_in_the_unit_of_the_times() {
         "1 invoke read nil",
         "1 ok read 1",
     ];
-    let (verdict, told) = staleness(&edn(&events), SimDuration::secs(2));
-    assert!(verdict == "unknown" && told.contains("the events have none"), "{told}");
+    let (verdict, output) = staleness(&edn(&events), SimDuration::secs(2));
+    assert!(verdict == "unknown" && output.contains("the events have none"), "{output}");
     assert_eq!(
         staleness(&edn(&events).replace("read, :value 1", "read, :value 2"), SimDuration::secs(2)).0,
         "pass"
@@ -210,8 +215,8 @@ fn an_age_is_judged_in_the_unit_of_the_times() {
         let fields: Vec<String> = (0..6).map(|event| format!(":time {}", time(event) * unit)).collect();
         let text = with(&[0, 1, 2, 3, 4, 5].map(|event| (events[event], fields[event].as_str())));
         for (age, expected) in [(2, "fail"), (5, "pass")] {
-            let (verdict, told) = staleness(&text, SimDuration::secs(age));
-            assert!(verdict == expected && told.starts_with(name), "{age} s: {told}");
+            let (verdict, output) = staleness(&text, SimDuration::secs(age));
+            assert!(verdict == expected && output.starts_with(name), "{age} s: {output}");
         }
         // Timestamps in whole seconds leave one second of uncertainty.
         let expected = if unit == 1 { "pass" } else { "fail" };
@@ -234,14 +239,14 @@ fn clients_without_a_process_are_told_apart_by_their_nodes() {
         };
         events.iter().chain(&reads).map(event).collect::<String>()
     };
-    let (verdict, told) = ask(&logged("node", 1), "sequential", false);
-    assert!(verdict == "pass" && told.contains("no field `process`; using `node` instead"), "{told}");
+    let (verdict, output) = ask(&logged("node", 1), "sequential", false);
+    assert!(verdict == "pass" && output.contains("no field `process`; using `node` instead"), "{output}");
     // Nodes cannot stand for clients if an operation completes on a different node. An unknown field name does not
     // identify clients either.
     for (field, third, others) in [("node", 0, ""), ("who", 1, ", whatever their `who`")] {
-        let (verdict, told) = ask(&logged(field, third), "sequential", false);
+        let (verdict, output) = ask(&logged(field, third), "sequential", false);
         let note = format!("all count as one client{others};");
-        assert!(verdict == "fail" && told.contains(&note), "{told}");
+        assert!(verdict == "fail" && output.contains(&note), "{output}");
     }
 }
 

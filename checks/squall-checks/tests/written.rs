@@ -96,8 +96,8 @@ fn another_reader_of_edn_agrees() {
     let mut child = reader.spawn().expect("python3");
     child.stdin.take().expect("a pipe").write_all(written()[0].as_bytes()).expect("a reader");
     let output = child.wait_with_output().expect("an end");
-    let told = String::from_utf8(output.stdout).expect("text");
+    let printed = String::from_utf8(output.stdout).expect("text");
     let expected = "0 0 0 :invoke :write 1\n1 500 0 :ok :write 1\n2 2000 1 :invoke :write é\"\\\n\
                     4 4000 2 :invoke :read None\n5 4500 2 :ok :read é\"\\\n6 4500 1 :info :write é\"\\\n";
-    assert_eq!(told, expected);
+    assert_eq!(printed, expected);
 }

@@ -222,8 +222,8 @@ impl crate::stores::primary_backup::config::Commit {
 impl crate::kit::replicated_log::Log {
     #[doc(hidden)]
     #[deprecated = "renamed to `entries_after`"]
-    pub fn behind(&self, index: u64, most: usize) -> Vec<std::sync::Arc<crate::kit::replicated_log::Entry>> {
-        self.entries_after(index, most)
+    pub fn behind(&self, index: u64, max: usize) -> Vec<std::sync::Arc<crate::kit::replicated_log::Entry>> {
+        self.entries_after(index, max)
     }
 
     #[doc(hidden)]

@@ -46,10 +46,10 @@ macro_rules! deprecated_views {
         fn view_json(node: &Self::Node, moment: &$crate::interface::ObservedAt) -> Option<serde_json::Value> {
             $crate::compat::views::explicit::<Self>($crate::interface::NodeState::Up(node), Some(moment)).1
         }
-        fn glance(node: &Self::Node, glance: &mut sim_core::records::recording::StateSnapshot) {
+        fn glance(node: &Self::Node, snapshot: &mut sim_core::records::recording::StateSnapshot) {
             Self::inspect(
                 $crate::interface::NodeState::Up(node),
-                &mut $crate::interface::StateView::brief(glance),
+                &mut $crate::interface::StateView::brief(snapshot),
             );
         }
         fn stored(&self, disk: &sim_core::Disk) -> Option<$crate::interface::DiskView> {

@@ -288,8 +288,8 @@ pub trait Model:
     /// protocol's terms. The default adds nothing.
     #[doc(hidden)]
     #[deprecated(note = "implement or call `Model::inspect`")]
-    fn glance(node: &Self::Node, glance: &mut StateSnapshot) {
-        let _ = (node, glance);
+    fn glance(node: &Self::Node, snapshot: &mut StateSnapshot) {
+        let _ = (node, snapshot);
     }
 
     /// Describes the disk contents from which a crashed node would recover. Returns `None` if the model stores nothing

@@ -24,10 +24,10 @@ impl Command {
         writer.operation(&self.operation);
     }
 
-    /// Calls `tell` with the command's client value, if it has one.
-    pub fn carries(&self, tell: &mut dyn FnMut(PayloadItem<'_>)) {
+    /// Calls `emit` with the command's client value, if it has one.
+    pub fn carries(&self, emit: &mut dyn FnMut(PayloadItem<'_>)) {
         if let Some(value) = self.operation.call.value() {
-            tell(PayloadItem::Value(value));
+            emit(PayloadItem::Value(value));
         }
     }
 

@@ -100,12 +100,12 @@ impl KvStore {
             return (asked && session.serial == command.serial).then(|| session.answer.to_answer());
         }
         let answer = self.write(operation);
-        let told = asked.then(|| answer.to_answer());
+        let reply = asked.then(|| answer.to_answer());
         match self.sessions.get_mut(process) {
             Some(session) => (session.serial, session.answer) = (command.serial, answer),
             None => self.sessions.insert(process, Session { serial: command.serial, answer }),
         }
-        told
+        reply
     }
 
     /// Returns the result of a read-only operation.
@@ -115,13 +115,13 @@ impl KvStore {
         Answer::Value(match &operation.call {
             Call::Contains(item) => Value::Bool(items(value).contains(item)),
             Call::Txn(steps) => {
-                let mut told = steps.clone();
-                for step in &mut told {
+                let mut results = steps.clone();
+                for step in &mut results {
                     if let MicroOp::Read(key, seen) = step {
                         *seen = Some(self.get(Some(*key)).clone());
                     }
                 }
-                return Answer::Txn(told);
+                return Answer::Txn(results);
             }
             _ => value.clone(),
         })
@@ -171,48 +171,48 @@ impl KvStore {
             self.map.swap_remove(key.0);
             return CompactAnswer::Nil;
         }
-        let place = self.value_mut(operation.key);
+        let slot = self.value_mut(operation.key);
         let mut answer = CompactAnswer::Nil;
         match &operation.call {
-            Call::Write(value) => place.clone_from(value),
-            Call::Delete => *place = Value::Nil,
+            Call::Write(value) => slot.clone_from(value),
+            Call::Delete => *slot = Value::Nil,
             Call::Cas { from, to } => {
-                let equal = *place == *from;
+                let equal = *slot == *from;
                 if equal {
-                    place.clone_from(to);
+                    slot.clone_from(to);
                 }
                 answer = CompactAnswer::Bool(equal);
             }
-            Call::Append(value) => append(place, value),
+            Call::Append(value) => append(slot, value),
             Call::Add(n) => {
-                let sum = if let Value::Int(sum) = place { sum.wrapping_add(*n) } else { *n };
-                *place = Value::Int(sum);
+                let sum = if let Value::Int(sum) = slot { sum.wrapping_add(*n) } else { *n };
+                *slot = Value::Int(sum);
                 answer = CompactAnswer::Int(sum);
             }
             Call::Insert(value) => {
-                let fresh = !items(place).contains(value);
+                let fresh = !items(slot).contains(value);
                 if fresh {
-                    append(place, value);
+                    append(slot, value);
                 }
                 answer = CompactAnswer::Bool(fresh);
             }
             Call::Remove(value) => {
-                let was = items(place).iter().position(|item| item == value);
-                if let (Some(i), Value::List(list)) = (was, place) {
+                let was = items(slot).iter().position(|item| item == value);
+                if let (Some(i), Value::List(list)) = (was, slot) {
                     list.remove(i);
                 }
                 answer = CompactAnswer::Bool(was.is_some());
             }
-            Call::Enqueue(value) | Call::Push(value) => append(place, value),
+            Call::Enqueue(value) | Call::Push(value) => append(slot, value),
             Call::Dequeue => {
-                if let Value::List(list) = place
+                if let Value::List(list) = slot
                     && !list.is_empty()
                 {
                     answer = Answer::Value(list.remove(0)).into();
                 }
             }
             Call::Pop => {
-                if let Value::List(list) = place {
+                if let Value::List(list) = slot {
                     answer = Answer::Value(list.pop().unwrap_or_default()).into();
                 }
             }
@@ -222,15 +222,15 @@ impl KvStore {
     }
 
     fn transaction(&mut self, steps: &[MicroOp]) -> Answer {
-        let mut told = steps.to_vec();
-        for step in &mut told {
+        let mut results = steps.to_vec();
+        for step in &mut results {
             match step {
                 MicroOp::Append(key, value) => append(self.value_mut(Some(*key)), value),
                 MicroOp::Write(key, value) => self.value_mut(Some(*key)).clone_from(value),
                 MicroOp::Read(key, seen) => *seen = Some(self.get(Some(*key)).clone()),
             }
         }
-        Answer::Txn(told)
+        Answer::Txn(results)
     }
 
     /// Returns the number of duplicate writes that were skipped.
@@ -301,13 +301,13 @@ fn items(value: &Value) -> &[Value] {
 }
 
 /// Appends text to text, or an element to a list. Any other existing value is first turned into a list.
-fn append(place: &mut Value, value: &Value) {
-    match (&mut *place, value) {
-        (Value::Text(text), Value::Text(more)) => *place = Value::Text(format!("{text}{more}").into()),
-        (Value::Nil, Value::Text(_)) => place.clone_from(value),
+fn append(slot: &mut Value, value: &Value) {
+    match (&mut *slot, value) {
+        (Value::Text(text), Value::Text(more)) => *slot = Value::Text(format!("{text}{more}").into()),
+        (Value::Nil, Value::Text(_)) => slot.clone_from(value),
         (Value::List(list), _) => list.push(value.clone()),
-        (Value::Nil, _) => *place = Value::List(vec![value.clone()]),
-        (other, _) => *place = Value::List(vec![std::mem::take(other), value.clone()]),
+        (Value::Nil, _) => *slot = Value::List(vec![value.clone()]),
+        (other, _) => *slot = Value::List(vec![std::mem::take(other), value.clone()]),
     }
 }
 
@@ -366,9 +366,9 @@ mod tests {
             assert_eq!(apply(&mut store, serial, call.clone()), value(expected), "{call:?}");
         }
         let steps = vec![MicroOp::Append(Key(2), 1.into()), MicroOp::Read(Key(2), None)];
-        let told = apply(&mut store, 99, Call::Txn(steps));
+        let answer = apply(&mut store, 99, Call::Txn(steps));
         let expected = vec![MicroOp::Append(Key(2), 1.into()), MicroOp::Read(Key(2), Some(list(&[1])))];
-        assert_eq!(told, Some(Answer::Txn(expected)));
+        assert_eq!(answer, Some(Answer::Txn(expected)));
         let mut bytes = Vec::new();
         store.save(&mut bytes);
         let loaded = KvStore::load(true, &bytes).expect("what was saved");

@@ -96,10 +96,10 @@ impl Log {
         }
     }
 
-    /// Returns up to `most` entries after `index`.
+    /// Returns up to `max` entries after `index`.
     #[must_use]
-    pub fn entries_after(&self, index: u64, most: usize) -> Vec<Arc<Entry>> {
-        self.entries.iter().skip(index as usize).take(most).cloned().collect()
+    pub fn entries_after(&self, index: u64, max: usize) -> Vec<Arc<Entry>> {
+        self.entries.iter().skip(index as usize).take(max).cloned().collect()
     }
 
     /// Adds an entry at the end.
@@ -137,8 +137,8 @@ impl Log {
     pub fn fork_point(&self, theirs: &[Position]) -> Position {
         let ours = self.history();
         let common = |their: &Position| {
-            let own = ours.iter().find(|own| own.epoch == their.epoch)?;
-            Some(Position { epoch: own.epoch, index: own.index.min(their.index) })
+            let our = ours.iter().find(|our| our.epoch == their.epoch)?;
+            Some(Position { epoch: our.epoch, index: our.index.min(their.index) })
         };
         theirs.iter().rev().find_map(common).unwrap_or_default()
     }
@@ -225,7 +225,7 @@ mod tests {
         write.write(2, &mut bytes);
         log.restore(&bytes);
         assert_eq!(
-            (log.last(), log.get(2).map(|own| &**own)),
+            (log.last(), log.get(2).map(|entry| &**entry)),
             (Position { epoch: 2, index: 2 }, Some(&write))
         );
         log.restore(&bytes[..bytes.len() - 1]);

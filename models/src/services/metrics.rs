@@ -172,11 +172,11 @@ mod tests {
     use super::{RequestMetrics, WorkerMetrics};
 
     fn told(red: &mut RequestMetrics) -> BTreeMap<&'static str, i64> {
-        let mut told = BTreeMap::new();
+        let mut emitted = BTreeMap::new();
         red.emit(|name, value| {
-            told.insert(name, value);
+            emitted.insert(name, value);
         });
-        told
+        emitted
     }
 
     #[test]
@@ -194,9 +194,9 @@ mod tests {
     fn many_workers_over_years_have_a_utilisation() {
         let mut usage = WorkerMetrics::new(Time::ZERO);
         usage.busy(500_000, Time::ZERO);
-        let mut told = Vec::new();
+        let mut emitted = Vec::new();
         let year = Time::ZERO + SimDuration::secs(365 * 86_400);
-        usage.emit(1_000_000, 0, year, |name, value| told.push((name, value)));
-        assert_eq!(told[0], ("utilisation %", 50));
+        usage.emit(1_000_000, 0, year, |name, value| emitted.push((name, value)));
+        assert_eq!(emitted[0], ("utilisation %", 50));
     }
 }

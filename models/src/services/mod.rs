@@ -54,11 +54,11 @@ impl Model for Service {
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
         let plan = Arc::new(Plan::new(self, &cluster.places));
         let group = |(number, part): (usize, &graph::compile::Part)| {
-            let own = self.services.get(part.name).map(|spec| &spec.places);
-            let own = own.or(self.stores.get(part.name).map(|spec| &spec.places));
-            let own = own.or(self.topics.get(part.name).map(|spec| &spec.places));
-            let own = own.or((number == 0).then_some(&self.users.places));
-            let places = own.unwrap_or(&cluster.places);
+            let configured = self.services.get(part.name).map(|spec| &spec.places);
+            let configured = configured.or(self.stores.get(part.name).map(|spec| &spec.places));
+            let configured = configured.or(self.topics.get(part.name).map(|spec| &spec.places));
+            let configured = configured.or((number == 0).then_some(&self.users.places));
+            let zones = configured.unwrap_or(&cluster.places);
             NodeGroup {
                 name: part.name.to_string(),
                 count: part.count,
@@ -66,7 +66,7 @@ impl Model for Service {
                 processor: cluster.processor.clone(),
                 disk: cluster.disk.clone(),
                 clock: cluster.clock,
-                places: if places.is_empty() { cluster.places.clone() } else { places.clone() },
+                places: if zones.is_empty() { cluster.places.clone() } else { zones.clone() },
             }
         };
         plan.parts.iter().enumerate().map(group).collect()
@@ -123,15 +123,15 @@ impl Model for Service {
         at: Time,
     ) -> Option<SurvivingWrites> {
         let mut databases: BTreeMap<u16, Vec<(Peer, &Database)>> = BTreeMap::new();
-        for (part, own, database) in nodes.filter_map(|(peer, node)| node.database(peer)) {
-            databases.entry(part).or_default().push((own, database));
+        for (part, item, database) in nodes.filter_map(|(peer, node)| node.database(peer)) {
+            databases.entry(part).or_default().push((item, database));
         }
         let all = databases.values().filter_map(|nodes| database::lost_writes::survivors(nodes, at));
         all.reduce(|mut all, mut next| {
             all.writes.extend(next.writes);
             all.acknowledged
                 .iter_mut()
-                .for_each(|own| own.extend(next.acknowledged.take().unwrap_or_default()));
+                .for_each(|item| item.extend(next.acknowledged.take().unwrap_or_default()));
             all
         })
     }
@@ -144,7 +144,7 @@ impl Model for Service {
     }
 
     fn terminology() -> Terminology {
-        let own = Terminology::new()
+        let base = Terminology::new()
             .role("empty", RoleClass::Idle)
             .role("idle", RoleClass::Idle)
             .role("starting", RoleClass::Starting)
@@ -153,7 +153,7 @@ impl Model for Service {
             .role("rollout", RoleClass::Deploying)
             .role("rollback", RoleClass::Deploying)
             .role("unready", RoleClass::Other);
-        database::embedded::terminologies().iter().fold(own, Terminology::embedding)
+        database::embedded::terminologies().iter().fold(base, Terminology::embedding)
     }
 
     fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {

@@ -181,8 +181,8 @@ impl Sum {
         for (mark, count) in &record.marks {
             *self.marks.entry(mark.clone()).or_default() += count;
         }
-        if let Some(why) = not_linearizable(&record) {
-            panic!("seed {seed}: {why}");
+        if let Some(reason) = not_linearizable(&record) {
+            panic!("seed {seed}: {reason}");
         }
         let (ok, failed, unknown) = record.history.counts();
         (self.ok, self.failed, self.unknown) = (self.ok + ok, self.failed + failed, self.unknown + unknown);

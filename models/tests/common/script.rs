@@ -49,10 +49,10 @@ pub fn play(script: &str) -> String {
     let mut raft = Raft::default();
     let mut stage: Option<Stage> = None;
     let mut nodes = 3;
-    let mut told = String::new();
+    let mut output = String::new();
     for line in script.lines().map(str::trim) {
         if line.is_empty() || line.starts_with('#') {
-            let _ = writeln!(told, "{line}");
+            let _ = writeln!(output, "{line}");
             continue;
         }
         let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
@@ -63,18 +63,18 @@ pub fn play(script: &str) -> String {
                 let stage = stage.get_or_insert_with(|| Stage::new(&raft, nodes));
                 let words: Vec<&str> = rest.split_whitespace().collect();
                 stage.line(word, &words);
-                let _ = writeln!(told, "> {line}");
-                told.push_str(&std::mem::take(&mut stage.out));
+                let _ = writeln!(output, "> {line}");
+                output.push_str(&std::mem::take(&mut stage.out));
                 if let Some(violation) = &stage.violation {
-                    let _ = writeln!(told, "VIOLATED {}: {}", violation.property, violation.detail);
-                    return told;
+                    let _ = writeln!(output, "VIOLATED {}: {}", violation.property, violation.detail);
+                    return output;
                 }
                 continue;
             }
         }
-        let _ = writeln!(told, "> {line}");
+        let _ = writeln!(output, "> {line}");
     }
-    told
+    output
 }
 
 fn peer(name: &str) -> Peer {
@@ -268,8 +268,8 @@ impl Stage {
                 Effect::Status(status) => {
                     let _ = writeln!(self.out, "  {node} is {} in term {}", status.role, status.epoch);
                 }
-                Effect::Halt(why) => {
-                    let _ = writeln!(self.out, "  {node} halts: {why}");
+                Effect::Halt(reason) => {
+                    let _ = writeln!(self.out, "  {node} halts: {reason}");
                     self.nodes[node.index()].crash();
                     return;
                 }

@@ -121,8 +121,8 @@ impl<M: Model> Stage<M> {
 
     /// Returns the replies to `request` as (node, reply).
     pub fn replies_to(&self, request: u32) -> Vec<(u32, Reply)> {
-        let own = self.replies.iter().filter(|(number, ..)| *number == request);
-        own.map(|(_, node, reply)| (*node, reply.clone())).collect()
+        let matching = self.replies.iter().filter(|(number, ..)| *number == request);
+        matching.map(|(_, node, reply)| (*node, reply.clone())).collect()
     }
 
     /// Delivers messages until none are in flight.
@@ -132,9 +132,9 @@ impl<M: Model> Stage<M> {
 
     /// Delivers messages that match `fits(from, to, kind)` until none remain.
     pub fn deliver_if(&mut self, fits: impl Fn(u32, u32, &'static str) -> bool) {
-        let due = |(from, to, own): &(u32, u32, Message<M>)| fits(*from, *to, M::Node::message_kind(own));
-        while let Some(place) = self.mail.iter().position(due) {
-            let (from, to, message) = self.mail.remove(place);
+        let due = |(from, to, mail): &(u32, u32, Message<M>)| fits(*from, *to, M::Node::message_kind(mail));
+        while let Some(index) = self.mail.iter().position(due) {
+            let (from, to, message) = self.mail.remove(index);
             let effects = self.nodes[to as usize].message(Peer::node(from), message);
             self.carry_out(to, effects);
         }
@@ -147,7 +147,7 @@ impl<M: Model> Stage<M> {
 
     /// Drops the in-flight messages that match `fits(from, to, kind)`.
     pub fn lose_if(&mut self, fits: impl Fn(u32, u32, &'static str) -> bool) {
-        self.mail.retain(|(from, to, own)| !fits(*from, *to, M::Node::message_kind(own)));
+        self.mail.retain(|(from, to, message)| !fits(*from, *to, M::Node::message_kind(message)));
     }
 
     fn carry_out(&mut self, node: u32, effects: Effects<M::Node>) {
@@ -163,7 +163,7 @@ impl<M: Model> Stage<M> {
                     let effects = self.nodes[node as usize].synced(sync, SyncResult::Durable);
                     self.carry_out(node, effects);
                 }
-                Effect::Halt(why) => panic!("n{node} halts: {why}"),
+                Effect::Halt(reason) => panic!("n{node} halts: {reason}"),
                 _ => {}
             }
         }

@@ -17,21 +17,21 @@ fn found(bug: Bug) -> (usize, String) {
             *counts.entry(violation.property).or_default() += 1;
         }
     }
-    let most = counts.into_iter().max_by_key(|(_, count)| *count);
-    most.map(|(property, count)| (count, property)).unwrap_or_default()
+    let max = counts.into_iter().max_by_key(|(_, count)| *count);
+    max.map(|(property, count)| (count, property)).unwrap_or_default()
 }
 
 #[test]
 fn each_is_found_by_its_property() {
-    for (bug, property, least) in [
+    for (bug, property, min) in [
         (Bug::IgnoresLogs, "leader completeness", 20),
         (Bug::SkipsPrevious, "log matching", 8),
         (Bug::CutsAlways, "leader completeness", 8),
         (Bug::LeaderDrops, "leader append-only", 25),
         (Bug::AppliesEarly, "state machine safety", 20),
     ] {
-        let (count, most) = found(bug);
-        assert!(most == property && count >= least, "{bug:?}: {most} in {count} runs");
+        let (count, max) = found(bug);
+        assert!(max == property && count >= min, "{bug:?}: {max} in {count} runs");
     }
 }
 

@@ -124,7 +124,7 @@ fn wrong_reads_and_lost_sessions_are_found() {
     let with =
         |reads: Reads| move |seed| cluster(Raft { reads, ..Raft::default() }, 3, seed, network_chaos());
     assert!(found(20, with(Reads::Local)) > 15);
-    let own = |seed| {
+    let scenario = |seed| {
         let plain =
             Raft { check_quorum: false, pre_vote: false, leader_stickiness: false, ..Raft::default() };
         let raft = Raft { reads: Reads::LeaderLocal, ..plain };
@@ -132,7 +132,7 @@ fn wrong_reads_and_lost_sessions_are_found() {
         config.clients[0].routing = Routing::Own;
         config
     };
-    assert!(found(40, own) > 3);
+    assert!(found(40, scenario) > 3);
     let forgetful = |seed| {
         let mut config = cluster(Raft { sessions: false, ..Raft::default() }, 3, seed, chaos());
         config.clients[0].mix.operations = vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];

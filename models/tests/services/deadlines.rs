@@ -58,26 +58,26 @@ fn each_call_tells_what_is_left() {
             "(workers: 9, steps: [Work(Fixed(\"1ms\"))])",
         )
     };
-    let told = |margin: Option<u64>, policies: &str| {
+    let deadlines = |margin: Option<u64>, policies: &str| {
         let latency = Distribution::Fixed(SimDuration::ms(10));
         let run = Run { policies: patience(1000, margin), latency, drain: 2, ..Run::new(even(1.0), 4) };
-        let mut told = Told::default();
-        let record = run.observed(&graph(policies), &mut told);
+        let mut deadlines = Told::default();
+        let record = run.observed(&graph(policies), &mut deadlines);
         assert!(success(&record, 0, 2) > 0.999);
         // All calls to a node carry the same remaining time.
         [1, 2, 3].map(|node| {
-            let all = &told.0[&node];
+            let all = &deadlines.0[&node];
             assert!(!all.is_empty() && all.iter().all(|one| *one == all[0]), "{node}: {all:?}");
             all[0]
         })
     };
     // 1 s minus a 100 ms margin minus 10 ms of latency to the users' node. Each service then subtracts its own work.
-    assert_eq!(told(Some(100), "[]"), [Some(890), Some(840), Some(770)]);
+    assert_eq!(deadlines(Some(100), "[]"), [Some(890), Some(840), Some(770)]);
     // A short timeout tightens the deadline; a long one does not extend it.
-    assert_eq!(told(Some(100), "[Timeout(\"200ms\")]"), [Some(890), Some(840), Some(200)]);
-    assert_eq!(told(Some(100), "[Timeout(\"9s\")]"), [Some(890), Some(840), Some(770)]);
+    assert_eq!(deadlines(Some(100), "[Timeout(\"200ms\")]"), [Some(890), Some(840), Some(200)]);
+    assert_eq!(deadlines(Some(100), "[Timeout(\"9s\")]"), [Some(890), Some(840), Some(770)]);
     // Without a client deadline, a service's own timeout is not propagated.
-    assert_eq!(told(None, "[Timeout(\"200ms\")]"), [None, None, None]);
+    assert_eq!(deadlines(None, "[Timeout(\"200ms\")]"), [None, None, None]);
 }
 
 #[test]
@@ -91,12 +91,12 @@ fn what_is_too_late_is_not_done_three_services_further_on() {
     );
     let run =
         |margin| Run { policies: patience(500, margin), drain: 2, ..Run::new(even(20.0), 62) }.record(&graph);
-    let (told, untold) = (run(Some(0)), run(None));
-    let (kept, lost) = (success(&told, 10, 60), success(&untold, 10, 60));
+    let (informed, untold) = (run(Some(0)), run(None));
+    let (kept, lost) = (success(&informed, 10, 60), success(&untold, 10, 60));
     println!("answered in time: told {kept:.3}, untold {lost:.3}");
     assert!((0.49..=0.51).contains(&kept), "half is the capacity: {kept}");
     assert_eq!(lost, 0.0, "everything waits for longer than anybody does");
-    assert!(mark(&told, "dropped unserved") > 500 && mark(&untold, "dropped unserved") == 0);
+    assert!(mark(&informed, "dropped unserved") > 500 && mark(&untold, "dropped unserved") == 0);
 }
 
 #[test]
@@ -121,15 +121,15 @@ fn a_call_ends_with_the_deadline_and_no_other_follows() {
     let asked = untold.history.entries.len() as i64;
     assert!(asked > 190);
     assert_eq!(attempts(&untold), (asked, asked), "the front does not know that nobody waits");
-    let told = run(Some(10), "", "");
-    assert_eq!(attempts(&told), (asked, 0));
-    assert_eq!(mark(&told, "stopped"), 0, "who has begun goes on, unless it is to stop");
+    let informed = run(Some(10), "", "");
+    assert_eq!(attempts(&informed), (asked, 0));
+    assert_eq!(mark(&informed, "stopped"), 0, "who has begun goes on, unless it is to stop");
     let stops = run(Some(10), "", "abandoned: Stops,");
     assert_eq!(mark(&stops, "stopped"), asked as u64);
     // Each call occupies one of 20 workers for 1 s, or for 0.29 s if work stops at the deadline.
     let busy = |record| total(record, "utilisation %", 5, 20) as f64 / 15.0;
-    println!("busy: told {}%, stops {}%", busy(&told), busy(&stops));
-    assert!((49.0..=51.0).contains(&busy(&told)), "{}", busy(&told));
+    println!("busy: told {}%, stops {}%", busy(&informed), busy(&stops));
+    assert!((49.0..=51.0).contains(&busy(&informed)), "{}", busy(&informed));
     assert!((14.0..=15.5).contains(&busy(&stops)), "{}", busy(&stops));
 }
 

@@ -39,12 +39,12 @@ fn said(front: &str, users: &str) -> (BTreeMap<&'static str, [u32; 3]>, Record) 
                 steps: [Call((to: \"db\", policies: [Retry((attempts: 3)), Timeout(\"20ms\")])), Work(Fixed(\"1ms\"))]),
             \"db\": (workers: 9, steps: [Work(Exponential(mean: \"10ms\"))]) }})"
     );
-    let mut said = Said::default();
+    let mut observer = Said::default();
     let latency = Distribution::Fixed(SimDuration::ms(1));
     let run = Run { latency, drain: 3, ..Run::new(even(80.0), 32) };
-    let record = run.observed(&graph, &mut said);
+    let record = run.observed(&graph, &mut observer);
     let mut counts = BTreeMap::<_, [u32; 3]>::new();
-    for (at, what) in said.0 {
+    for (at, what) in observer.0 {
         let part = match at.0 % 1_500_000_000 {
             0 => 2,
             1_000_000_001.. => 1,

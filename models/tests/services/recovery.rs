@@ -12,7 +12,7 @@ fn answered(calls: &str, services: &str, faults: &[&str], from: u64, until: u64)
     let graph = format!("(users: (calls: [{calls}]), services: {{ {services} }}, window: Some(\"1s\"))");
     let options = ron::Options::default().with_default_extension(ron::extensions::Extensions::IMPLICIT_SOME);
     let fault =
-        |text: &&str| options.from_str::<FaultLine>(text).unwrap_or_else(|why| panic!("{text}: {why}"));
+        |text: &&str| options.from_str::<FaultLine>(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
     let latency = Distribution::Fixed(SimDuration::us(250));
     let faults = faults.iter().map(fault).collect();
     let share = success(
@@ -159,9 +159,9 @@ fn instances_are_ejected_when_envoy_ejects_them() {
     found.sort_by_key(|(host, from, _)| (*host, *from));
     ejected.sort_by_key(|(host, from, _)| (*host, *from));
     assert_eq!(found.len(), ejected.len(), "{found:?}\n{ejected:?}");
-    for (own, envoys) in found.iter().zip(&ejected) {
-        let near = own.1.abs_diff(envoys.1) < 150 && own.2.abs_diff(envoys.2) < 150;
-        assert!(own.0 == envoys.0 && near, "{own:?} {envoys:?}");
+    for (actual, envoys) in found.iter().zip(&ejected) {
+        let near = actual.1.abs_diff(envoys.1) < 150 && actual.2.abs_diff(envoys.2) < 150;
+        assert!(actual.0 == envoys.0 && near, "{actual:?} {envoys:?}");
     }
     for (when, envoys) in shares {
         let got = all
@@ -169,9 +169,9 @@ fn instances_are_ejected_when_envoy_ejects_them() {
             .map(|host| calls.iter().filter(|(ms, to)| when.contains(ms) && *to == host).count() as f64);
         let total = (when.end - when.start) as f64 / 20.0;
         let sum: u64 = envoys.iter().sum();
-        for (own, envoy) in got.zip(&envoys) {
-            let (own, envoy) = (own / total, *envoy as f64 / sum as f64);
-            assert!((own - envoy).abs() < 0.1, "{when:?}: {own} {envoy}");
+        for (actual, envoy) in got.zip(&envoys) {
+            let (actual, envoy) = (actual / total, *envoy as f64 / sum as f64);
+            assert!((actual - envoy).abs() < 0.1, "{when:?}: {actual} {envoy}");
         }
     }
 }

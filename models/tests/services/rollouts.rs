@@ -132,7 +132,7 @@ fn a_budget_holds_back_evictions() {
     budget("MaxUnavailable(1)", (one, 3));
     budget("MinAvailable(\"75%\")", (one, 3));
     let (seen, _) = run(&format!("{QUICK}, {drain}, disruption_budget: MinAvailable(\"100%\")"), 50.0);
-    assert!(seen.least_ready == 4 && seen.told.iter().all(|told| told.ends_with("eviction refused")));
+    assert!(seen.least_ready == 4 && seen.told.iter().all(|message| message.ends_with("eviction refused")));
 }
 
 #[test]

@@ -11,7 +11,8 @@ fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&s
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"10s\")], balancer: (choose: LeastConnections))]), \
          services: {{ \"api\": ({service}, steps: [Work(Fixed(\"50ms\"))], autoscale: ({autoscale})) }})"
     );
-    let fault = |text: &&str| ron::from_str::<FaultLine>(text).unwrap_or_else(|why| panic!("{text}: {why}"));
+    let fault =
+        |text: &&str| ron::from_str::<FaultLine>(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
     let faults = faults.iter().map(fault).collect();
     Run { faults, drain: 15, latency: Distribution::Fixed(SimDuration::us(100)), ..Run::new(load, seconds) }
         .record(&graph)
@@ -20,9 +21,9 @@ fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&s
 /// Returns each change of the instance count as (second, count).
 fn decisions(record: &Record) -> Vec<(u64, i64)> {
     let mut list: Vec<(u64, i64)> = Vec::new();
-    for own in &record.measures["instances"] {
-        if list.last().is_none_or(|last| last.1 != own.value) {
-            list.push((own.at.0 / 1_000_000_000, own.value));
+    for measure in &record.measures["instances"] {
+        if list.last().is_none_or(|last| last.1 != measure.value) {
+            list.push((measure.at.0 / 1_000_000_000, measure.value));
         }
     }
     list
@@ -35,7 +36,7 @@ const STEADY: &str = "min: 2, max: 20, start: Fixed(\"20s\"), rule: Target([Cpu(
 fn a_steady_load_settles_where_the_formula_says() {
     let record = record(even(100.0), 600, "instances: 4, workers: 2", STEADY, &[]);
     // 4 · 62.5% / 50% = 5 instances, which meets the target.
-    let found: Vec<i64> = decisions(&record).into_iter().map(|own| own.1).collect();
+    let found: Vec<i64> = decisions(&record).into_iter().map(|decision| decision.1).collect();
     assert_eq!(found, [4, 5]);
     assert_eq!((record.marks["scaled up"], record.marks["instance ready"]), (1, 1));
     assert!(record.history.entries.iter().all(|entry| entry.is_ok()));
@@ -46,7 +47,7 @@ fn it_shrinks_five_minutes_after_the_load_without_losing_a_call() {
     let record = record(even(40.0), 900, "instances: 10, workers: 2", STEADY, &[]);
     // Two busy cores of 20: 10 · 10% / 50% = 2.
     let found = decisions(&record);
-    assert_eq!(found.iter().map(|own| own.1).collect::<Vec<_>>(), [10, 2]);
+    assert_eq!(found.iter().map(|decision| decision.1).collect::<Vec<_>>(), [10, 2]);
     assert!((300..=345).contains(&found[1].0), "{found:?}");
     assert_eq!(record.marks["instance stops"], 8);
     assert!(record.history.entries.iter().all(|entry| entry.is_ok()));
@@ -70,7 +71,7 @@ fn steps_add_what_they_say_and_then_wait() {
     let record = record(even(100.0), 400, "instances: 2, workers: 2", settings, &[]);
     // At first all 4 workers are busy. After scaling, 5 of 10 are, which is below every step's threshold.
     let found = decisions(&record);
-    assert_eq!(found.iter().map(|own| own.1).collect::<Vec<_>>(), [2, 5]);
+    assert_eq!(found.iter().map(|decision| decision.1).collect::<Vec<_>>(), [2, 5]);
 }
 
 #[test]
@@ -79,8 +80,8 @@ fn a_crashed_instance_reports_nothing_and_returns_after_its_start() {
         "(when: At(\"60s\"), target: Nodes([\"api1\"]), fault: Crash(KeepAll), lasts: Some(Fixed(\"30s\")))";
     let record = record(even(100.0), 400, "instances: 5, workers: 2", STEADY, &[crash]);
     assert_eq!(record.marks["instance starts"], record.marks["instance ready"]);
-    let most = decisions(&record).iter().map(|own| own.1).max();
-    assert!(most <= Some(7), "{:?}", decisions(&record));
+    let max = decisions(&record).iter().map(|decision| decision.1).max();
+    assert!(max <= Some(7), "{:?}", decisions(&record));
 }
 
 const FUNCTION: &str = "min: 0, max: 10, start: Fixed(\"500ms\"), rule: OnDemand(idle: \"60s\")";
@@ -129,8 +130,8 @@ fn a_function_goes_on_after_its_instances_have_crashed() {
         );
         let record = record(even(20.0), 100, "instances: 0, workers: 2", FUNCTION, &[&crash]);
         let after = |from: u64| {
-            let asked = record.history.entries.iter().filter(|own| own.invoked.0 >= from * 1_000_000_000);
-            asked.filter(|own| !own.is_ok()).count()
+            let asked = record.history.entries.iter().filter(|entry| entry.invoked.0 >= from * 1_000_000_000);
+            asked.filter(|entry| !entry.is_ok()).count()
         };
         assert_eq!(after(36), 0, "{fault}");
     }

@@ -74,8 +74,8 @@ fn losers_of_a_hedge_do_not_eject_who_is_well() {
     let each: Vec<i64> = (1..=20)
         .map(|node| requests.iter().filter(|m| m.node.index() == node).map(|m| m.value).sum())
         .collect();
-    let (least, most) = (each.iter().min().expect("20"), each.iter().max().expect("20"));
-    assert!(*least as f64 > 0.8 * *most as f64, "{each:?}");
+    let (min, max) = (each.iter().min().expect("20"), each.iter().max().expect("20"));
+    assert!(*min as f64 > 0.8 * *max as f64, "{each:?}");
     // With `propagate_cancel`, the losing attempts are cancelled, which is not a failure either.
     assert_eq!(record.history.counts().1, 0);
 }
@@ -179,12 +179,12 @@ fn who_stands_still_neither_hears_of_twins_nor_tells_of_its_own() {
     // pause in between.
     let apart = Distribution::Uniform { min: SimDuration::us(100), max: SimDuration::ms(20) };
     for latency in [Distribution::Fixed(SimDuration::us(100)), apart] {
-        let mut stood = Stood::default();
+        let mut pauses = Stood::default();
         let run = Run { latency, drain: 5, ..Run::new(poisson(1000.0), 20) };
-        run.observed(&graph, &mut stood);
-        assert!(stood.from.len() > 100, "{} pauses", stood.from.len());
-        for (what, list) in [("called off", &stood.called_off), ("begun", &stood.begun)] {
-            let (still, at_once) = stood.within(list);
+        run.observed(&graph, &mut pauses);
+        assert!(pauses.from.len() > 100, "{} pauses", pauses.from.len());
+        for (what, list) in [("called off", &pauses.called_off), ("begun", &pauses.begun)] {
+            let (still, at_once) = pauses.within(list);
             println!("{what}: {} times, {still} by who stood still, {at_once} as it went on", list.len());
             assert_eq!(still, 0, "{what}");
             assert!(list.len() > 1000 && at_once > 50, "{what}: {} and {at_once}", list.len());

@@ -33,8 +33,8 @@ fn row(name: &str, at_most: Option<f64>, took: f64, verdict: &str) {
 /// Prints one line for checking alone and one that includes parsing.
 fn rows(name: &str, at_most: f64, (parsing, checking): (f64, f64), verdict: &str) {
     row(name, Some(at_most), checking, verdict);
-    let told = format!("parsing {parsing:.2}");
-    row("  the same, parsing and checking", Some(at_most), parsing + checking, &told);
+    let note = format!("parsing {parsing:.2}");
+    row("  the same, parsing and checking", Some(at_most), parsing + checking, &note);
 }
 
 fn folder() -> PathBuf {
@@ -84,8 +84,8 @@ fn corpora(wanted: &impl Fn(&str) -> bool) {
             sum.porcupine += porcupine.parse::<f64>().unwrap_or(0.0);
         }
         let verdicts = if sum.wrong.is_empty() { "all right".to_owned() } else { sum.wrong.join(" ") };
-        let told = format!("{} files, {verdicts}; Porcupine {:.2}", sum.files, sum.porcupine);
-        rows(name, sum.porcupine * share, (sum.parsing, sum.checking), &told);
+        let note = format!("{} files, {verdicts}; Porcupine {:.2}", sum.files, sum.porcupine);
+        rows(name, sum.porcupine * share, (sum.parsing, sum.checking), &note);
     }
 }
 
@@ -151,8 +151,8 @@ fn isolation(wanted: &impl Fn(&str) -> bool) {
             .iter()
             .map(|finding| format!("{} {}", finding.count, finding.anomaly))
             .collect();
-        let told = format!("{}; Elle 4,700–10,000", found.join(", "));
-        rows(name, 500.0, (parsing, took), &told);
+        let note = format!("{}; Elle 4,700–10,000", found.join(", "));
+        rows(name, 500.0, (parsing, took), &note);
     }
     let name = "list-append, strictly serializable, 1,000,000 transactions";
     if wanted(name) {

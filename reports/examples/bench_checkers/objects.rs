@@ -104,7 +104,7 @@ impl Object {
                 self.elements.push_back(*n);
                 Value::Nil
             }
-            Call::Dequeue if model == Model::PriorityQueue => taken(self.heap.pop().map(|least| least.0)),
+            Call::Dequeue if model == Model::PriorityQueue => taken(self.heap.pop().map(|min| min.0)),
             Call::Dequeue => taken(self.elements.pop_front()),
             _ => taken(self.elements.pop_back()),
         }

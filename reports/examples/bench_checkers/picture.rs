@@ -32,7 +32,7 @@ pub(crate) fn draw(csv: &Path, svg: &Path) -> Result<(), String> {
 
 fn read(text: &str) -> Result<Vec<Series>, String> {
     let mut all: Vec<Series> = Vec::new();
-    let mut places: BTreeMap<String, usize> = BTreeMap::new();
+    let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
     for line in text.lines().skip(1) {
         let (title, rest) = line[1..].split_once('"').ok_or_else(|| format!("not a line: {line}"))?;
         let fields: Vec<&str> = rest.split(',').collect();
@@ -45,33 +45,33 @@ fn read(text: &str) -> Result<Vec<Series>, String> {
         let (Ok(length), Ok(milliseconds)) = (length.parse::<f64>(), milliseconds.parse::<f64>()) else {
             return Err(format!("not numbers: {line}"));
         };
-        let place = *places.entry(title.to_owned()).or_insert_with(|| {
+        let index = *indexes.entry(title.to_owned()).or_insert_with(|| {
             all.push(Series { title: title.to_owned(), promise: (*promise).to_owned(), points: Vec::new() });
             all.len() - 1
         });
-        all[place].points.push((length, milliseconds));
+        all[index].points.push((length, milliseconds));
     }
     Ok(all)
 }
 
 fn picture(all: &[Series]) -> String {
     let mut canvas = Canvas::new("checkers", WIDTH);
-    let told = "milliseconds on one thread against the operations (or transactions) of a history that holds, both \
+    let subtitle = "milliseconds on one thread against the operations (or transactions) of a history that holds, both \
                 logarithmic; dashed: the growth that the algorithm promises, drawn through the last point";
-    let top = heading(&mut canvas, "time against length", "what the checkers cost", told) + 30.0;
+    let top = heading(&mut canvas, "time against length", "what the checkers cost", subtitle) + 30.0;
     let width = (WIDTH - 2.0 * MARGIN - GAP * COLUMNS as f64) / COLUMNS as f64 + 14.0;
-    for (place, series) in all.iter().enumerate() {
-        let (row, column) = (place / COLUMNS, place % COLUMNS);
+    for (index, series) in all.iter().enumerate() {
+        let (row, column) = (index / COLUMNS, index % COLUMNS);
         let x = MARGIN + 52.0 + (width + GAP - 14.0) * column as f64;
         panel(&mut canvas, series, Rect::new(x, top + 24.0 + ROW * row as f64, width, HEIGHT));
     }
     let rows = all.len().div_ceil(COLUMNS) as f64;
-    canvas.finish(top + ROW * rows, "Time against length of every checker", told)
+    canvas.finish(top + ROW * rows, "Time against length of every checker", subtitle)
 }
 
-/// Returns a logarithmic axis between the powers of ten that enclose `least` and `greatest`.
-fn decades(least: f64, greatest: f64) -> Axis {
-    let (low, high) = (libm::floor(libm::log10(least)) as i32, libm::ceil(libm::log10(greatest)) as i32);
+/// Returns a logarithmic axis between the powers of ten that enclose `min` and `greatest`.
+fn decades(min: f64, greatest: f64) -> Axis {
+    let (low, high) = (libm::floor(libm::log10(min)) as i32, libm::ceil(libm::log10(greatest)) as i32);
     let power = |exponent: i32| libm::pow(10.0, f64::from(exponent));
     let every = if high - low > 4 { 2 } else { 1 };
     let ticks = (low..=high).step_by(every).map(|exponent| (power(exponent), named(power(exponent))));
@@ -90,9 +90,9 @@ fn named(value: f64) -> String {
 fn panel(canvas: &mut Canvas, series: &Series, rect: Rect) {
     let all = &series.points;
     let (Some(&first), Some(&last)) = (all.first(), all.last()) else { return };
-    let least = all.iter().map(|point| point.1).fold(f64::MAX, f64::min).max(1e-3);
-    let most = all.iter().map(|point| point.1).fold(0.0, f64::max).max(2e-3);
-    let chart = Chart { rect, x: decades(first.0, last.0), y: decades(least, most) };
+    let min = all.iter().map(|point| point.1).fold(f64::MAX, f64::min).max(1e-3);
+    let max = all.iter().map(|point| point.1).fold(0.0, f64::max).max(2e-3);
+    let chart = Chart { rect, x: decades(first.0, last.0), y: decades(min, max) };
     canvas.text(rect.x - 44.0, rect.y - 36.0, &series.title, &LABEL.bold());
     let exponent = series.promise.replace("^1.5", "¹·⁵").replace("^2", "²");
     canvas.text(rect.x - 44.0, rect.y - 18.0, &format!("ms, promised {exponent}"), &SMALL.color(MUTED));

@@ -37,12 +37,12 @@ pub fn percentiles(run: &Run<'_>) -> Option<String> {
             let rank = ((share * bin.len() as f64 - 1e-9).ceil().max(1.0) as usize).min(bin.len());
             points.push((index as u64 * width + width / 2, bin[rank - 1] as f64 / 1e6));
         }
-        let most = points.iter().map(|(_, ms)| *ms).fold(0.0, f64::max);
-        Line { name: name.to_string(), said: format!("at most {}", duration(most * 1e6)), points }
+        let max = points.iter().map(|(_, ms)| *ms).fold(0.0, f64::max);
+        Line { name: name.to_string(), said: format!("at most {}", duration(max * 1e6)), points }
     };
     let mut lines = vec![line("p50", 0.5), line("p90", 0.9), line("p99", 0.99)];
     let values = || lines.iter().flat_map(|line| line.points.iter().map(|(_, ms)| *ms));
-    let (least, greatest) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
+    let (min, greatest) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
     let words = |axis| ChartOptions {
         picture: "percentiles",
         width: run.width(),
@@ -51,13 +51,13 @@ pub fn percentiles(run: &Run<'_>) -> Option<String> {
         at_least: 0.001,
         level: None,
     };
-    if greatest <= LOG_SCALE_RATIO * least {
+    if greatest <= LOG_SCALE_RATIO * min {
         return over_time(record, lines, words("milliseconds"));
     }
     for point in lines.iter_mut().flat_map(|line| &mut line.points) {
         point.1 *= 1e6;
     }
     let words = words("latency, logarithmic");
-    let axis = |greatest_ns| Axis::log_durations(least * 1e6, greatest_ns, words.axis);
+    let axis = |greatest_ns| Axis::log_durations(min * 1e6, greatest_ns, words.axis);
     over_time_with_axis(record, lines, words, axis)
 }

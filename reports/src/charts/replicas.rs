@@ -20,10 +20,10 @@ pub fn replica_lag(run: &Run<'_>) -> Option<String> {
     let last = |line: &Line| line.points.last().map_or(0.0, |(_, value)| *value);
     let end = match lines.iter().map(last).fold(0.0, f64::max) {
         0.0 => "in the end all replicas are alike".to_string(),
-        most => format!("in the end still {}", whole(most as u64)),
+        max => format!("in the end still {}", whole(max as u64)),
     };
-    let most = count(highest.greatest() as u64, "object");
-    let story = format!("{} is behind another replica on up to {most}; {end}", highest.name);
+    let max = count(highest.greatest() as u64, "object");
+    let story = format!("{} is behind another replica on up to {max}; {end}", highest.name);
     let words = ChartOptions {
         picture: "replicas",
         width: run.width(),
@@ -43,8 +43,8 @@ pub fn siblings(run: &Run<'_>) -> Option<String> {
         return None;
     }
     let highest = highest(&lines)?;
-    let most = whole(highest.greatest() as u64);
-    let story = format!("{} holds up to {most} versions of one object side by side", highest.name);
+    let max = whole(highest.greatest() as u64);
+    let story = format!("{} holds up to {max} versions of one object side by side", highest.name);
     let words = ChartOptions {
         picture: "siblings",
         width: run.width(),
@@ -62,11 +62,11 @@ fn lines(record: &Record, name: &str) -> Vec<Line> {
         nodes.entry(measure.node.index()).or_default().push(measure);
     }
     let line = |(node, list): (usize, Vec<&Measure>)| {
-        let most = list.iter().map(|own| own.value).max().unwrap_or(0).unsigned_abs();
+        let max = list.iter().map(|item| item.value).max().unwrap_or(0).unsigned_abs();
         Line {
-            name: record.nodes.get(node).map_or_else(|| format!("n{node}"), |own| own.name.clone()),
-            said: format!("at most {}", whole(most)),
-            points: list.iter().map(|own| (own.at.0, own.value as f64)).collect(),
+            name: record.nodes.get(node).map_or_else(|| format!("n{node}"), |item| item.name.clone()),
+            said: format!("at most {}", whole(max)),
+            points: list.iter().map(|item| (item.at.0, item.value as f64)).collect(),
         }
     };
     nodes.into_iter().map(line).collect()

@@ -43,7 +43,7 @@ pub fn staleness(run: &Run<'_>) -> Option<String> {
     let points: Vec<(u64, f64)> = windows.iter().map(share).collect();
     let stale = ages.iter().filter(|age| age.versions > 0).count();
     let oldest = duration(oldest.0 as f64);
-    let said = format!("{stale} of {}, up to {oldest} old", ages.len());
+    let summary = format!("{stale} of {}, up to {oldest} old", ages.len());
     let story = format!(
         "{stale} of {} reads missed a write that had ended before they began, by up to {oldest}",
         ages.len()
@@ -56,5 +56,5 @@ pub fn staleness(run: &Run<'_>) -> Option<String> {
         at_least: 1.0,
         level: None,
     };
-    over_time(run.record, vec![Line { name: "stale reads".into(), said, points }], words)
+    over_time(run.record, vec![Line { name: "stale reads".into(), said: summary, points }], words)
 }

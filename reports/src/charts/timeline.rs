@@ -153,13 +153,13 @@ fn lane_background(
     let baseline = rect.y + rect.h / 2.0 + if with_place { -2.0 } else { 5.5 };
     canvas.text(rect.x - 8.0, baseline, &name, &LABEL.bold().end());
     if with_place {
-        let place = fit(&lane.place, SMALL.size, false, room);
-        canvas.text(rect.x - 8.0, baseline + 16.0, &place, &SMALL.color(MUTED).end());
+        let location = fit(&lane.place, SMALL.size, false, room);
+        canvas.text(rect.x - 8.0, baseline + 16.0, &location, &SMALL.color(MUTED).end());
     }
     canvas.rect(rect, &Paint::solid(LANE_BG));
     let end = paint.lanes.end_ns;
     let mut tinted_to = f64::MIN;
-    for (place, fault) in
+    for (location, fault) in
         run.record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none())
     {
         let x = paint.chart.at_x(fault.at.0 as f64);
@@ -168,7 +168,7 @@ fn lane_background(
             continue;
         }
         let band = Rect::new(x, rect.y, right - x, rect.h);
-        if let Some(cut) = cuts.iter().find(|cut| cut.fault == place) {
+        if let Some(cut) = cuts.iter().find(|cut| cut.fault == location) {
             let is_cut_off = cut.nodes.contains(&index);
             let fill = if is_cut_off { CUT_OFF } else { crate::draw::canvas::Fill::Solid(UNDER_FAULT) };
             canvas.rect(band, &Paint::filled(fill));
@@ -201,13 +201,13 @@ fn legend(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> Vec<LegendEntry> {
         .roles
         .iter()
         .enumerate()
-        .filter(|(place, role)| {
-            let role_used = used(&|s| s.role == *place && s.running == ProcessState::Up);
+        .filter(|(index, role)| {
+            let role_used = used(&|s| s.role == *index && s.running == ProcessState::Up);
             role_used && (!role.is_empty() || lanes.roles.len() == 1)
         })
-        .map(|(place, role)| {
+        .map(|(index, role)| {
             let word = if role.is_empty() { "up".to_string() } else { role.clone() };
-            LegendEntry { paint: role_key(roles, role, place.saturating_sub(1)), word }
+            LegendEntry { paint: role_key(roles, role, index.saturating_sub(1)), word }
         })
         .take(10)
         .collect();

@@ -131,8 +131,8 @@ fn lay_out(ops: &[WitnessOperation<'_>], width: f64) -> (Spans, f64) {
         }
         // Scale the layout uniformly to fill the available width.
         let stretch = if total > 0.0 { (to - from) / total } else { 1.0 };
-        let place = |x: f64| if x == f64::MAX { to + 14.0 } else { from + x * stretch };
-        return (spans.into_iter().map(|(a, b)| (place(a), place(b))).collect::<Vec<_>>(), max_width);
+        let to_x = |x: f64| if x == f64::MAX { to + 14.0 } else { from + x * stretch };
+        return (spans.into_iter().map(|(a, b)| (to_x(a), to_x(b))).collect::<Vec<_>>(), max_width);
     }
     (Vec::new(), 0.0)
 }
@@ -331,7 +331,7 @@ fn edge_labels(canvas: &mut Canvas, arrows: &[(Arrow, String)], bars: &[Rect], t
     for (arrow, kind) in arrows {
         let (color, ..) = edge_style(kind);
         let style = SMALL.bold().color(color).halo();
-        let places: Vec<_> = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8]
+        let positions: Vec<_> = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8]
             .iter()
             .flat_map(|t| {
                 let (x, y) = arrow.at(*t);
@@ -339,7 +339,7 @@ fn edge_labels(canvas: &mut Canvas, arrows: &[(Arrow, String)], bars: &[Rect], t
             })
             .collect();
         let text = fit(kind, SMALL.size, true, 160.0);
-        if let Some((x, y, style)) = taken.place(&text, &places, &bounds) {
+        if let Some((x, y, style)) = taken.place(&text, &positions, &bounds) {
             canvas.text(x, y, &text, &style);
         }
     }
@@ -384,8 +384,8 @@ fn draw_explanation(
     }
     y += 6.0;
     // Slides omit the explanation and leave it to the presenter.
-    let most = if canvas.width() <= SLIDE_WIDTH { 0 } else { 24 };
-    for step in witness.story.iter().take(most) {
+    let max = if canvas.width() <= SLIDE_WIDTH { 0 } else { 24 };
+    for step in witness.story.iter().take(max) {
         canvas.rect(Rect::new(MARGIN + 12.0, y - 9.0, 7.0, 7.0), &Paint::solid(ALARM));
         for line in wrap(step, LABEL.size, false, max_width, 4) {
             canvas.text(MARGIN + 34.0, y, &line, &LABEL);

@@ -8,8 +8,8 @@ use crate::draw::style::RoleStyle;
 impl RoleStyle {
     /// Returns the style for a role. `index` is the role's position among all roles, in order of first appearance.
     #[must_use]
-    pub fn of(role: &str, place: usize) -> RoleStyle {
-        RoleStyle::of_role(&Roles::default(), role, place)
+    pub fn of(role: &str, index: usize) -> RoleStyle {
+        RoleStyle::of_role(&Roles::default(), role, index)
     }
 }
 
@@ -103,7 +103,7 @@ pub(crate) mod pictures {
 
     /// Returns the legend swatch for a role.
     #[must_use]
-    pub fn key(role: &str, place: usize) -> Paint {
-        role_key(&Roles::default(), role, place)
+    pub fn key(role: &str, index: usize) -> Paint {
+        role_key(&Roles::default(), role, index)
     }
 }

@@ -67,9 +67,9 @@ mod tests {
                 value,
             });
         }
-        let told: Vec<(u64, u32, String)> =
+        let changes: Vec<(u64, u32, String)> =
             statuses(&record).iter().map(|s| (s.at.0, s.node.raw(), s.role.clone())).collect();
-        let later: Vec<_> = told.into_iter().filter(|(at, ..)| *at > 0).collect();
+        let later: Vec<_> = changes.into_iter().filter(|(at, ..)| *at > 0).collect();
         assert_eq!(later, [(10, 2, "suspected by someone".to_string()), (40, 2, "trusted".to_string())]);
     }
 }

@@ -261,13 +261,13 @@ mod tests {
     #[test]
     fn a_node_that_restarts_in_an_instant_has_no_hole() {
         let lanes = Lanes::of(&record());
-        let told: Vec<String> = lanes.lanes[0]
+        let actual: Vec<String> = lanes.lanes[0]
             .segments
             .iter()
             .map(|s| format!("{}-{} {:?} {} {}", s.from, s.to, s.running, lanes.role(s), s.epoch))
             .collect();
         assert_eq!(
-            told,
+            actual,
             ["0-20 Up follower 1", "20-40 Up leader 2", "40-90 Up follower 2", "90-100 Paused follower 2"]
         );
         assert_eq!(lanes.elections().len(), 1);

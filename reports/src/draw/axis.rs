@@ -75,19 +75,19 @@ impl Axis {
     /// Creates a linear axis over the given range, rounded outward to ticks. A single-value range is padded on both
     /// sides.
     #[must_use]
-    pub fn spanning(least: f64, greatest: f64, wanted: usize, title: &str) -> Axis {
-        let (mut least, mut greatest) = match (least.is_finite(), greatest.is_finite()) {
-            (true, true) if least <= greatest => {
-                (least.clamp(-MAX_MAGNITUDE, MAX_MAGNITUDE), greatest.clamp(-MAX_MAGNITUDE, MAX_MAGNITUDE))
+    pub fn spanning(min: f64, greatest: f64, wanted: usize, title: &str) -> Axis {
+        let (mut min, mut greatest) = match (min.is_finite(), greatest.is_finite()) {
+            (true, true) if min <= greatest => {
+                (min.clamp(-MAX_MAGNITUDE, MAX_MAGNITUDE), greatest.clamp(-MAX_MAGNITUDE, MAX_MAGNITUDE))
             }
             _ => (0.0, 1.0),
         };
-        if greatest - least <= (greatest.abs().max(least.abs()) * EPSILON).max(EPSILON) {
-            let half = if least.abs() <= EPSILON { 0.5 } else { least.abs() * 0.1 };
-            (least, greatest) = (least - half, greatest + half);
+        if greatest - min <= (greatest.abs().max(min.abs()) * EPSILON).max(EPSILON) {
+            let half = if min.abs() <= EPSILON { 0.5 } else { min.abs() * 0.1 };
+            (min, greatest) = (min - half, greatest + half);
         }
-        let (step, decimals) = tick_step(greatest - least, wanted);
-        let (from, to) = ((least / step + 1e-9).floor() * step, (greatest / step - 1e-9).ceil() * step);
+        let (step, decimals) = tick_step(greatest - min, wanted);
+        let (from, to) = ((min / step + 1e-9).floor() * step, (greatest / step - 1e-9).ceil() * step);
         let ticks: Vec<_> = multiples(from, to, step).map(|tick| (tick, fixed(tick, decimals))).collect();
         Axis { scale: Scale::Linear, from, to, ticks, title: title.to_string() }
     }
@@ -95,9 +95,9 @@ impl Axis {
     /// Creates a logarithmic axis for durations in nanoseconds. Each tick label has its own unit.
     #[must_use]
     pub fn log_durations(least_ns: f64, greatest_ns: f64, title: &str) -> Axis {
-        let least = if least_ns.is_finite() { least_ns.clamp(1.0, MAX_MAGNITUDE) } else { 1.0 };
-        let greatest = if greatest_ns.is_finite() { greatest_ns.clamp(least, 1e19) } else { least };
-        let decades = libm::log10(greatest / least);
+        let min = if least_ns.is_finite() { least_ns.clamp(1.0, MAX_MAGNITUDE) } else { 1.0 };
+        let greatest = if greatest_ns.is_finite() { greatest_ns.clamp(min, 1e19) } else { min };
+        let decades = libm::log10(greatest / min);
         let digits: &[f64] = match decades {
             d if d > 4.0 => &[1.0],
             d if d > 2.0 => &[1.0, 3.0],
@@ -110,7 +110,7 @@ impl Axis {
             candidates.extend(digits.iter().map(|digit| digit * decade));
             decade *= 10.0;
         }
-        let from = candidates.iter().rev().find(|c| **c <= least * 1.000_001).copied().unwrap_or(least);
+        let from = candidates.iter().rev().find(|c| **c <= min * 1.000_001).copied().unwrap_or(min);
         let to = candidates.iter().find(|c| **c >= greatest * 0.999_999).copied().unwrap_or(greatest);
         let to = if to <= from { from * 2.0 } else { to };
         let inside = candidates.into_iter().filter(|c| (from..=to).contains(c));

@@ -45,8 +45,8 @@ impl LabelLayout {
         let extent = |(x, y, style): &(f64, f64, Type)| style.extent(*x, *y, text);
         let best = candidates
             .iter()
-            .filter(|place| inside(&extent(place)))
-            .min_by_key(|place| self.hits(&extent(place)))
+            .filter(|spot| inside(&extent(spot)))
+            .min_by_key(|spot| self.hits(&extent(spot)))
             .copied()?;
         self.add(extent(&best));
         Some(best)

@@ -280,8 +280,8 @@ fn metrics(metrics: &[(String, f64)]) -> Markup {
     };
     let row = |(name, value): &(String, f64)| vec![unit_of(name, *value).0, metric(name, *value)];
     let table_of = |(index, (title, _)): (usize, &(&str, &[&str]))| {
-        let own = metrics.iter().filter(|(name, _)| group(name) == index);
-        table(title, &["metric", "value"], &own.map(row).collect::<Vec<_>>(), &[1])
+        let members = metrics.iter().filter(|(name, _)| group(name) == index);
+        table(title, &["metric", "value"], &members.map(row).collect::<Vec<_>>(), &[1])
     };
     html! { @for table in METRIC_GROUPS.iter().enumerate().map(table_of) { (table) } }
 }

@@ -32,9 +32,9 @@ const TABLES_OPEN: usize = 6;
 #[must_use]
 pub fn campaign_page(study: &CampaignReport) -> String {
     let tables = html! {
-        @for own in &study.tables {
-            @let head: Vec<&str> = own.head.iter().map(String::as_str).collect();
-            (table(&own.title, &head, &own.rows, &own.numbers))
+        @for data in &study.tables {
+            @let head: Vec<&str> = data.head.iter().map(String::as_str).collect();
+            (table(&data.title, &head, &data.rows, &data.numbers))
         }
     };
     let body = html! {

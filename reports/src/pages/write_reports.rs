@@ -61,9 +61,10 @@ const CAMPAIGN_PLOTS: [&str; 9] = [
 #[must_use]
 pub fn is_picture(name: &str) -> bool {
     let Some(stem) = name.strip_suffix(".svg") else { return false };
-    let is_witness = |(own, _): &(&str, _)| (0..WITNESSES_MAX).any(|index| witness_file(own, index) == name);
+    let is_witness =
+        |(known, _): &(&str, _)| (0..WITNESSES_MAX).any(|index| witness_file(known, index) == name);
     CAMPAIGN_PLOTS.contains(&stem)
-        || RUN_PLOTS.iter().any(|(own, _)| *own == name)
+        || RUN_PLOTS.iter().any(|(known, _)| *known == name)
         || WITNESS_PLOTS.iter().any(is_witness)
 }
 
@@ -202,7 +203,7 @@ pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportE
         }
     }
     let mut tables = vec![input.table()];
-    tables.extend(input.sensitivity.iter().map(|own| input.sensitivity_table(own)));
+    tables.extend(input.sensitivity.iter().map(|entry| input.sensitivity_table(entry)));
     let study = CampaignReport {
         narrow: Vec::new(),
         title: format!("{} · {}", input.title, count(input.points.len() as u64, "point")),

@@ -81,8 +81,8 @@ pub fn long_argument() -> Record {
     record("kv/long", 2_000, entries.collect())
 }
 
-fn edge(from: usize, to: usize, why: &str) -> WitnessEdge {
-    WitnessEdge { from, to, why: why.into() }
+fn edge(from: usize, to: usize, reason: &str) -> WitnessEdge {
+    WitnessEdge { from, to, why: reason.into() }
 }
 
 fn fail(check: &str, witness: Witness) -> Finding {

@@ -51,10 +51,10 @@ impl Toy {
         let spread = ctx.rng().below(self.unit.0 * 4);
         ctx.arm(Wait::Election, SimDuration(self.unit.0 * 4 + spread));
     }
-    fn all(&self, ctx: &mut Ctx<'_>, said: &Said) {
+    fn all(&self, ctx: &mut Ctx<'_>, message: &Said) {
         let me = ctx.me();
         for i in (0..self.nodes).filter(|i| Peer::node(*i) != me) {
-            ctx.send(Peer::node(i), said.clone());
+            ctx.send(Peer::node(i), message.clone());
         }
     }
     fn follow(&mut self, term: u64, ctx: &mut Ctx<'_>) {

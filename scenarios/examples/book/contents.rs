@@ -46,7 +46,7 @@ pub fn library(
         let mut table = String::from("| file | content |\n|---|---|\n");
         for name in names {
             let comment = Header::of_library(name);
-            complaints.extend(comment.first_problem().map(|why| format!("{name}: {why}")));
+            complaints.extend(comment.first_problem().map(|reason| format!("{name}: {reason}")));
             let own_note = note(name).map(|text| site::convert(&format!("book/notes/{name}.md"), &text));
             let text = page(name, &comment, own_note.as_deref(), &material(name));
             written.pages.insert(format!("library/{name}.md"), text);

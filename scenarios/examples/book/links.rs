@@ -14,7 +14,7 @@ pub fn broken(pages: &BTreeMap<String, String>, exists: &dyn Fn(&str) -> bool) -
             let (file, heading) = target.split_once('#').unwrap_or((target, ""));
             let file = if file.is_empty() { path.clone() } else { resolve(path, file) };
             let good = match pages.get(&file) {
-                Some(page) => heading.is_empty() || headings(page).any(|own| own == heading),
+                Some(page) => heading.is_empty() || headings(page).any(|other| other == heading),
                 None => exists(&file),
             };
             if !good {

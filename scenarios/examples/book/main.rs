@@ -68,7 +68,7 @@ fn main() -> io::Result<()> {
     for (name, text) in &all {
         fs::write(
             pages.join(name),
-            fields::with_tables(text).map_err(|why| io::Error::other(format!("{name}: {why}")))?,
+            fields::with_tables(text).map_err(|reason| io::Error::other(format!("{name}: {reason}")))?,
         )?;
     }
     let broken = links::broken(&all, &|file| pages.join(file).is_file());

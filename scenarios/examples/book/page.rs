@@ -58,11 +58,11 @@ pub fn page(name: &str, comment: &Header, note: Option<&str>, material: &Materia
 /// Returns a sentence describing the violation that the scenario expects, if any.
 fn expected(name: &str) -> String {
     match load(name, &[]).map(|loaded| loaded.scenario.expect) {
-        Ok(Expect::Violates { check, share: (least, most) }) if least == most => {
-            format!("\nThe check `{check}` fails on {least} of the seeds, as the file expects.\n")
+        Ok(Expect::Violates { check, share: (min, max) }) if min == max => {
+            format!("\nThe check `{check}` fails on {min} of the seeds, as the file expects.\n")
         }
-        Ok(Expect::Violates { check, share: (least, most) }) => {
-            format!("\nThe check `{check}` fails on {least} to {most} of the seeds, as the file expects.\n")
+        Ok(Expect::Violates { check, share: (min, max) }) => {
+            format!("\nThe check `{check}` fails on {min} to {max} of the seeds, as the file expects.\n")
         }
         Ok(Expect::Holds) | Err(_) => String::new(),
     }

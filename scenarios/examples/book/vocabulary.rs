@@ -36,9 +36,9 @@ pub fn vocabulary() -> String {
         catalog::list(Kind::Faults).into_iter().partition(|item| Fault::SHAPE.member(&item.name).is_some());
     page += "\n## Faults\n\n| fault | effect | also in | test |\n|---|---|---|---|\n";
     for Item { name, about } in engine {
-        let is_this = |own: &str| Fault::SHAPE.member(own).is_some_and(|fault| fault.name == name);
+        let is_this = |alias: &str| Fault::SHAPE.member(alias).is_some_and(|fault| fault.name == name);
         let (_, others, test) =
-            Fault::ORIGINS.iter().find(|(own, ..)| is_this(own)).copied().unwrap_or_default();
+            Fault::ORIGINS.iter().find(|(alias, ..)| is_this(alias)).copied().unwrap_or_default();
         page += &format!("| `{name}` | {about} | {others} | `{test}` |\n");
     }
     page += "\n## Fault plans\n\n| name | what happens |\n|---|---|\n";
@@ -69,13 +69,13 @@ fn types() -> String {
         "\n## Fields\n\nA scenario's file holds a `Scenario`, a comparison's a `ComparisonFile`, and that of `squall advise` \
          `Requirements`. Each type is followed by those in it.\n",
     );
-    for own in catalog::types_in(&[Scenario::SHAPE, compare::file::SHAPE, Requirements::SHAPE]) {
+    for item in catalog::types_in(&[Scenario::SHAPE, compare::file::SHAPE, Requirements::SHAPE]) {
         text += &format!(
             "\n### {}{}\n\n{}\n\n{}",
-            own.name,
-            catalog::model_suffix(&own),
-            cell(own.text),
-            table(&own)
+            item.name,
+            catalog::model_suffix(&item),
+            cell(item.text),
+            table(&item)
         );
     }
     text

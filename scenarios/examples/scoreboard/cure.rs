@@ -59,8 +59,8 @@ pub enum Rejection {
 impl fmt::Display for Rejection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Rejection::Fails(why) => write!(f, "with the fix, it fails: {why}"),
-            Rejection::NoVerdict(why) => write!(f, "with the fix, it has no verdict: {why}"),
+            Rejection::Fails(reason) => write!(f, "with the fix, it fails: {reason}"),
+            Rejection::NoVerdict(reason) => write!(f, "with the fix, it has no verdict: {reason}"),
         }
     }
 }
@@ -68,8 +68,10 @@ impl fmt::Display for Rejection {
 /// Hunts for the bug in scenario `name` for up to `runs` runs, without its fault plan. If that fails, tries seeds with
 /// the plan.
 pub fn search(name: &str, runs: u64) -> Search {
-    let own = load(name, &[]).expect("a scenario of the library");
-    let Expect::Violates { check, .. } = &own.scenario.expect else { panic!("{name} expects no violation") };
+    let original = load(name, &[]).expect("a scenario of the library");
+    let Expect::Violates { check, .. } = &original.scenario.expect else {
+        panic!("{name} expects no violation")
+    };
     let settings = SETTINGS.iter().filter(|(of, _)| *of == name).flat_map(|(_, settings)| *settings);
     let mut bare =
         load(name, &settings.map(ToString::to_string).collect::<Vec<_>>()).expect("valid settings");
@@ -78,18 +80,26 @@ pub fn search(name: &str, runs: u64) -> Search {
     let mut accept = |bug: &Bug| {
         assert_ne!(bug.check, panics::CHECK, "{name}: {}\n{}", bug.detail, bug.capsule.to_text());
         bug.check == *check
-            && cures(name, &bug.capsule).map_err(|why| rejected.push((bug.clone(), why))).is_ok()
+            && cures(name, &bug.capsule).map_err(|reason| rejected.push((bug.clone(), reason))).is_ok()
     };
-    let hunted =
-        if judges(&own, check) { find(&bare, 1, runs, &mut accept).expect("a check to judge") } else { None };
+    let hunted = if judges(&original, check) {
+        find(&bare, 1, runs, &mut accept).expect("a check to judge")
+    } else {
+        None
+    };
     let hunted = hunted.map(|bug| Find {
         capsule: bug.capsule,
         run: bug.first,
         strategy: Some(Strategy::of_run(bug.first)),
     });
     let with_own_faults = |seed| {
-        let capsule =
-            Capsule { loaded: own.clone(), seed, fingerprint: None, check: Some(check.clone()), build: None };
+        let capsule = Capsule {
+            loaded: original.clone(),
+            seed,
+            fingerprint: None,
+            check: Some(check.clone()),
+            build: None,
+        };
         let is_find = capsule.failure().is_some() && cures(name, &capsule).is_ok();
         is_find.then_some(Find { capsule, run: seed, strategy: None })
     };
@@ -111,11 +121,11 @@ pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
         };
         // Search from the end: an exceeded limit or a panic is listed last and explains the other results.
         if let Some(check) = attempt(&fixed, seed).checks.into_iter().rfind(objects) {
-            let why = format!("seed {seed}: {}: {}", check.name, check.detail);
+            let reason = format!("seed {seed}: {}: {}", check.name, check.detail);
             return Err(if check.verdict.is_fail() {
-                Rejection::Fails(why)
+                Rejection::Fails(reason)
             } else {
-                Rejection::NoVerdict(why)
+                Rejection::NoVerdict(reason)
             });
         }
     }
@@ -130,7 +140,7 @@ pub fn fixed(name: &str, loaded: &ValidScenario) -> Result<ValidScenario, String
     let fixed = match fixes.next().map(|fix| &fix.action) {
         Some(Action::Set(overrides)) => ValidScenario::parse(name, &loaded.text, overrides),
         // This fix is a separate scenario, so it applies only to the unmodified original.
-        Some(Action::Other(other)) if load(name, &[]).is_ok_and(|own| own.hash == loaded.hash) => {
+        Some(Action::Other(other)) if load(name, &[]).is_ok_and(|original| original.hash == loaded.hash) => {
             load(other, &[])
         }
         Some(Action::Other(other)) => return Err(format!("the fix is another scenario, {other}")),
@@ -138,5 +148,5 @@ pub fn fixed(name: &str, loaded: &ValidScenario) -> Result<ValidScenario, String
             return Err("no item of \"Change next:\" is the fix".into());
         }
     };
-    fixed.map_err(|why| why.to_string())
+    fixed.map_err(|reason| reason.to_string())
 }

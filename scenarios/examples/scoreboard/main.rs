@@ -35,11 +35,12 @@ fn main() -> ExitCode {
          |---|---|---:|---:|---|---|---|"
     );
     let mut code = ExitCode::SUCCESS;
-    for name in bugs.into_iter().filter(|name| wanted.is_empty() || wanted.iter().any(|own| own == name)) {
+    for name in bugs.into_iter().filter(|name| wanted.is_empty() || wanted.iter().any(|other| other == name))
+    {
         let Search { find, rejected } = search(name, RUNS_MAX);
         rejected
             .iter()
-            .for_each(|(bug, why)| eprintln!("{name}, run {}: {}\n  {why}", bug.first, bug.detail));
+            .for_each(|(bug, reason)| eprintln!("{name}, run {}: {}\n  {reason}", bug.first, bug.detail));
         match find {
             Some(find) => {
                 let way = find.strategy.map_or("its own faults", |strategy| strategy.name_and_help().0);
@@ -60,7 +61,8 @@ fn shrunk(name: &str, Find { capsule, .. }: &Find) -> String {
     let stop = AtomicBool::new(false);
     let small = shrink(&capsule.loaded, capsule.seed, capsule.check.as_deref(), &|_| {}, &stop)
         .expect("a find repeats");
-    let is_cured = cures(name, &small.capsule).inspect_err(|why| eprintln!("{name}, shrunk: {why}")).is_ok();
+    let is_cured =
+        cures(name, &small.capsule).inspect_err(|reason| eprintln!("{name}, shrunk: {reason}")).is_ok();
     let size = |size: Size| format!("{}, {}", size.operations, size.faults);
     format!("{} | {} | {}", size(small.before), size(small.after), if is_cured { "yes" } else { "no" })
 }

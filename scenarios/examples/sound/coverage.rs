@@ -26,10 +26,10 @@ impl Coverage {
         let names: BTreeSet<&String> = live.iter().map(|fault| &fault.fault).collect();
         names.into_iter().for_each(|name| *self.faults.entry(name.clone()).or_default() += 1);
         let mut pairs = BTreeSet::new();
-        for (place, one) in live.iter().enumerate() {
+        for (index, one) in live.iter().enumerate() {
             let until = one.until.unwrap_or(record.ended);
             // Faults are sorted by start time.
-            for other in live[place + 1..].iter().take_while(|other| other.at <= until) {
+            for other in live[index + 1..].iter().take_while(|other| other.at <= until) {
                 let (a, b) = (&one.fault, &other.fault);
                 pairs.insert(if a <= b { (a, b) } else { (b, a) });
             }
@@ -51,7 +51,7 @@ impl Coverage {
         let _ = writeln!(text, "  in force, by worlds: {}", faults.collect::<Vec<_>>().join(", "));
         let names: Vec<&String> = self.faults.keys().collect();
         let all =
-            names.iter().enumerate().flat_map(|(place, a)| names[place..].iter().map(move |b| (*a, *b)));
+            names.iter().enumerate().flat_map(|(index, a)| names[index..].iter().map(move |b| (*a, *b)));
         let count =
             |(a, b): (&String, &String)| self.pairs.get(&(a.clone(), b.clone())).copied().unwrap_or(0);
         let mut pairs: Vec<(u64, (&String, &String))> = all.map(|pair| (count(pair), pair)).collect();

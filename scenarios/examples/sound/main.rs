@@ -48,11 +48,12 @@ fn main() {
                     events.fetch_add(record.events, Ordering::Relaxed);
                     covered.lock().expect("no world panics here").add(&record);
                 }
-                Err(why) => {
+                Err(reason) => {
                     failed.fetch_add(1, Ordering::Relaxed);
-                    println!("{family} {seed}: {why}");
+                    println!("{family} {seed}: {reason}");
                     let file = folder.join(format!("{family}-{seed}.ron"));
-                    std::fs::write(file, format!("// {}\n{text}", why.replace('\n', " "))).expect("a file");
+                    std::fs::write(file, format!("// {}\n{text}", reason.replace('\n', " ")))
+                        .expect("a file");
                 }
             }
         });

@@ -40,8 +40,8 @@ impl Draw {
     fn one<'a>(&mut self, of: &[&'a str]) -> &'a str {
         of[self.0.below(of.len() as u64) as usize]
     }
-    fn between(&mut self, least: u64, most: u64) -> u64 {
-        least + self.0.below(most - least + 1)
+    fn between(&mut self, min: u64, max: u64) -> u64 {
+        min + self.0.below(max - min + 1)
     }
     fn chance(&mut self, share: f64) -> bool {
         self.0.chance(share)
@@ -63,8 +63,8 @@ pub fn world(family: &str, seed: u64) -> String {
 
 /// Draws the family-specific settings. Also returns the generator for the remaining draws.
 fn parts(family: &str, seed: u64) -> (Parts, Draw) {
-    let place = FAMILIES.iter().position(|name| *name == family).expect("a family") as u64;
-    let key = if place < FIRST { seed.wrapping_mul(FIRST).wrapping_add(place) } else { seed ^ (place << 56) };
+    let index = FAMILIES.iter().position(|name| *name == family).expect("a family") as u64;
+    let key = if index < FIRST { seed.wrapping_mul(FIRST).wrapping_add(index) } else { seed ^ (index << 56) };
     let mut draw = Draw(Rng::from_key(key));
     let parts = match family {
         "raft" => raft(&mut draw),
@@ -155,13 +155,13 @@ fn raft(draw: &mut Draw) -> Parts {
 
 fn quorum(draw: &mut Draw) -> Parts {
     let n = draw.one(&["3", "3", "5"]);
-    let least: u64 = n.parse().expect("a number");
-    let nodes = draw.between(least + 1, least + 3);
+    let min: u64 = n.parse().expect("a number");
+    let nodes = draw.between(min + 1, min + 3);
     let contact = draw.one(&["All", "All", "Needed"]);
     let compares = draw.chance(0.5);
     let strict = draw.chance(0.6);
     let moves = draw.chance(0.4);
-    let (joins, leaves) = (nodes - 1, draw.between(0, least - 1));
+    let (joins, leaves) = (nodes - 1, draw.between(0, min - 1));
     let mut model = format!("Quorum(n: {n}, r: Quorum, w: Quorum, contact: {contact}, ");
     model += if strict {
         "versions: Numbered, reads: WriteBack, "
@@ -330,7 +330,7 @@ fn paxos(draw: &mut Draw) -> Parts {
 fn log(draw: &mut Draw) -> Parts {
     let (brokers, applications, partitions) = (draw.between(2, 5), draw.between(1, 2), draw.between(1, 4));
     let replicas = draw.between(1, brokers.min(3));
-    let least = draw.between(1, replicas);
+    let min = draw.between(1, replicas);
     let (linger, in_flight, batch) =
         (draw.one(&["0", "5ms"]), draw.between(1, 5), draw.one(&["1", "3", "100"]));
     let (count, rate) = (draw.between(2, 6), draw.between(5, 30));
@@ -338,7 +338,7 @@ fn log(draw: &mut Draw) -> Parts {
         |attempts| format!("retry: (timeout: \"2s\", attempts: {attempts}, backoff: Fixed(\"20ms\"))");
     Parts {
         model: format!(
-            "PartitionedLog(partitions: {partitions}, replication_factor: {replicas}, min_insync_replicas: {least}, \
+            "PartitionedLog(partitions: {partitions}, replication_factor: {replicas}, min_insync_replicas: {min}, \
              applications: {applications}, flush: true, linger: \"{linger}\", max_in_flight: {in_flight}, batch_size: {batch}, \
              request_timeout: \"200ms\", delivery_timeout: \"1s\", retry_backoff: \"20ms\", heartbeat: \"100ms\", \
              session_timeout: \"500ms\", replica_lag: \"400ms\", fetch_wait: \"50ms\")"

@@ -37,7 +37,7 @@ impl Folder {
     }
 
     fn open_and_lock(path: &Path, waits: bool) -> Result<Folder, ScenarioError> {
-        let unwritable = |why| ScenarioError::Unreadable { path: path.display().to_string(), why };
+        let unwritable = |reason| ScenarioError::Unreadable { path: path.display().to_string(), why: reason };
         std::fs::create_dir_all(path).map_err(unwritable)?;
         let file = OpenOptions::new().create(true).append(true).open(path.join(LOCK)).map_err(unwritable)?;
         let lock = match file.try_lock() {
@@ -84,7 +84,7 @@ impl Folder {
     /// If the file exists but cannot be read.
     pub fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ScenarioError> {
         let path = self.path.join(name);
-        self.disk.read(&path).map_err(|why| io_error(&path, why))
+        self.disk.read(&path).map_err(|reason| io_error(&path, reason))
     }
 
     /// Atomically replaces a file in the folder.
@@ -93,7 +93,7 @@ impl Folder {
     /// Any I/O error. The file is never left partly written.
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<(), ScenarioError> {
         let path = self.path.join(name);
-        replace(&*self.disk, &path, bytes).map_err(|why| io_error(&path, why))
+        replace(&*self.disk, &path, bytes).map_err(|reason| io_error(&path, reason))
     }
 
     pub(super) fn append(&self, name: &str, bytes: &[u8]) -> io::Result<usize> {
@@ -105,6 +105,6 @@ impl Folder {
     }
 }
 
-pub(super) fn io_error(path: &Path, why: io::Error) -> ScenarioError {
-    ScenarioError::Unreadable { path: path.display().to_string(), why }
+pub(super) fn io_error(path: &Path, reason: io::Error) -> ScenarioError {
+    ScenarioError::Unreadable { path: path.display().to_string(), why: reason }
 }

@@ -96,12 +96,12 @@ impl<'a> Log<'a> {
     /// If a write fails. Runs already in the file are preserved.
     pub fn close(&self) -> Result<(), ScenarioError> {
         let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
-        self.write(&mut end).map_err(|why| io_error(&self.folder.path().join(self.name), why))?;
+        self.write(&mut end).map_err(|reason| io_error(&self.folder.path().join(self.name), reason))?;
         let text = self.folder.read(self.name)?.unwrap_or_default();
         let ordered = canonicalize(&text);
         if ordered == text {
             let synced = self.folder.sync(self.name);
-            return synced.map_err(|why| io_error(&self.folder.path().join(self.name), why));
+            return synced.map_err(|reason| io_error(&self.folder.path().join(self.name), reason));
         }
         self.folder.write(self.name, &ordered)
     }

@@ -61,17 +61,17 @@ impl Lines {
     #[must_use]
     pub fn parse(text: Vec<u8>, builds: Builds) -> Lines {
         let mut lines = Lines { text, ..Lines::default() };
-        let mut own: Vec<(LineHeader, Range<usize>)> = Vec::new();
+        let mut current: Vec<(LineHeader, Range<usize>)> = Vec::new();
         for (range, head) in heads(&lines.text) {
             match head {
-                Some(head) if head.version == build() => own.push((head, range)),
+                Some(head) if head.version == build() => current.push((head, range)),
                 Some(head) if builds == Builds::All => {
                     lines.ranges.entry(head.scenario).or_default().insert(head.seed, range);
                 }
                 _ => lines.others += 1,
             }
         }
-        for (head, range) in own {
+        for (head, range) in current {
             lines.ranges.entry(head.scenario).or_default().insert(head.seed, range);
         }
         lines
@@ -97,8 +97,8 @@ impl Lines {
 
     /// Returns the seeds in `seeds` for which the log has a run of the scenario.
     pub fn seeds(&self, hash: &str, seeds: &Seeds) -> impl Iterator<Item = u64> {
-        let own = self.ranges.get(hash).map(|own| own.range(seeds.range()));
-        own.into_iter().flatten().map(|(seed, _)| *seed).filter(|seed| seeds.contains(*seed))
+        let entries = self.ranges.get(hash).map(|entries| entries.range(seeds.range()));
+        entries.into_iter().flatten().map(|(seed, _)| *seed).filter(|seed| seeds.contains(*seed))
     }
 
     /// Returns the number of runs whose scenario hash satisfies `wanted`, and the number of other lines.
@@ -154,16 +154,16 @@ fn begins_a_line(text: &[u8]) -> bool {
 /// Returns the log in canonical order: foreign lines in their original order, then this build's runs sorted by scenario
 /// and seed, without duplicates. The bytes are then the same however often the campaign was interrupted.
 pub(super) fn canonicalize(text: &[u8]) -> Vec<u8> {
-    let (mut all, mut own) = (Vec::with_capacity(text.len()), BTreeMap::new());
+    let (mut all, mut current) = (Vec::with_capacity(text.len()), BTreeMap::new());
     for (range, head) in heads(text) {
         match head {
             Some(head) if head.version == build() => {
-                own.insert((head.scenario, head.seed), range);
+                current.insert((head.scenario, head.seed), range);
             }
             _ => all.extend_from_slice(&text[range]),
         }
     }
-    own.into_values().for_each(|range| all.extend_from_slice(&text[range]));
+    current.into_values().for_each(|range| all.extend_from_slice(&text[range]));
     all
 }
 
@@ -216,9 +216,9 @@ mod tests {
 
     #[test]
     fn the_lasting_order_does_not_depend_on_the_order_of_ends() {
-        let own = [line("a", 2, &run(1.0)), line("a", 10, &run(1.0)), line("b", 1, &run(1.0))];
-        let shuffled = [&own[2], "x\n", &own[1], &own[0], "y\n", &own[1]].concat();
-        let expected = ["x\n", "y\n", &own[0], &own[1], &own[2]].concat();
+        let sorted = [line("a", 2, &run(1.0)), line("a", 10, &run(1.0)), line("b", 1, &run(1.0))];
+        let shuffled = [&sorted[2], "x\n", &sorted[1], &sorted[0], "y\n", &sorted[1]].concat();
+        let expected = ["x\n", "y\n", &sorted[0], &sorted[1], &sorted[2]].concat();
         assert_eq!(canonicalize(shuffled.as_bytes()), expected.as_bytes());
         assert_eq!(canonicalize(expected.as_bytes()), expected.as_bytes());
     }

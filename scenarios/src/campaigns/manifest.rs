@@ -54,10 +54,10 @@ impl RunManifest {
         let Some(text) = folder.read(RUN_MANIFEST)? else {
             return Ok(RunManifest { schema: 1, ..RunManifest::default() });
         };
-        serde_json::from_slice(&text).map_err(|why| {
+        serde_json::from_slice(&text).map_err(|reason| {
             let path = folder.path().join(RUN_MANIFEST);
             ScenarioError::Folder(format!(
-                "{}: not a file that squall wrote: {why}. Choose another --out",
+                "{}: not a file that squall wrote: {reason}. Choose another --out",
                 path.display()
             ))
         })
@@ -106,7 +106,8 @@ impl RunManifest {
     /// If the manifest has no such scenario, or this build cannot run it.
     pub fn load(&self, hash: &str) -> Result<ValidScenario, ScenarioError> {
         let variant = self.scenarios.get(hash);
-        let Some((variant, text)) = variant.and_then(|own| Some((own, self.texts.get(&own.text)?))) else {
+        let Some((variant, text)) = variant.and_then(|entry| Some((entry, self.texts.get(&entry.text)?)))
+        else {
             return Err(ScenarioError::Folder(format!("{RUN_MANIFEST} has no scenario {hash}")));
         };
         ValidScenario::parse(&variant.name, text, &variant.set)

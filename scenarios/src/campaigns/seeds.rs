@@ -99,9 +99,9 @@ mod tests {
             let parts: Vec<Seeds> =
                 (0..3).map(|index| Seeds::of(SeedShard { index, of: 3 }, first, range.clone())).collect();
             for seed in range.clone() {
-                let own = (seed - first) % 3;
+                let owner = (seed - first) % 3;
                 for (index, part) in parts.iter().enumerate() {
-                    assert_eq!(part.contains(seed), own == index as u64, "{seed} of {range:?} in {part:?}");
+                    assert_eq!(part.contains(seed), owner == index as u64, "{seed} of {range:?} in {part:?}");
                 }
             }
             for part in &parts {

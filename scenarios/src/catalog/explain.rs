@@ -47,7 +47,9 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     }
     typed.extend(variants_named(&types, name));
     if models().iter().all(|model| model.name != name) {
-        typed.extend(types.iter().filter(|own| own.name == name || own.alias() == Some(name)).map(describe));
+        typed.extend(
+            types.iter().filter(|item| item.name == name || item.alias() == Some(name)).map(describe),
+        );
     }
     sections.extend(if typed.is_empty() { fields_named(&types, name) } else { typed });
     // Remove duplicates: a type can match both by its name and by a variant's name.
@@ -63,7 +65,7 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
         return explain(check.name);
     }
     let (near, mentioning) = (similar_names(name), mentioning(&types, name));
-    if let Some(meant) = near.iter().find(|own| *own != name && normalize(own) == normalize(name)) {
+    if let Some(meant) = near.iter().find(|item| *item != name && normalize(item) == normalize(name)) {
         return explain(meant);
     }
     if !near.is_empty() || mentioning.is_empty() {
@@ -135,10 +137,10 @@ fn standard(path: &str) -> String {
 /// Describes each enum variant with this name and its settings, excluding the enum of models.
 fn variants_named(types: &[Description], name: &str) -> Vec<String> {
     let mut sections = Vec::new();
-    for own in types.iter().filter(|own| own.is_enum && !types::is_model_enum(own)) {
-        for variant in own.members.iter().filter(|variant| variant.is_named(name)) {
-            let kind = own.name.trim_end_matches("Spec").to_lowercase();
-            sections.push(format!("{kind}{} {}", types::model_suffix(own), describe_member(variant, true)));
+    for item in types.iter().filter(|item| item.is_enum && !types::is_model_enum(item)) {
+        for variant in item.members.iter().filter(|variant| variant.is_named(name)) {
+            let kind = item.name.trim_end_matches("Spec").to_lowercase();
+            sections.push(format!("{kind}{} {}", types::model_suffix(item), describe_member(variant, true)));
             sections.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
         }
     }
@@ -148,15 +150,15 @@ fn variants_named(types: &[Description], name: &str) -> Vec<String> {
 /// Describes each field with this name, followed by the fields' types.
 fn fields_named(types: &[Description], name: &str) -> Vec<String> {
     let (mut sections, mut held) = (Vec::new(), Vec::new());
-    for own in types.iter().filter(|own| !own.is_enum) {
-        for field in own.members.iter().filter(|field| field.is_named(name)) {
-            sections.push(field_line(&format!("{} of {}", field.name, own.name), field));
+    for item in types.iter().filter(|item| !item.is_enum) {
+        for field in item.members.iter().filter(|field| field.is_named(name)) {
+            sections.push(field_line(&format!("{} of {}", field.name, item.name), field));
             held.extend(field.shape.description().as_ref().map(describe));
         }
     }
-    for variant in types.iter().flat_map(|own| own.members.iter()) {
-        let own = types::variant_fields(variant).iter().filter(|field| field.is_named(name));
-        sections.extend(own.map(|field| field_line(&format!("{} of {}", field.name, variant.name), field)));
+    for variant in types.iter().flat_map(|item| item.members.iter()) {
+        let item = types::variant_fields(variant).iter().filter(|field| field.is_named(name));
+        sections.extend(item.map(|field| field_line(&format!("{} of {}", field.name, variant.name), field)));
     }
     sections.extend(held);
     sections
@@ -195,10 +197,10 @@ fn mentioning(types: &[Description], word: &str) -> Vec<Item> {
 fn similar_names(name: &str) -> Vec<String> {
     let mut names: Vec<String> = Kind::ALL.into_iter().flat_map(list).map(|item| item.name).collect();
     let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_string();
-    let mut found: Vec<String> = names.iter().filter(|own| last(own) == name).cloned().collect();
+    let mut found: Vec<String> = names.iter().filter(|other| last(other) == name).cloned().collect();
     while found.len() < 5 {
         let Some(best) = nearest(name, names.iter().map(String::as_str)).map(str::to_string) else { break };
-        names.retain(|own| *own != best);
+        names.retain(|other| *other != best);
         found.push(best);
     }
     found

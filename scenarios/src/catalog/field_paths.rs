@@ -80,8 +80,8 @@ const DEPTH_MAX: usize = 5;
 
 /// Collects the fields of a type. `children` lists the enclosing types, so that recursive types terminate.
 fn schema_fields(of: Shape, path: &str, inside: &mut Vec<Description>, found: &mut Vec<FieldPath>) {
-    let Some(own) = of.description() else { return };
-    if inside.iter().any(|outer| outer.is_same(&own)) || inside.len() > DEPTH_MAX {
+    let Some(described) = of.description() else { return };
+    if inside.iter().any(|outer| outer.is_same(&described)) || inside.len() > DEPTH_MAX {
         return;
     }
     let listed = |path: String, field: &Member| FieldPath {
@@ -91,11 +91,11 @@ fn schema_fields(of: Shape, path: &str, inside: &mut Vec<Description>, found: &m
         default: field.is_optional().then(String::new),
         about: first_sentence(field.text),
     };
-    inside.push(own.clone());
-    for member in own.members.iter() {
+    inside.push(described.clone());
+    for member in described.members.iter() {
         let here =
             joined(path, &format!("{}{}", member.name, if member.shape.is_list() { "[0]" } else { "" }));
-        if !own.is_enum {
+        if !described.is_enum {
             found.push(listed(here.clone(), member));
         }
         schema_fields(member.shape, &here, inside, found);
@@ -171,8 +171,8 @@ impl Walk<'_> {
 
     fn parts(&mut self, parts: &[Node], path: &str, of: Shape, about: &str) {
         for (i, part) in parts.iter().enumerate() {
-            let own = if let Shape::Tuple(all) = of { all.get(i).copied() } else { None };
-            self.field(part, &format!("{path}[{i}]"), own.unwrap_or(Shape::NOTHING), about, None);
+            let part_shape = if let Shape::Tuple(all) = of { all.get(i).copied() } else { None };
+            self.field(part, &format!("{path}[{i}]"), part_shape.unwrap_or(Shape::NOTHING), about, None);
         }
     }
 
@@ -230,9 +230,9 @@ fn shortened(value: &str) -> String {
 fn describe_type(of: Shape) -> String {
     let text = match (of.item(), of.description()) {
         (Shape::Plain(_, words), _) => words.to_string(),
-        (_, Some(own)) if own.is_enum => {
-            let names: Vec<&str> = own.members.iter().map(|member| member.name).collect();
-            format!("{}: {}", own.name, names.join(" | "))
+        (_, Some(described)) if described.is_enum => {
+            let names: Vec<&str> = described.members.iter().map(|member| member.name).collect();
+            format!("{}: {}", described.name, names.join(" | "))
         }
         (Shape::Tuple([]), _) => "value".to_string(),
         (tuple @ Shape::Tuple(_), _) => format!("({tuple})"),
@@ -311,7 +311,7 @@ mod tests {
             for field in all.iter().filter(|field| !field.value.ends_with('…')) {
                 let set = format!("{}={}", field.path, field.value);
                 let again = load(name, std::slice::from_ref(&set))
-                    .unwrap_or_else(|why| panic!("{name} {set}: {why}"));
+                    .unwrap_or_else(|reason| panic!("{name} {set}: {reason}"));
                 assert_eq!(again.hash, loaded.hash, "{name} {set}");
             }
         }

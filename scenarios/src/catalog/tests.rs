@@ -18,10 +18,10 @@ fn every_thing_has_a_sentence_and_can_be_explained() {
 
 #[test]
 fn a_check_is_known_by_the_name_that_its_verdict_has() {
-    for (told, name) in
+    for (alias, name) in
         [("recovers", "Recovers"), ("steady", "StableLeader"), ("read your writes", "ReadYourWrites")]
     {
-        assert_eq!(explain(told), explain(name), "{told}");
+        assert_eq!(explain(alias), explain(name), "{alias}");
         assert!(explain(name).is_ok());
     }
 }

@@ -91,7 +91,7 @@ pub struct NearestPass {
 
 /// Diagnoses why a run fails `check`, or its first failing check if `check` is `None`.
 ///
-/// Calls `told` early with the check's result and the events that led to it, because the rest of the diagnosis takes
+/// Calls `on_story` early with the check's result and the events that led to it, because the rest of the diagnosis takes
 /// many runs.
 ///
 /// # Errors
@@ -100,15 +100,15 @@ pub fn diagnose(
     loaded: &ValidScenario,
     seed: u64,
     check: Option<&str>,
-    told: &dyn Fn(&CheckResult, &Explanation),
+    on_story: &dyn Fn(&CheckResult, &Explanation),
     stop: &AtomicBool,
 ) -> Result<Diagnosis, String> {
     let (judge, outcome) = FailureOracle::of(loaded, seed, check, stop)?;
     let scenario = &loaded.scenario;
-    let failed = outcome.checks.iter().find(|own| own.name == judge.target.check);
+    let failed = outcome.checks.iter().find(|result| result.name == judge.target.check);
     let failed = failed.ok_or("no check fails")?;
     let (detail, story) = (failed.detail.clone(), story(loaded, seed, &outcome, failed));
-    told(failed, &story);
+    on_story(failed, &story);
     let future = |entity: &Entity, from: Time, other: u64| {
         with_change(
             scenario,
@@ -205,8 +205,8 @@ fn first_missing(story: &[TraceLine], other: &[TraceLine]) -> Option<TraceLine> 
         *counts.entry(event(line)).or_default() += 1;
     }
     // Other kinds of event are uninformative, or just happen at a different time.
-    let told = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
-    let mut lacks = told.filter(|line| match counts.get_mut(&event(line)) {
+    let relevant = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
+    let mut lacks = relevant.filter(|line| match counts.get_mut(&event(line)) {
         Some(left) if *left > 0 => {
             *left -= 1;
             false
@@ -255,8 +255,8 @@ fn active_entities(loaded: &ValidScenario, seed: u64, from: Time, until: Time) -
         .filter_map(|fault| ids.get(fault.line).copied())
         .collect();
     let links = links.into_iter().map(|(from, to)| Entity::Link(from, to));
-    let own = nodes.into_iter().map(Entity::Node).chain(clients.into_iter().map(Entity::Client));
-    own.chain(injected.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect()
+    let actors = nodes.into_iter().map(Entity::Node).chain(clients.into_iter().map(Entity::Client));
+    actors.chain(injected.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect()
 }
 
 /// Returns the first pair of trace lines at which two runs diverge. `other` is `one` with the reseed `change`.

@@ -68,10 +68,10 @@ impl Header {
         let (mut part, mut is_new) = (Section::Story, true);
         for line in comment.lines().map(str::trim) {
             let heading = HEADINGS.iter().find_map(|(name, part)| Some((*part, line.strip_prefix(name)?)));
-            let (own, text) = heading.unwrap_or((part, line));
-            let item = text.strip_prefix("- ").filter(|_| own == Section::Changes);
+            let (section, text) = heading.unwrap_or((part, line));
+            let item = text.strip_prefix("- ").filter(|_| section == Section::Changes);
             is_new |= heading.is_some() || item.is_some() || text.is_empty();
-            part = own;
+            part = section;
             let text = item.unwrap_or(text).trim();
             match paragraphs.last_mut() {
                 _ if text.is_empty() => continue,
@@ -80,7 +80,9 @@ impl Header {
             }
             is_new = false;
         }
-        let of = |part| paragraphs.iter().filter(move |(own, _)| *own == part).map(|(_, text)| text.clone());
+        let of = |part| {
+            paragraphs.iter().filter(move |(section, _)| *section == part).map(|(_, text)| text.clone())
+        };
         let text = |part| of(part).collect::<Vec<_>>().join(" ");
         Header {
             story: of(Section::Story).collect(),
@@ -170,7 +172,7 @@ mod tests {
         );
         assert_eq!(opening.look_for, "a dip in `latency.svg`.");
         let commands: Vec<_> =
-            opening.changes.iter().map(|own| own.command("run", "-x.ron", Some(7))).collect();
+            opening.changes.iter().map(|change| change.command("run", "-x.ron", Some(7))).collect();
         assert_eq!(
             commands.iter().flatten().collect::<Vec<_>>(),
             [
@@ -188,7 +190,7 @@ mod tests {
         assert_eq!(opening.story, ["Mine.", "Ours."]);
         assert_eq!(opening.changes[0].action, Action::None);
         assert_eq!(opening.paragraphs("run", "x")[2], "Change next: the rate (twice as much)");
-        assert!(opening.first_problem().is_some_and(|why| why.contains("Look for")));
+        assert!(opening.first_problem().is_some_and(|reason| reason.contains("Look for")));
         assert_eq!(Header::of(""), Header::default());
     }
 }

@@ -19,11 +19,11 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
     let mut versions: Vec<_> = versions.iter().collect();
     versions.sort_by_key(|version| version.from);
     for version in versions {
-        let own = one_group_per_node(version.model.get().groups(&machines), &names.places);
-        for (place, other) in own.into_iter().enumerate() {
-            if names.nodes.get(place).is_some_and(|name| version.nodes.contains(name)) {
-                let before = nodes[place].config.clone();
-                nodes[place].config = before.until(Time::ZERO + version.from, other.config);
+        let per_node = one_group_per_node(version.model.get().groups(&machines), &names.places);
+        for (index, other) in per_node.into_iter().enumerate() {
+            if names.nodes.get(index).is_some_and(|name| version.nodes.contains(name)) {
+                let before = nodes[index].config.clone();
+                nodes[index].config = before.until(Time::ZERO + version.from, other.config);
             }
         }
     }
@@ -31,11 +31,11 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
 }
 
 /// Splits the groups into one group per node.
-fn one_group_per_node(groups: Vec<NodeGroup<AnyConfig>>, places: &[String]) -> Vec<NodeGroup<AnyConfig>> {
+fn one_group_per_node(groups: Vec<NodeGroup<AnyConfig>>, zones: &[String]) -> Vec<NodeGroup<AnyConfig>> {
     let each = groups.into_iter().flat_map(|group| (0..group.count).map(move |_| group.clone()));
-    let single = |(place, group): (usize, NodeGroup<AnyConfig>)| NodeGroup {
+    let single = |(item, group): (usize, NodeGroup<AnyConfig>)| NodeGroup {
         count: 1,
-        places: places.get(place).filter(|place| !place.is_empty()).cloned().into_iter().collect(),
+        places: zones.get(item).filter(|item| !item.is_empty()).cloned().into_iter().collect(),
         ..group
     };
     each.enumerate().map(single).collect()
@@ -56,15 +56,15 @@ pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
         if version.nodes.is_empty() {
             return wrong("nodes".into(), "a version requires at least one node".into(), &known);
         }
-        if let Some(place) = version.nodes.iter().position(|name| !known.contains(name)) {
-            let name = &version.nodes[place];
-            return wrong(format!("nodes[{place}]"), format!("there is no node \"{name}\""), &known);
+        if let Some(position) = version.nodes.iter().position(|name| !known.contains(name)) {
+            let name = &version.nodes[position];
+            return wrong(format!("nodes[{position}]"), format!("there is no node \"{name}\""), &known);
         }
         if version.model.name() != scenario.model.name() {
-            let own = scenario.model.name();
+            let model_name = scenario.model.name();
             return wrong(
                 "model".into(),
-                format!("all nodes run {own}; a version can change the settings, but not the model"),
+                format!("all nodes run {model_name}; a version can change the settings, but not the model"),
                 &[],
             );
         }

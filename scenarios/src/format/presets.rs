@@ -204,8 +204,8 @@ pub(crate) fn unknown(line: &str) -> Option<ParseError> {
         name.starts_with(char::is_alphabetic) && name.chars().all(|c| c.is_alphanumeric() || c == '-');
     let names: Vec<&str> = PRESETS.iter().map(|preset| preset.name).collect();
     let start = line.len() - name.len();
-    let place = SourceSpan { source: 0, start, end: line.len() };
-    is_name.then(|| ParseError::unknown("fault plan", name, &names).at(place).within("faults"))
+    let span = SourceSpan { source: 0, start, end: line.len() };
+    is_name.then(|| ParseError::unknown("fault plan", name, &names).at(span).within("faults"))
 }
 
 fn split_override(line: &str) -> Option<(&str, &str)> {
@@ -223,9 +223,9 @@ mod tests {
     fn a_plan_stands_alone_or_beside_the_scenarios_own() {
         let lines =
             |set: &str| load("raft/leader-crash", &[set.into()]).expect("a plan").scenario.faults.len();
-        let own = load("raft/leader-crash", &[]).expect("a scenario").scenario.faults.len();
+        let original = load("raft/leader-crash", &[]).expect("a scenario").scenario.faults.len();
         assert_eq!((lines("faults=[Swarm()]"), lines("faults=[CrashLoop, Swarm()]")), (20, 22));
-        assert_eq!((lines("faults=swarm"), lines("faults+=swarm")), (20, own + 20));
+        assert_eq!((lines("faults=swarm"), lines("faults+=swarm")), (20, original + 20));
         let wrong = load("raft/leader-crash", &["faults=swizle-clog".into()]).expect_err("no such plan");
         assert!(wrong.to_string().contains("did you mean `swizzle-clog`?"), "{wrong}");
     }
@@ -236,7 +236,7 @@ mod tests {
         for preset in PRESETS {
             let set = [format!("faults={}", preset.name), longer.clone(), "cluster.disk.sync=1ms".into()];
             let has_effect = |name: &&str| {
-                let loaded = load(name, &set).unwrap_or_else(|why| panic!("{}: {why}", preset.name));
+                let loaded = load(name, &set).unwrap_or_else(|reason| panic!("{}: {reason}", preset.name));
                 run(&loaded, 1, &RunOptions { unchecked: true }).record.effective_faults().count() > 0
             };
             // Raft never reads the wall clock, so clock presets need the second scenario.

@@ -147,7 +147,7 @@ fn run_check(
         CheckSpec::Steady(max) => properties::steady(record, *max),
         CheckSpec::Reaches(mark) => properties::reaches(record, mark),
         CheckSpec::Sometimes(mark) => properties::sometimes(record, mark),
-        CheckSpec::Own(own) => own.judge(&Finished::new(record, metrics, *phases)),
+        CheckSpec::Own(custom) => custom.judge(&Finished::new(record, metrics, *phases)),
     }
 }
 
@@ -310,7 +310,7 @@ pub(crate) fn object_model(clients: &[ClientConfig]) -> Result<linearizability::
 /// Returns the worst verdict of the checks: `fail`, then `unknown`, then `pass`.
 pub(crate) fn worst_verdict(checks: &[CheckResult]) -> &'static str {
     let words = || checks.iter().map(|check| check.verdict.word());
-    ["fail", "unknown"].into_iter().find(|word| words().any(|own| own == *word)).unwrap_or("pass")
+    ["fail", "unknown"].into_iter().find(|word| words().any(|other| other == *word)).unwrap_or("pass")
 }
 
 /// Returns whether a run's verdicts match the scenario's expectation.

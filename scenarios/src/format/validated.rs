@@ -277,8 +277,8 @@ fn read(
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
         // An overriding check replaces a `shows` check with the same name.
-        let own: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
-        scenario.shows.retain(|check| !own.contains(&check.name()));
+        let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
+        scenario.shows.retain(|check| !names.contains(&check.name()));
     }
     valid(&document, scenario)
 }
@@ -296,7 +296,7 @@ pub(crate) fn with_model_size(mut scenario: Scenario) -> Scenario {
 fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[String]) {
     let nodes = |scenario: &Scenario| scenario.model.get().size().unwrap_or(scenario.cluster.nodes);
     let wanted = nodes(scenario);
-    let says = |own: &String| own.starts_with("cluster.nodes") || own.starts_with("cluster=");
+    let says = |line: &String| line.starts_with("cluster.nodes") || line.starts_with("cluster=");
     let as_is = wanted == scenario.cluster.nodes || u64::from(wanted) > world_config::PEERS_MAX;
     if as_is || overrides.is_empty() || overrides.iter().any(says) {
         return;
@@ -415,7 +415,7 @@ mod tests {
 
     #[test]
     fn settings_that_are_hardly_meant_are_told() {
-        for (name, set, told) in [
+        for (name, set, expected) in [
             ("raft/healthy", "model.Raft.heartbeat=1s", "model.Raft.heartbeat: 1s is not below"),
             ("crdt/counter-under-partition", "model.Crdt.kind=OrSet", "does not support Increment"),
             (
@@ -425,7 +425,7 @@ mod tests {
             ),
         ] {
             let notes = load(name, &[set.into()]).expect(name).notes.join("; ");
-            assert!(notes.contains(told), "{name}: {notes}");
+            assert!(notes.contains(expected), "{name}: {notes}");
         }
         for name in crate::format::library::names() {
             let notes = load(name, &[]).expect(name).notes;

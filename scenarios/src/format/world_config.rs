@@ -61,7 +61,7 @@ fn validate_sizes(scenario: &Scenario) -> Result<(), ConfigError> {
 
 fn validate_prices(scenario: &Scenario) -> Result<(), ConfigError> {
     let checked = scenario.cluster.prices.unwrap_or_default().check();
-    checked.or_else(|(field, why)| fail(format!("cluster.prices.{field}"), why))
+    checked.or_else(|(field, reason)| fail(format!("cluster.prices.{field}"), reason))
 }
 
 /// Checks the model's settings against the rest of the scenario.
@@ -124,14 +124,14 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
     let known = || ["request", "reply"].iter().chain(sent).map(|kind| (*kind).to_string());
     let mut links = vec![("network.link".to_string(), &scenario.network.link)];
     if let Some(topology) = &scenario.network.topology {
-        let own = [
+        let item = [
             ("within_zone", Some(&topology.within_zone)),
             ("within_region", topology.within_region.as_ref()),
             ("between_regions", Some(&topology.between_regions)),
         ];
-        let own =
-            own.into_iter().filter_map(|(name, link)| Some((format!("network.topology.{name}"), link?)));
-        links.extend(own);
+        let item =
+            item.into_iter().filter_map(|(name, link)| Some((format!("network.topology.{name}"), link?)));
+        links.extend(item);
     }
     let of_links = links.into_iter().flat_map(|(path, link)| {
         let kinds = link.kinds.iter().enumerate();
@@ -142,7 +142,7 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
         _ => None,
     });
     for (path, kind) in of_links.chain(of_partitions) {
-        if !known().any(|own| own == *kind) {
+        if !known().any(|item| item == *kind) {
             let error = ConfigError { path, message: format!("this model sends no \"{kind}\" messages") };
             return Err(InvalidSetting { error, names: known().collect() });
         }
@@ -154,7 +154,7 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
 fn validate_changes(scenario: &Scenario, names: &Names, sent: &[&str]) -> Result<(), InvalidSetting> {
     let ids = scenario.fault_ids();
     for (index, id) in ids.iter().enumerate() {
-        if let Some(other) = ids[..index].iter().position(|own| own == id) {
+        if let Some(other) = ids[..index].iter().position(|earlier| earlier == id) {
             let message = format!("faults[{other}] also has the id {id}; use another number");
             let error = ConfigError { path: format!("faults[{index}].id"), message };
             return Err(InvalidSetting { error, names: Vec::new() });
@@ -335,20 +335,18 @@ fn validate_run(scenario: &Scenario) -> Result<(), ConfigError> {
 fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
     let plain = |message: &str| Err((message.to_string(), Vec::new()));
     match check {
-        CheckSpec::Metric(_, least, most) if !(least.is_finite() && most.is_finite() && least <= most) => {
+        CheckSpec::Metric(_, min, max) if !(min.is_finite() && max.is_finite() && min <= max) => {
             plain("Metric: use two finite numbers, the minimum first")
         }
         CheckSpec::Metric(name, ..) if !metric::is_known(name) => {
             let names: Vec<_> = metric::all().map(|metric| metric.name.to_string()).collect();
             Err((format!("unknown metric \"{name}\"; run `squall list metrics` for all names"), names))
         }
-        CheckSpec::Count(_, least, most) if least > most => {
-            plain("Count: the minimum is greater than the maximum")
-        }
-        CheckSpec::Share { from, until, least, most } if from >= until || least > most => {
+        CheckSpec::Count(_, min, max) if min > max => plain("Count: the minimum is greater than the maximum"),
+        CheckSpec::Share { from, until, least: min, most: max } if from >= until || min > max => {
             plain("Share: `from` must be before `until`, and `min` must not exceed `max`")
         }
-        CheckSpec::Own(own) => own.validate().map_err(|why| (why, Vec::new())),
+        CheckSpec::Own(custom) => custom.validate().map_err(|reason| (reason, Vec::new())),
         _ => Ok(()),
     }
 }
@@ -389,9 +387,9 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
             );
         }
         if *check == CheckSpec::Linearizable
-            && let Err(why) = crate::format::run_checks::object_model(&scenario.clients)
+            && let Err(reason) = crate::format::run_checks::object_model(&scenario.clients)
         {
-            return plain(path, &why);
+            return plain(path, &reason);
         }
         if names.contains(&check.name()) {
             return plain(path, "this check is listed twice");

@@ -133,13 +133,15 @@ fn advance(
     let stop = scenario.run.stop.as_ref().map(|stop| StopAt::new(stop, scenario.cluster.nodes));
     if observer.is_none() && stop.is_none() {
         let mut go_on = |world: &mut World<AnyNode>, until: Time| match &mut invariants {
-            Some(own) => world.run_erased(until, Some(&mut **own)),
+            Some(checker) => world.run_erased(until, Some(&mut **checker)),
             None => world.run_erased(until, None),
         };
         looks.drive(world, end, &mut go_on, &see);
     } else {
-        let mut all =
-            (observer.map(ErasedObserver), (invariants.as_mut().map(|own| ErasedObserver(&mut **own)), stop));
+        let mut all = (
+            observer.map(ErasedObserver),
+            (invariants.as_mut().map(|checker| ErasedObserver(&mut **checker)), stop),
+        );
         looks.drive(world, end, &mut |world, until| world.run_erased(until, Some(&mut all)), &see);
     }
 }
@@ -157,8 +159,13 @@ pub(crate) fn fast<M: Model>(
     let mut looks = ReplicaSampler::of(scenario).with_pulse(pulse.cloned());
     let mut world: World<M::Node> = build_world(scenario, model.groups(&machines), seed, &mut looks);
     let see = |world: &World<M::Node>, look| holdings::<M>(world.states(), world.now(), look);
-    let mut own = checks_invariants(scenario).then(|| model.invariants(&machines));
-    looks.drive(&mut world, end(scenario), &mut |world, until| go_on(world, until, own.as_mut()), &see);
+    let mut invariants = checks_invariants(scenario).then(|| model.invariants(&machines));
+    looks.drive(
+        &mut world,
+        end(scenario),
+        &mut |world, until| go_on(world, until, invariants.as_mut()),
+        &see,
+    );
     let states = world.states();
     let last = FinalState {
         cost: M::cost(states.live(), world.now()),
@@ -235,10 +242,10 @@ fn record<N: EngineNode>(
         record.set_cost(cost.unwrap_or(0.0) + machines.unwrap_or(0.0));
     }
     if let Some(SurvivingWrites { writes, acknowledged }) = last.survivors {
-        let to_tuple = |own: Acknowledged| (own.write, own.asked, own.at);
+        let to_tuple = |acked: Acknowledged| (acked.write, acked.asked, acked.at);
         let acknowledged = acknowledged.map_or_else(
             || lost_writes::acknowledged(&record.history.entries),
-            |own| own.into_iter().map(to_tuple).collect::<Vec<_>>(),
+            |acked| acked.into_iter().map(to_tuple).collect::<Vec<_>>(),
         );
         lost_writes::store(
             &mut record,
@@ -306,12 +313,12 @@ mod tests {
     fn a_world_of_any_nodes_runs_as_one_of_its_own() {
         for name in ["raft/healthy", "raft/minority-partition", "raft/snapshot-catch-up"] {
             let set = ["faults=swarm".to_string(), "run.limits.memory=3MB".to_string()];
-            let loaded = load(name, &set).unwrap_or_else(|why| panic!("{why}"));
+            let loaded = load(name, &set).unwrap_or_else(|reason| panic!("{reason}"));
             let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
             assert!(model.run_fast(scenario, 7, None).is_some(), "{name} has a world of its own");
-            let (own, any) = (run_to_end(scenario, 7, None), drive(scenario, model, 7, Time::NEVER, None));
-            assert_eq!(own.fingerprint, any.fingerprint, "{name}");
-            assert_eq!((own.events, own.violation), (any.events, any.violation), "{name}");
+            let (typed, any) = (run_to_end(scenario, 7, None), drive(scenario, model, 7, Time::NEVER, None));
+            assert_eq!(typed.fingerprint, any.fingerprint, "{name}");
+            assert_eq!((typed.events, typed.violation), (any.events, any.violation), "{name}");
         }
     }
 }

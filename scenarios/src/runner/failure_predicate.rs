@@ -27,7 +27,7 @@ pub(crate) struct FailureSignature {
 
 impl FailureSignature {
     pub(crate) fn matches(&self, check: &str, anomaly: &str) -> bool {
-        self.check == check && self.anomaly.as_deref().is_none_or(|own| own == anomaly)
+        self.check == check && self.anomaly.as_deref().is_none_or(|expected| expected == anomaly)
     }
 
     /// Returns the signature of a failed check, or `None` if the check did not fail.
@@ -90,14 +90,14 @@ impl<'a> FailureOracle<'a> {
         stop: &'a AtomicBool,
     ) -> Result<(FailureOracle<'a>, Outcome), String> {
         let outcome = attempt(loaded, seed);
-        let failing = || outcome.checks.iter().filter(|own| own.verdict.is_fail());
-        let wanted = failing().filter(|own| check.is_none_or(|name| own.name == name));
+        let failing = || outcome.checks.iter().filter(|item| item.verdict.is_fail());
+        let wanted = failing().filter(|item| check.is_none_or(|name| item.name == name));
         let Some(wanted) = wanted.filter_map(FailureSignature::of).next() else {
-            let names: Vec<&str> = failing().map(|own| own.name.as_str()).collect();
-            let all = || outcome.checks.iter().map(|own| own.name.as_str());
+            let names: Vec<&str> = failing().map(|item| item.name.as_str()).collect();
+            let all = || outcome.checks.iter().map(|item| item.name.as_str());
             return Err(match (check, names.as_slice()) {
-                (Some(name), _) if !all().any(|own| own == name) => {
-                    let near = nearest(name, all()).map(|own| format!("did you mean \"{own}\"?"));
+                (Some(name), _) if !all().any(|item| item == name) => {
+                    let near = nearest(name, all()).map(|item| format!("did you mean \"{item}\"?"));
                     let near =
                         near.unwrap_or_else(|| format!("it has {}", all().collect::<Vec<_>>().join(", ")));
                     format!("this scenario has no check \"{name}\"; {near}")
@@ -157,7 +157,7 @@ impl<'a> FailureOracle<'a> {
 
     /// Returns whether `outcome` contains the target failure.
     pub(crate) fn is_reproduced(&self, outcome: &Outcome) -> bool {
-        outcome.checks.iter().filter_map(FailureSignature::of).any(|own| own == self.target)
+        outcome.checks.iter().filter_map(FailureSignature::of).any(|signature| signature == self.target)
     }
 
     fn outcome(&self, scenario: &Scenario, seed: u64) -> Outcome {

@@ -68,7 +68,7 @@ impl Outcome {
     #[must_use]
     pub fn rare_pass_note(&self, loaded: &ValidScenario) -> Option<String> {
         let Expect::Violates { check, share: (min, max) } = &loaded.scenario.expect else { return None };
-        let passed = |own: &CheckResult| own.name == *check && own.verdict == Verdict::Pass;
+        let passed = |result: &CheckResult| result.name == *check && result.verdict == Verdict::Pass;
         let is_rare = min.get() > 0.5 && !loaded.changed && self.checks.iter().any(passed);
         is_rare
             .then(|| format!("but \"{check}\" is expected to fail on {} of seeds", format_range(*min, *max)))
@@ -145,10 +145,10 @@ impl Outcome {
         let has = |is: &dyn Fn(&Injection) -> bool| self.record.faults.iter().any(is);
         let ids = loaded.scenario.fault_ids();
         let applied = |(index, change): &(usize, &Change)| match change {
-            Change::End { fault, at } => {
-                has(&|own| ids.get(own.line) == Some(fault) && own.until == Some(Time::ZERO + *at))
-            }
-            _ => has(&|own| own.line == faults.len() + index),
+            Change::End { fault, at } => has(&|injection| {
+                ids.get(injection.line) == Some(fault) && injection.until == Some(Time::ZERO + *at)
+            }),
+            _ => has(&|injection| injection.line == faults.len() + index),
         };
         let missing = changes.iter().enumerate().filter(|change| !applied(change));
         let line = |(index, change): (usize, &Change)| match change {

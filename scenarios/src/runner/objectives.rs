@@ -56,7 +56,7 @@ fn rollouts(record: &Record) -> Vec<PlannedWork> {
     let mut found: Vec<(Peer, PlannedWork)> = Vec::new();
     for change in &record.statuses {
         if let Some((_, open)) =
-            found.iter_mut().rfind(|(node, own)| *node == change.node && own.until == record.ended)
+            found.iter_mut().rfind(|(node, work)| *node == change.node && work.until == record.ended)
         {
             open.until = change.at;
         }
@@ -75,19 +75,19 @@ impl Objective {
     #[must_use]
     pub fn to_json(&self) -> Value {
         let BudgetReport { budget, causes } = &self.account;
-        let cause = |own: &Cause| {
-            let why = own.why.iter().map(|(why, count)| (why.words(), json!(count)));
+        let cause = |item: &Cause| {
+            let reason = item.why.iter().map(|(reason, count)| (reason.words(), json!(count)));
             json!({
-                "cause": own.name,
-                "from_ns": own.from.0,
-                "times": own.times,
-                "missed": own.missed,
-                "spent": own.spent,
-                "why": why.collect::<serde_json::Map<_, _>>(),
+                "cause": item.name,
+                "from_ns": item.from.0,
+                "times": item.times,
+                "missed": item.missed,
+                "spent": item.spent,
+                "why": reason.collect::<serde_json::Map<_, _>>(),
             })
         };
         let period = |(from, spent): &(Time, f64)| json!({ "from_ns": from.0, "spent": spent });
-        let stretch = |own: &BurnWindow| json!({ "from_ns": own.from.0, "burn_rate": own.burn });
+        let stretch = |item: &BurnWindow| json!({ "from_ns": item.from.0, "burn_rate": item.burn });
         json!({
             "share": self.goal.share,
             "within_ns": self.goal.within.0,

@@ -100,8 +100,10 @@ impl Panic {
     /// Converts the panic to a failed check result. Includes the time and node if the panic ended the recorded run. A
     /// panic inside a check has neither.
     pub(crate) fn result(&self, record: &Record) -> CheckResult {
-        let ended =
-            record.violation.as_ref().filter(|_| Panic::of(record).is_some_and(|own| own.line == self.line));
+        let ended = record
+            .violation
+            .as_ref()
+            .filter(|_| Panic::of(record).is_some_and(|panic| panic.line == self.line));
         let context =
             ended.map(|violation| format!(" (at {}, {})", violation.at, record.name_of(violation.node)));
         let headline = format!("{}{}", self.message, context.unwrap_or_default());

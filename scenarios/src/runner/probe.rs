@@ -26,7 +26,7 @@ pub fn one_request(loaded: &ValidScenario, at: SimDuration, node: &str) -> Resul
         _ => Routing::Node(index as u32),
     };
     client.mix.values = Values::Apart;
-    let text = ron::ser::to_string(erased(&client)).map_err(|why| why.to_string())?;
+    let text = ron::ser::to_string(erased(&client)).map_err(|reason| reason.to_string())?;
     Ok(format!("clients[{}]={text}", scenario.clients.len()))
 }
 

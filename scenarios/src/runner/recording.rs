@@ -48,11 +48,12 @@ pub fn record_annotated(
     }
     let from = from.unwrap_or_else(|| window_start(loaded, outcome)).min(record.ended);
     let part = RecordingRange { from, until: record.ended, events: EVENTS_MAX };
-    let glance = StateSnapshot::new(keys(outcome));
+    let snapshot = StateSnapshot::new(keys(outcome));
     let model = loaded.scenario.model.get();
-    let look =
-        |node: &AnyNode, glance: &mut StateSnapshot| model.inspect_node(node, &mut StateView::brief(glance));
-    let mut recorder = Recorder::new(part, glance, look);
+    let look = |node: &AnyNode, snapshot: &mut StateSnapshot| {
+        model.inspect_node(node, &mut StateView::brief(snapshot))
+    };
+    let mut recorder = Recorder::new(part, snapshot, look);
     let watching = (Some(&mut recorder as &mut dyn DynObserver<AnyNode>), &mut ReplicaSampler::default());
     let (world, _) = drive_to_panic(&loaded.scenario, model, record.seed, record.ended, watching);
     Some(recorder.finish_annotated(world.now(), &model.terminology(), &involved(loaded, outcome)))

@@ -144,9 +144,9 @@ fn fold_cycles(lines: &[TraceLine]) -> String {
             };
             (1..).take_while(comes_again).count()
         };
-        let most =
+        let max =
             (1..=4).map(|length| (length, rounds(length))).max_by_key(|(length, rounds)| length * rounds);
-        let (length, again) = most.filter(|(_, again)| *again > 1).unwrap_or((1, 0));
+        let (length, again) = max.filter(|(_, again)| *again > 1).unwrap_or((1, 0));
         lines[at..at + length].iter().for_each(|line| text.push_str(&format!("{}\n", numbered(line))));
         if again > 0 {
             let last = &lines[at + (again + 1) * length - 1];

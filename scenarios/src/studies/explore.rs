@@ -276,8 +276,8 @@ impl Exploration {
             ));
         }
         let failures = |name: &str| {
-            let fails = |own: &SeedSummary| own.failed.iter().any(|c| c.name == name && c.is_fail());
-            self.summaries().filter(|(_, own)| fails(own)).count() as u64
+            let fails = |summary: &SeedSummary| summary.failed.iter().any(|c| c.name == name && c.is_fail());
+            self.summaries().filter(|(_, summary)| fails(summary)).count() as u64
         };
         // If a fix removed the expected violation, the marks that lead up to it need not occur either.
         let is_cured = matches!(&expect, Expect::Violates { check, share } if share.0.get() == 0.0 && failures(check) == 0);
@@ -393,9 +393,9 @@ mod tests {
         let runs = Campaign::new(2, &(), &GO).run_by::<LoggedRun>(
             &[(0, &loaded)],
             &Seeds::all(1..6),
-            &|own, seed, _| {
+            &|scenario, seed, _| {
                 assert!(seed != 3, "seed 3 trips");
-                run(own, seed, &RunOptions::default())
+                run(scenario, seed, &RunOptions::default())
             },
         );
         let runs = runs.into_iter().map(|(key, ended)| ended.into_seed_run(key.seed)).collect();

@@ -79,8 +79,8 @@ impl Capsule {
         if let Some(limit) = outcome.checks.iter().find(|check| check.name == limits::CHECK) {
             return Ok(vec![limit.detail.clone()]);
         }
-        let own = outcome.checks.iter().filter(|check| Some(&check.name) == self.check.as_ref());
-        let undecided = own.filter(|check| check.verdict != Verdict::Pass);
+        let matching = outcome.checks.iter().filter(|check| Some(&check.name) == self.check.as_ref());
+        let undecided = matching.filter(|check| check.verdict != Verdict::Pass);
         let undecided = undecided.map(|check| format!("\"{}\" is undecided: {}", check.name, check.detail));
         Ok(undecided.chain(outcome.unapplied(&self.loaded)).collect())
     }
@@ -101,7 +101,8 @@ impl Failing {
     #[must_use]
     pub fn check(&self) -> Option<&CheckResult> {
         let Failure::Check(outcome) = &self.failure else { return None };
-        let is_own = |check: &&CheckResult| self.capsule.check.as_ref().is_none_or(|own| check.name == *own);
+        let is_own =
+            |check: &&CheckResult| self.capsule.check.as_ref().is_none_or(|name| check.name == *name);
         outcome.checks.iter().filter(is_own).find(|check| check.verdict.is_fail())
     }
 
@@ -133,17 +134,19 @@ impl Regressions {
     /// # Errors
     /// The file exists but cannot be read.
     pub fn beside(loaded: &ValidScenario) -> Result<Option<Regressions>, ScenarioError> {
-        let own = Path::new(&loaded.name);
+        let source = Path::new(&loaded.name);
         let is_experiment = loaded.overrides.iter().any(|line| !line.starts_with("run.limits."));
-        let is_file = library::text(&loaded.name).is_none() && own.is_file();
+        let is_file = library::text(&loaded.name).is_none() && source.is_file();
         if is_experiment || loaded.seed.is_some() || !is_file {
             return Ok(None);
         }
-        let path = own.with_extension(EXTENSION);
+        let path = source.with_extension(EXTENSION);
         let text = match files::read(&path) {
             Ok(text) => text,
-            Err(why) if why.kind() == io::ErrorKind::NotFound => String::new(),
-            Err(why) => return Err(ScenarioError::Unreadable { path: path.display().to_string(), why }),
+            Err(reason) if reason.kind() == io::ErrorKind::NotFound => String::new(),
+            Err(reason) => {
+                return Err(ScenarioError::Unreadable { path: path.display().to_string(), why: reason });
+            }
         };
         let capsules = Capsule::parse_all(&text, &path.display().to_string(), &loaded.scenario.model)?;
         let runs: Vec<_> = capsules.into_iter().map(|(text, capsule)| SavedRun { text, capsule }).collect();
@@ -206,8 +209,9 @@ impl Regressions {
     /// The file cannot be written. It is left unchanged.
     pub fn keep(&mut self, capsule: Capsule) -> io::Result<String> {
         let same = |saved: &SavedRun| {
-            let own = &saved.capsule;
-            (own.seed, &own.check, &own.loaded.hash) == (capsule.seed, &capsule.check, &capsule.loaded.hash)
+            let existing = &saved.capsule;
+            (existing.seed, &existing.check, &existing.loaded.hash)
+                == (capsule.seed, &capsule.check, &capsule.loaded.hash)
         };
         let index = self.runs.iter().position(same).unwrap_or(self.runs.len());
         let before = match self.runs.get(index) {
@@ -216,7 +220,7 @@ impl Regressions {
             None => "\n".to_string(),
         };
         let saved = SavedRun { text: before + &capsule.body(), capsule };
-        if self.runs.get(index).is_none_or(|own| own.text != saved.text) {
+        if self.runs.get(index).is_none_or(|existing| existing.text != saved.text) {
             self.runs.splice(index..self.runs.len().min(index + 1), [saved]);
             let text: String = self.runs.iter().map(|saved| saved.text.as_str()).collect();
             replace(&RealDisk, &self.path, text.as_bytes())?;
@@ -268,8 +272,8 @@ mod tests {
         let path = folder.join("mine.ron").display().to_string();
         std::fs::write(&path, FORGETFUL).expect("a file");
         let beside = |overrides: &[String]| {
-            let loaded = load(&path, overrides).unwrap_or_else(|why| panic!("{why}"));
-            let saved = Regressions::beside(&loaded).unwrap_or_else(|why| panic!("{why}"));
+            let loaded = load(&path, overrides).unwrap_or_else(|reason| panic!("{reason}"));
+            let saved = Regressions::beside(&loaded).unwrap_or_else(|reason| panic!("{reason}"));
             (loaded, saved)
         };
         let (loaded, saved) = beside(&[]);

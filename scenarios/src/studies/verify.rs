@@ -39,8 +39,8 @@ pub struct Difference {
 /// `set` does not match exactly one scenario.
 pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, ScenarioError> {
     let recipe = RunManifest::read(folder)?;
-    let has_all = |own: &ManifestEntry| set.iter().all(|wanted| own.set.contains(wanted));
-    let mut matching: Vec<_> = recipe.scenarios().iter().filter(|(_, own)| has_all(own)).collect();
+    let has_all = |listed: &ManifestEntry| set.iter().all(|wanted| listed.set.contains(wanted));
+    let mut matching: Vec<_> = recipe.scenarios().iter().filter(|(_, listed)| has_all(listed)).collect();
     let mut logs = Vec::new();
     for name in [RUNS, WORLDS] {
         logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
@@ -51,20 +51,21 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
         matching.drain(..matching.len().saturating_sub(1));
     }
     let [(hash, _)] = matching.as_slice() else {
-        let own = if matching.is_empty() { recipe.scenarios().iter().collect::<Vec<_>>() } else { matching };
+        let listed =
+            if matching.is_empty() { recipe.scenarios().iter().collect::<Vec<_>>() } else { matching };
         let path = folder.path().display();
         // If overrides do not distinguish the scenarios, suggest their file names instead.
         let overrides_differ =
-            own.iter().enumerate().all(|(i, (_, a))| own[..i].iter().all(|(_, b)| a.set != b.set));
+            listed.iter().enumerate().all(|(i, (_, a))| listed[..i].iter().all(|(_, b)| a.set != b.set));
         let how =
             if overrides_differ { "add the --set of one of them" } else { "replay the file of one of them" };
-        let lines = own.iter().take(LISTED_MAX).map(|(_, own)| {
-            let of = if overrides_differ { path.to_string() } else { own.name.clone() };
-            command("replay", &of, &own.set, seed)
+        let lines = listed.iter().take(LISTED_MAX).map(|(_, listed)| {
+            let of = if overrides_differ { path.to_string() } else { listed.name.clone() };
+            command("replay", &of, &listed.set, seed)
         });
         return Err(ScenarioError::Folder(format!(
             "{path}: runs of {} scenarios; {how}:\n  {}",
-            own.len(),
+            listed.len(),
             lines.collect::<Vec<_>>().join("\n  ")
         )));
     };
@@ -94,9 +95,9 @@ impl VerifyResult {
     /// Returns the JSON document that `replay --json` prints for a directory.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let difference = |own: &Difference| {
-            json!({ "scenario": own.scenario, "overrides": own.overrides, "seed": own.seed, "what": own.what,
-                    "kept_by": own.build })
+        let difference = |diff: &Difference| {
+            json!({ "scenario": diff.scenario, "overrides": diff.overrides, "seed": diff.seed, "what": diff.what,
+                    "kept_by": diff.build })
         };
         json!({
             "schema": 1,

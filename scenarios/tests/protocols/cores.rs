@@ -76,10 +76,11 @@ fn a_response_is_in_proportion_to_its_work() {
     let found = outcome(SHARED, &[&[routes], &works[..]].concat());
     for (method, expected) in [(0, 5.0 / 0.3), (1, 25.0 / 0.3)] {
         let is_own = |entry: &&Entry| {
-            matches!(entry.operation.call, Call::Invoke { method: own, .. } if own == method) && entry.is_ok()
+            matches!(entry.operation.call, Call::Invoke { method: invoked, .. } if invoked == method)
+                && entry.is_ok()
         };
-        let own = found.record.history.entries.iter().filter(is_own);
-        let took: Vec<f64> = own.map(|entry| entry.completed.since(entry.invoked).as_ms_f64()).collect();
+        let invoked = found.record.history.entries.iter().filter(is_own);
+        let took: Vec<f64> = invoked.map(|entry| entry.completed.since(entry.invoked).as_ms_f64()).collect();
         let mean = took.iter().sum::<f64>() / took.len() as f64;
         assert!((mean / expected - 1.0).abs() < 0.05, "{mean} ms instead of {expected}");
     }

@@ -8,7 +8,7 @@ const CHECKOUT: &str = "service/checkout-during-failover";
 
 fn with(set: &[&str]) -> Outcome {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    let loaded = load(CHECKOUT, &set).unwrap_or_else(|why| panic!("{set:?}: {why}"));
+    let loaded = load(CHECKOUT, &set).unwrap_or_else(|reason| panic!("{set:?}: {reason}"));
     run(&loaded, 1, &RunOptions::default())
 }
 
@@ -46,12 +46,12 @@ fn a_failover_takes_as_long_behind_a_service_as_alone() {
 
 #[test]
 fn what_a_database_cannot_do_is_refused() {
-    let why = |line: &str| {
+    let reason = |line: &str| {
         load(CHECKOUT, &[line.to_string()]).map(|_| ()).expect_err("an invalid scenario").to_string()
     };
-    let route = why("model.Service.services.shop.steps[1].Call.route=\"update\"");
+    let route = reason("model.Service.services.shop.steps[1].Call.route=\"update\"");
     assert!(route.contains("\"orders\" is a database; it has read and write"), "{route}");
-    let model = why("model.Service.stores.orders.model=Replication(commit:Synchronous(replicas:9))");
+    let model = reason("model.Service.stores.orders.model=Replication(commit:Synchronous(replicas:9))");
     assert!(model.contains("1 to 2, the nodes besides the primary"), "{model}");
 }
 

@@ -154,10 +154,10 @@ fn a_plain_loop_comes_to_the_same() {
     }
     println!("ours {ours:?}, plain {plain:?}");
     // These are measured per-run standard deviations. Allow four standard errors of the difference.
-    for (place, deviation) in [0.0064, 0.034, 0.078, 1.04].into_iter().enumerate() {
+    for (index, deviation) in [0.0064, 0.034, 0.078, 1.04].into_iter().enumerate() {
         let error = 4.0 * deviation * (2.0 / seeds as f64).sqrt();
-        let (ours, plain) = (ours[place], plain[place]);
-        assert!((ours - plain).abs() < error, "{}: ours {ours}, plain {plain} ± {error}", names[place]);
+        let (ours, plain) = (ours[index], plain[index]);
+        assert!((ours - plain).abs() < error, "{}: ours {ours}, plain {plain} ± {error}", names[index]);
     }
 }
 
@@ -281,8 +281,8 @@ fn a_broadcast_tree_takes_any_detector() {
     }
     let refused =
         scenarios::load("gossip/plumtree-repair", &[named("NfdS(interval: \"500ms\", shift: \"500ms\")")]);
-    let why = refused.err().map(|error| error.to_string()).unwrap_or_default();
-    assert!(why.contains("must know when they are sent"), "{why}");
+    let reason = refused.err().map(|error| error.to_string()).unwrap_or_default();
+    assert!(reason.contains("must know when they are sent"), "{reason}");
 }
 
 /// Push-sum takes O(log n + log 1/ε) rounds (Kempe, Dobra & Gehrke, theorem 3.1), so each thousandfold gain in
@@ -361,10 +361,10 @@ fn contradictions_are_refused() {
         ("gossip/rumor-variants", &["checks=[Sometimes(\"lost intrest\")]"], "checks[0]", "lost interest"),
         ("gossip/rumor-variants", &["checks=[Metric(\"residu\", 0, 1)]"], "checks[0]", "residue"),
     ];
-    for (name, set, path, why) in table {
+    for (name, set, path, reason) in table {
         let set: Vec<String> = set.iter().map(|text| (*text).to_string()).collect();
         let error = scenarios::load(name, &set).err().map(|error| error.to_string()).unwrap_or_default();
-        assert!(error.contains(path) && error.contains(why), "{name} {set:?}: {error:?}");
+        assert!(error.contains(path) && error.contains(reason), "{name} {set:?}: {error:?}");
     }
 }
 

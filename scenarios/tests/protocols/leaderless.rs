@@ -130,11 +130,11 @@ fn a_replica_counts_once_what_its_client_adds_again() {
               run: (duration: \"3s\"), checks: [Agrees(\"1s\")])"
         ))
     };
-    let own = outcome(&counter("Own"), 1);
+    let own_ids = outcome(&counter("Own"), 1);
     let total = |outcome: &Outcome| outcome.record.agreed.last().map(|agreed| agreed.values.clone());
-    let asked = own.record.history.entries.len() as i64;
-    assert!(own.record.marks["known update"] > 0 && asked > 10);
-    assert_eq!(total(&own), Some(vec![asked.into()]));
+    let asked = own_ids.record.history.entries.len() as i64;
+    assert!(own_ids.record.marks["known update"] > 0 && asked > 10);
+    assert_eq!(total(&own_ids), Some(vec![asked.into()]));
     assert_ne!(
         total(&outcome(&counter("Random"), 1)),
         Some(vec![asked.into()]),

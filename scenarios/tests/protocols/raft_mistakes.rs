@@ -19,7 +19,7 @@ fn broken(name: &str, bug: &str, seeds: u64) -> u64 {
 
 #[test]
 fn each_mistake_is_found_somewhere_in_the_library() {
-    for (name, bug, seeds, least) in [
+    for (name, bug, seeds, min) in [
         ("raft/figure-8", "Some(CommitsOldTerms)", 30, 5),
         ("raft/forgotten-vote", "Some(ForgetsVotes)", 30, 6),
         ("raft/early-change", "Some(ChangesEarly)", 20, 12),
@@ -34,7 +34,7 @@ fn each_mistake_is_found_somewhere_in_the_library() {
         ("raft/small-quorums", "Some(SmallQuorums)", 5, 4),
     ] {
         let found = broken(name, bug, seeds);
-        assert!(found >= least, "{name} finds {bug} on {found} of {seeds} seeds only");
+        assert!(found >= min, "{name} finds {bug} on {found} of {seeds} seeds only");
     }
 }
 

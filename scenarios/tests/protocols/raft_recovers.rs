@@ -27,9 +27,9 @@ fn cluster(raft: &str, cluster: &str, clients: &str, rest: &str, seed: u64) -> O
 const LIVE: &str = r#"checks: [Linearizable, Invariants, Live("99%")],"#;
 
 fn passes(outcome: &Outcome, what: &str) {
-    let said: Vec<_> =
+    let verdicts: Vec<_> =
         outcome.checks.iter().map(|check| (&check.name, check.verdict.word(), &check.detail)).collect();
-    assert_eq!(outcome.verdict(), "pass", "{what}: {said:?}");
+    assert_eq!(outcome.verdict(), "pass", "{what}: {verdicts:?}");
 }
 
 #[test]

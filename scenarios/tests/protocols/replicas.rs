@@ -9,7 +9,7 @@ fn loaded(name: &str, set: &[&str]) -> ValidScenario {
 }
 
 fn word(outcome: &Outcome, check: &str) -> &'static str {
-    let found = outcome.checks.iter().find(|own| own.name == check);
+    let found = outcome.checks.iter().find(|result| result.name == check);
     found.unwrap_or_else(|| panic!("there is no check {check}")).verdict.word()
 }
 
@@ -166,14 +166,14 @@ fn a_join_survives_the_loss_of_what_it_moves() {
 
 #[test]
 fn a_change_of_membership_goes_on_after_a_crash_in_the_middle() {
-    let strike = |mark: &str, target: &str| {
+    let injection = |mark: &str, target: &str| {
         format!(
             "faults=[(when:On(event:Mark(\"{mark}\"),times:4),target:{target},fault:Crash(LoseUnsynced),lasts:Fixed(\"500ms\"))]"
         )
     };
     for (mark, target) in [("membership changing", "Cause"), ("key moved", "Cause"), ("key moved", "One")] {
-        let strike = strike(mark, target);
-        let set = [strike.as_str(), "checks=[Fresh,Count(\"membership changed\",2,2)]", "run.settle=3s"];
+        let injection = injection(mark, target);
+        let set = [injection.as_str(), "checks=[Fresh,Count(\"membership changed\",2,2)]", "run.settle=3s"];
         let loaded = loaded("quorum/node-joins", &set);
         for seed in 1..=4 {
             let outcome = run(&loaded, seed, &RunOptions::default());
@@ -205,9 +205,9 @@ fn any_detector_says_whom_a_coordinator_turns_to() {
         "NfdE(interval:\"100ms\",margin:\"100ms\",window:50)",
     ] {
         let detector = format!("model.Quorum.liveness.detector={detector}");
-        let told = run(&loaded("quorum/suspicion", &[&detector]), 1, &RunOptions::default());
-        assert!(told.as_expected, "{detector}: {:?}", told.checks);
-        assert!(told.record.marks.contains_key("hint kept"), "{detector}");
+        let result = run(&loaded("quorum/suspicion", &[&detector]), 1, &RunOptions::default());
+        assert!(result.as_expected, "{detector}: {:?}", result.checks);
+        assert!(result.record.marks.contains_key("hint kept"), "{detector}");
         // Without sloppy quorums, a request with too few live replicas is rejected immediately.
         let set = [detector.as_str(), "model.Quorum.sloppy=None", "checks=[Fresh]", "expect=Holds"];
         let refused = run(&loaded("quorum/suspicion", &set), 1, &RunOptions::default());
@@ -223,9 +223,9 @@ fn any_detector_says_whom_a_coordinator_turns_to() {
 
 #[test]
 fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
-    let told = |name: &str, set: &[&str], check: &str, seed: u64| {
+    let detail_of = |name: &str, set: &[&str], check: &str, seed: u64| {
         let outcome = run(&loaded(name, set), seed, &RunOptions::default());
-        let found = outcome.checks.iter().find(|own| own.name == check);
+        let found = outcome.checks.iter().find(|result| result.name == check);
         found.unwrap_or_else(|| panic!("{name}: no check {check}")).detail.clone()
     };
     for (name, check, anomaly) in [
@@ -236,7 +236,7 @@ fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
         ("quorum/tombstone-resurrection", "durable", "resurrected write: "),
         ("quorum/never-repaired", "agrees", "divergence: "),
     ] {
-        let found = (1..=3).filter(|seed| told(name, &[], check, *seed).starts_with(anomaly)).count();
+        let found = (1..=3).filter(|seed| detail_of(name, &[], check, *seed).starts_with(anomaly)).count();
         assert!(found >= 2, "{name}: {anomaly} on {found} of 3 seeds");
     }
     // Dotted version vectors lose no updates. Per-coordinator version vectors and single version numbers do.
@@ -245,8 +245,8 @@ fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Numbered"], "updates", 6), 6);
     // A store with siblings is durable but not linearizable.
     let asked = ["checks=[Durable(\"1s\"),Linearizable]", "expect=Holds"];
-    assert_eq!(told("quorum/siblings", &asked, "durable", 1), "no lost or resurrected writes");
-    let siblings = told("quorum/siblings", &asked, "linearizable", 1);
+    assert_eq!(detail_of("quorum/siblings", &asked, "durable", 1), "no lost or resurrected writes");
+    let siblings = detail_of("quorum/siblings", &asked, "linearizable", 1);
     assert!(siblings.contains("siblings, where one object holds one value at a time"), "{siblings}");
 }
 

@@ -9,7 +9,7 @@ fn judged(name: &str, check: &str, set: &[&str], seed: u64) -> (&'static str, St
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let loaded = load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"));
     let checks = run(&loaded, seed, &RunOptions::default()).checks;
-    let found = checks.into_iter().find(|own| own.name == check).expect("the check");
+    let found = checks.into_iter().find(|result| result.name == check).expect("the check");
     (found.verdict.word(), found.detail)
 }
 

@@ -46,7 +46,7 @@ fn users_wait_or_think() {
 fn workers_are_busy_for_as_long_as_their_work_takes() {
     let found = outcome(&["clients[0].count=15"]);
     let busy = measures_named(&found.record, "utilisation %");
-    let mean = busy.iter().map(|own| own.value as f64).sum::<f64>() / busy.len() as f64;
+    let mean = busy.iter().map(|measure| measure.value as f64).sum::<f64>() / busy.len() as f64;
     close("utilisation", mean / 100.0, found.metrics["throughput_per_s"] * 0.01 / 2.0, 0.03);
 }
 

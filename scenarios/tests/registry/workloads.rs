@@ -97,7 +97,7 @@ fn desk(ask: &str, check: &str, crash: &str, seed: u64) -> Outcome {
          faults: [(when: On(event: Asks(\"c0\"), skip: 4), target: Cause, fault: Crash({crash}), lasts: \"10ms\")],\n\
          run: (duration: \"500ms\", drain: \"1s\"), checks: [{check}])"
     );
-    let loaded = ValidScenario::parse("desk.ron", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("desk.ron", &text, &[]).unwrap_or_else(|reason| panic!("{reason}"));
     run(&loaded, seed, &RunOptions::default())
 }
 
@@ -114,8 +114,8 @@ fn a_client_acquires_and_releases_in_turn() {
     let history = desk("Lock", "Linearizable", "KeepAll", 1).record.history;
     let granted = |entry: &&sim_core::Entry| entry.value() == Some(&Value::Bool(true));
     for client in 0..3 {
-        let own = history.entries.iter().filter(|entry| entry.process % 3 == client).filter(granted);
-        let calls: Vec<&str> = own.map(|entry| entry.operation.call.name()).collect();
+        let entries = history.entries.iter().filter(|entry| entry.process % 3 == client).filter(granted);
+        let calls: Vec<&str> = entries.map(|entry| entry.operation.call.name()).collect();
         assert!(calls.len() > 4, "{calls:?}");
         assert!(
             calls.chunks(2).all(|pair| pair[0] == "acquire" && pair.get(1) != Some(&"acquire")),

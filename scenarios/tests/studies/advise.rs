@@ -14,8 +14,9 @@ use scenarios::{RunOptions, ValidScenario};
 
 fn study(set: &[&str], seeds: std::ops::Range<u64>) -> Study {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    let needs = BasicRequirements::parse(STARTER, "starter", &set).unwrap_or_else(|why| panic!("{why}"));
-    Study::new(needs, seeds).unwrap_or_else(|why| panic!("{why}"))
+    let needs =
+        BasicRequirements::parse(STARTER, "starter", &set).unwrap_or_else(|reason| panic!("{reason}"));
+    Study::new(needs, seeds).unwrap_or_else(|reason| panic!("{reason}"))
 }
 
 #[test]
@@ -34,8 +35,8 @@ fn what_is_wrong_is_shown_in_place_with_the_nearest_name() {
         (vec!["prices=(node_hour:-1)"], "0 or more"),
     ] {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-        let why = Requirements::parse(STARTER, "starter", &set).map(|_| ()).expect_err(part).to_string();
-        assert!(why.contains(part), "{set:?}: {why}");
+        let reason = Requirements::parse(STARTER, "starter", &set).map(|_| ()).expect_err(part).to_string();
+        assert!(reason.contains(part), "{set:?}: {reason}");
     }
 }
 
@@ -44,8 +45,8 @@ fn what_is_wrong_is_shown_in_place_with_the_nearest_name() {
 fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
     let mut worlds = RunTable::default();
     for (candidate, (architecture, nodes)) in study.designs.iter().enumerate() {
-        let own = figures.iter().find(|own| own.0 == architecture.name && *nodes == 3);
-        let metrics: BTreeMap<String, f64> = own.map_or_else(BTreeMap::new, |(_, latency, outage, cost)| {
+        let row = figures.iter().find(|row| row.0 == architecture.name && *nodes == 3);
+        let metrics: BTreeMap<String, f64> = row.map_or_else(BTreeMap::new, |(_, latency, outage, cost)| {
             let all = [
                 ("availability", 1.0),
                 ("availability_before", 1.0),
@@ -59,7 +60,7 @@ fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
             all.into_iter().map(|(name, value)| (name.to_string(), value)).collect()
         });
         for seed in study.plan.seeds.clone() {
-            let verdict = if own.is_some() { "pass" } else { "fail" }.to_string();
+            let verdict = if row.is_some() { "pass" } else { "fail" }.to_string();
             let (fingerprint, metrics) = (String::new(), metrics.clone().into_iter().collect());
             let world =
                 RunSummary { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };
@@ -74,7 +75,7 @@ fn the_cheapest_good_candidate_is_chosen_then_the_fastest() {
     let study = study(&[], 1..4);
     let choice = |figures: &[_]| {
         let advice = answered(&study, figures);
-        advice.choice.map(|place| advice.labels[place].clone())
+        advice.choice.map(|index| advice.labels[index].clone())
     };
     let (raft, chain) = (("Raft", 2.0, 900.0, 1.0), ("chain", 1.0, 900.0, 1.5));
     assert_eq!(choice(&[raft, chain]).as_deref(), Some("Raft, 3 nodes"), "the chain costs more");
@@ -88,9 +89,11 @@ fn a_requirement_that_decides_is_named_with_the_value_that_tips() {
     let study = study(&[], 1..4);
     let advice = answered(&study, &[("Raft", 2.0, 32_000.0, 1.0), ("chain", 1.0, 900.0, 1.5)]);
     let change = |relaxes| {
-        let found =
-            advice.changes.iter().find(|own| own.subject == Subject::Downtime && own.relaxes == relaxes);
-        found.map(|own| (own.value.clone(), own.choice.map(|place| advice.labels[place].clone())))
+        let found = advice
+            .changes
+            .iter()
+            .find(|entry| entry.subject == Subject::Downtime && entry.relaxes == relaxes);
+        found.map(|entry| (entry.value.clone(), entry.choice.map(|index| advice.labels[index].clone())))
     };
     assert_eq!(change(true), Some(("32s".into(), Some("Raft, 3 nodes".into()))));
     assert_eq!(change(false), Some(("880ms".into(), None)));
@@ -104,8 +107,8 @@ fn simulated_candidates_show_what_their_protocols_promise() {
     let stop = AtomicBool::new(false);
     let (study, advice, _) = study.run(&mut Campaign::new(2, &(), &stop));
     let of = |name: &str| {
-        let place = study.designs.iter().position(|own| own.0.name == name).expect(name);
-        &advice.evidence[place]
+        let index = study.designs.iter().position(|item| item.0.name == name).expect(name);
+        &advice.evidence[index]
     };
     assert!(of("primary, asynchronous").lost > Some(0.0), "{:?}", of("primary, asynchronous"));
     assert!(of("one server").outage_ms > Some(4_000.0));
@@ -123,12 +126,12 @@ fn simulated_candidates_show_what_their_protocols_promise() {
     // The exported files must agree with the advice, because their checks encode the requirements.
     let files = study.files().expect("files");
     assert_eq!(files.len(), study.designs.len() + 1);
-    for ((name, text), own) in files.iter().skip(1).zip(&advice.evidence) {
-        let loaded = ValidScenario::parse(name, text, &[]).unwrap_or_else(|why| panic!("{why}"));
+    for ((name, text), item) in files.iter().skip(1).zip(&advice.evidence) {
+        let loaded = ValidScenario::parse(name, text, &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let is_good = run(&loaded, 1, &RunOptions::default()).as_expected;
         // A passing run does not prove a consistency guarantee, so the advice may still list it as missing.
-        let is_lucky = own.misses.iter().all(|(subject, ..)| *subject == Subject::Consistency);
-        assert!(if is_good { is_lucky } else { !own.misses.is_empty() }, "{name}: {own:?}");
+        let is_lucky = item.misses.iter().all(|(subject, ..)| *subject == Subject::Consistency);
+        assert!(if is_good { is_lucky } else { !item.misses.is_empty() }, "{name}: {item:?}");
     }
 }
 
@@ -141,9 +144,10 @@ fn regions_are_lost_and_cut_off_in_turn() {
         "nodes=3",
     ];
     let study = study(&regions, 1..2);
-    let lengths: Vec<_> = study.plan.candidates.iter().map(|own| own.loaded.scenario.run.duration).collect();
+    let lengths: Vec<_> =
+        study.plan.candidates.iter().map(|item| item.loaded.scenario.run.duration).collect();
     assert!(lengths.windows(2).all(|pair| pair[0] == pair[1]), "costs of other lengths cannot be compared");
-    let raft = study.designs.iter().position(|own| own.0.name == "Raft").expect("Raft");
+    let raft = study.designs.iter().position(|item| item.0.name == "Raft").expect("Raft");
     // Three faults per region: isolation, power loss, and a partition from the other regions.
     assert_eq!(study.plan.candidates[raft].loaded.scenario.faults.len(), 9);
 }
@@ -153,14 +157,14 @@ struct Advised(Study, Advice, RunTable);
 
 impl Advised {
     fn on(text: &str) -> Advised {
-        let requirements = Requirements::parse(text, "test", &[]).unwrap_or_else(|why| panic!("{why}"));
-        let study = Study::of(requirements, 1..2).unwrap_or_else(|why| panic!("{why}"));
+        let requirements = Requirements::parse(text, "test", &[]).unwrap_or_else(|reason| panic!("{reason}"));
+        let study = Study::of(requirements, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
         let (study, advice, worlds) = study.run(&mut Campaign::new(1, &(), &AtomicBool::new(false)));
         Advised(study, advice, worlds)
     }
 
     fn of(&self, label: &str) -> &Evidence {
-        &self.1.evidence[self.1.labels.iter().position(|own| own == label).expect(label)]
+        &self.1.evidence[self.1.labels.iter().position(|other| other == label).expect(label)]
     }
 
     /// Returns the recommended architecture, and asserts that the independent audit confirmed it.
@@ -216,10 +220,10 @@ fn data_loss_applies_to_leaderless_stores_but_not_to_a_single_disk() {
         r#"(consistency: Eventual, reads: "100/s", writes: "25/s", downtime: "30s", data_loss: "60s")"#,
     );
     for label in ["quorums of one, 3 nodes", "CRDT registers, 3 nodes"] {
-        let own = found.of(label);
+        let evidence = found.of(label);
         assert!(
-            own.misses.is_empty() && own.lost > Some(0.0) && own.stretch_ms < Some(2_100.0),
-            "{label}: {own:?}"
+            evidence.misses.is_empty() && evidence.lost > Some(0.0) && evidence.stretch_ms < Some(2_100.0),
+            "{label}: {evidence:?}"
         );
     }
     assert!(found.of("one server, 1 node").misses.iter().any(|(subject, ..)| *subject == Subject::Loss));

@@ -81,7 +81,7 @@ fn the_changed_settings_repeat_a_failure() {
             seen.insert(setting);
             set.push(if from.is_some() { format!("{setting}={to}") } else { format!("{setting}+={to}") });
         }
-        let changed = load(&loaded.name, &set).unwrap_or_else(|why| panic!("{why}"));
+        let changed = load(&loaded.name, &set).unwrap_or_else(|reason| panic!("{reason}"));
         let again = run(&changed, bug.capsule.seed, &RunOptions::default()).record.fingerprint;
         assert_eq!(Some(again), bug.capsule.fingerprint, "{set:?}");
         false

@@ -21,15 +21,15 @@ const SEEDS: u64 = 2;
 const TAGS: [(&str, usize); 3] = [("bug", 40), ("incident", 20), ("anti-pattern", 10)];
 
 fn tagged(tag: &str) -> Vec<&'static str> {
-    library::names().into_iter().filter(|name| library::tags(name).iter().any(|own| own == tag)).collect()
+    library::names().into_iter().filter(|name| library::tags(name).iter().any(|other| other == tag)).collect()
 }
 
 /// Returns the checks that still fail after applying the scenario's fix.
 fn complaints(name: &str) -> Vec<String> {
-    let own = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
-    let cured = fixed(name, &own).unwrap_or_else(|why| panic!("{name}: {why}"));
+    let original = load(name, &[]).unwrap_or_else(|reason| panic!("{reason}"));
+    let cured = fixed(name, &original).unwrap_or_else(|reason| panic!("{name}: {reason}"));
     let mut complaints = Vec::new();
-    for seed in (1..=SEEDS).chain([own.seed()]) {
+    for seed in (1..=SEEDS).chain([original.seed()]) {
         let outcome = run(&cured, seed, &RunOptions::default());
         // With the fix, the events that led to the bug need not occur, so ignore `reaches` checks.
         let counts = |check: &&CheckResult| check.verdict.is_fail() && !check.name.starts_with("reaches ");
@@ -63,15 +63,16 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
         tagged("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
     let mut complaints = Vec::new();
     for (name, Search { find, rejected }) in &searches {
-        let failures = rejected.iter().filter(|(_, why)| matches!(why, Rejection::Fails(_)));
+        let failures = rejected.iter().filter(|(_, reason)| matches!(reason, Rejection::Fails(_)));
         let unexplained = failures.filter(|_| !OTHER_FAILURES.contains(name));
-        complaints.extend(unexplained.map(|(bug, why)| format!("{name}, run {}: {why}", bug.first)));
+        complaints.extend(unexplained.map(|(bug, reason)| format!("{name}, run {}: {reason}", bug.first)));
         let Some(find) = find else {
             complaints.push(format!("{name}: the fix cures no failing run"));
             continue;
         };
         // Replay from the capsule's text, as a user would.
-        let capsule = Capsule::parse(&find.capsule.to_text(), name).unwrap_or_else(|why| panic!("{why}"));
+        let capsule =
+            Capsule::parse(&find.capsule.to_text(), name).unwrap_or_else(|reason| panic!("{reason}"));
         let cured = Capsule { loaded: fixed(name, &find.capsule.loaded).expect("a fix"), ..capsule.clone() };
         if capsule.failure().is_none() || cured.failure().is_some() {
             complaints
@@ -85,8 +86,9 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
 
 fn capsule(name: &str, check: &str, set: &[&str]) -> Capsule {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    let scenario = load(name, &set).unwrap_or_else(|why| panic!("{why}")).scenario;
-    let loaded = ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|why| panic!("{why}"));
+    let scenario = load(name, &set).unwrap_or_else(|reason| panic!("{reason}")).scenario;
+    let loaded =
+        ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
     Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: Some(check.into()), build: None }
 }
 
@@ -98,7 +100,7 @@ fn a_failure_that_stays_with_the_fix_is_no_find() {
     let other = capsule("log/min-isr", "delivery", &[power_loss]);
     assert!(other.failure().is_some());
     assert!(
-        matches!(cures("log/min-isr", &other), Err(Rejection::Fails(why)) if why.contains("lost record"))
+        matches!(cures("log/min-isr", &other), Err(Rejection::Fails(reason)) if reason.contains("lost record"))
     );
 }
 
@@ -107,7 +109,10 @@ fn a_run_that_stops_at_a_limit_is_no_cure() {
     let name = "raft/small-quorums";
     assert!(cures(name, &capsule(name, "invariants", &[])).is_ok());
     let cut = cures(name, &capsule(name, "invariants", &["run.limits.events=50"]));
-    assert!(matches!(&cut, Err(Rejection::NoVerdict(why)) if why.contains("limit of 50 events")), "{cut:?}");
+    assert!(
+        matches!(&cut, Err(Rejection::NoVerdict(reason)) if reason.contains("limit of 50 events")),
+        "{cut:?}"
+    );
 }
 
 /// Text that each bug's explanation must contain: the key step, such as a node forgetting state or a message being
@@ -133,12 +138,12 @@ const CAUSES: [(&str, &str); 14] = [
 #[test]
 fn every_bug_has_a_short_story_with_its_cause() {
     let complaints = tagged("bug").into_par_iter().filter_map(|name| {
-        let loaded = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
+        let loaded = load(name, &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let outcome = run(&loaded, loaded.seed(), &RunOptions::default());
         let failed = outcome.checks.iter().find(|check| check.verdict.is_fail())?;
         let steps = story(&loaded, loaded.seed(), &outcome, failed).steps;
         let text: Vec<String> = steps.into_iter().map(|step| step.text).collect();
-        let lacks = CAUSES.iter().find(|(own, cause)| *own == name && !text.join("\n").contains(cause));
+        let lacks = CAUSES.iter().find(|(other, cause)| *other == name && !text.join("\n").contains(cause));
         let is_short = (2..=STEPS_MAX).contains(&text.len());
         (!is_short || lacks.is_some()).then(|| format!("{name}: {lacks:?}\n  {}", text.join("\n  ")))
     });
@@ -148,9 +153,9 @@ fn every_bug_has_a_short_story_with_its_cause() {
 
 #[test]
 fn the_collections_are_complete_and_name_their_sources() {
-    for (tag, least) in TAGS {
+    for (tag, min) in TAGS {
         let pieces = tagged(tag);
-        assert!(pieces.len() >= least, "{tag}: {pieces:?}");
+        assert!(pieces.len() >= min, "{tag}: {pieces:?}");
         // Anti-patterns need not cite a source.
         for name in pieces.iter().filter(|_| tag != "anti-pattern") {
             assert!(Header::of_library(name).source.contains("https://"), "{name}");

@@ -73,12 +73,12 @@ fn common_random_numbers_narrow_the_interval() {
         // With independent seeds, the two variances add and nothing cancels.
         let variance = mean_variance(&same.values[0]).1 + mean_variance(&fresh.values[1]).1;
         let unpaired = half_width(variance, WORLDS as usize);
-        let told = same.differences[1].ci95_unpaired;
-        println!("{}: paired ± {paired}, on other seeds ± {unpaired}, told ± {told}", case.scenario);
+        let reported = same.differences[1].ci95_unpaired;
+        println!("{}: paired ± {paired}, on other seeds ± {unpaired}, told ± {reported}", case.scenario);
         assert!(unpaired > case.narrower * paired, "{}: {paired} {unpaired}", case.scenario);
         assert!(
-            (0.4..2.5).contains(&(told / unpaired)),
-            "{}: what results tell of unpaired seeds is what they give: {told} {unpaired}",
+            (0.4..2.5).contains(&(reported / unpaired)),
+            "{}: what results tell of unpaired seeds is what they give: {reported} {unpaired}",
             case.scenario
         );
     }

@@ -12,8 +12,8 @@ use sim_core::faults::intervention::{Change, Entity};
 static GO_ON: AtomicBool = AtomicBool::new(false);
 
 fn shrunk(name: &str) -> Shrunk {
-    let loaded = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
-    shrink(&loaded, loaded.seed(), None, &|_| {}, &GO_ON).unwrap_or_else(|why| panic!("{name}: {why}"))
+    let loaded = load(name, &[]).unwrap_or_else(|reason| panic!("{reason}"));
+    shrink(&loaded, loaded.seed(), None, &|_| {}, &GO_ON).unwrap_or_else(|reason| panic!("{name}: {reason}"))
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn a_bug_becomes_a_story_of_a_few_lines() {
         assert!(after.operations <= operations && after.faults <= faults, "{name}: {after:?}");
         assert!(after.events * 4 < small.before.events * 3, "{name}: {after:?}");
         // The saved capsule must reproduce the shrunk run and its failure.
-        let read = Capsule::parse(&small.capsule.to_text(), name).unwrap_or_else(|why| panic!("{why}"));
+        let read = Capsule::parse(&small.capsule.to_text(), name).unwrap_or_else(|reason| panic!("{reason}"));
         let again = run(&read.loaded, read.seed, &RunOptions::default());
         assert_eq!(Some(again.record.fingerprint), read.fingerprint, "{name}");
         assert!(again.as_expected, "{name}: the failure is what the small scenario expects");
@@ -63,7 +63,7 @@ fn the_result_hangs_on_the_arguments_alone() {
 fn lost_messages_are_named_one_by_one() {
     // With W = 1 and no repair, a read from another replica misses the write if its replication message was lost.
     let set = ["network.link.loss=20%".to_string(), "model.Quorum.w=One".into(), "model.Quorum.r=One".into()];
-    let loaded = load("quorum/never-repaired", &set).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = load("quorum/never-repaired", &set).unwrap_or_else(|reason| panic!("{reason}"));
     let small = shrink(&loaded, 1, None, &|_| {}, &GO_ON).expect("it fails");
     let scenario = &small.capsule.loaded.scenario;
     assert_eq!(scenario.network.link.loss.get(), 0.0, "{}", small.capsule.to_text());
@@ -74,11 +74,11 @@ fn lost_messages_are_named_one_by_one() {
 #[test]
 fn what_does_not_fail_is_not_shrunk() {
     let loaded = load("solo/restart", &[]).expect("a scenario");
-    let why = shrink(&loaded, 1, None, &|_| {}, &GO_ON).expect_err("it passes");
-    assert!(why.contains("no check fails with seed 1"), "{why}");
+    let reason = shrink(&loaded, 1, None, &|_| {}, &GO_ON).expect_err("it passes");
+    assert!(reason.contains("no check fails with seed 1"), "{reason}");
     let loaded = load("raft/local-reads", &[]).expect("a scenario");
-    let why = shrink(&loaded, 1, Some("invariants"), &|_| {}, &GO_ON).expect_err("they hold");
-    assert!(why.contains("these checks do: linearizable"), "{why}");
+    let reason = shrink(&loaded, 1, Some("invariants"), &|_| {}, &GO_ON).expect_err("they hold");
+    assert!(reason.contains("these checks do: linearizable"), "{reason}");
 }
 
 /// A scenario in which one message's random latency decides whether a read misses a write.
@@ -100,7 +100,7 @@ const RACE: &str = r#"(
 
 #[test]
 fn the_instant_and_the_link_that_decided_are_found() {
-    let loaded = ValidScenario::parse("race", RACE, &[]).unwrap_or_else(|why| panic!("{why}"));
+    let loaded = ValidScenario::parse("race", RACE, &[]).unwrap_or_else(|reason| panic!("{reason}"));
     let fails = |seed: &u64| {
         let outcome = run(&loaded, *seed, &RunOptions::default());
         outcome.checks[0].verdict.is_fail()

@@ -15,7 +15,9 @@ fn sound_worlds_are_safe_live_and_within_their_limits() {
             .into_par_iter()
             .filter_map(|seed| {
                 let text = world::world(family, seed);
-                judge::judge(family, seed, &text).err().map(|why| format!("{family} {seed}: {why}\n{text}"))
+                judge::judge(family, seed, &text)
+                    .err()
+                    .map(|reason| format!("{family} {seed}: {reason}\n{text}"))
             })
             .collect();
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -37,8 +39,8 @@ fn worlds_that_were_violated_once_are_sound() {
         ("queue", 4006, "tasks waited at a worker for longer than their visibility timeout"),
     ] {
         let text = world::world(family, seed);
-        if let Err(why) = judge::judge(family, seed, &text) {
-            panic!("{family} {seed}, {fault}: {why}");
+        if let Err(reason) = judge::judge(family, seed, &text) {
+            panic!("{family} {seed}, {fault}: {reason}");
         }
     }
 }

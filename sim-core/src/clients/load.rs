@@ -66,7 +66,7 @@ impl Load {
     /// # Errors
     /// Returns the line, column and text of the first invalid time.
     pub fn replay_csv(text: &str) -> Result<Load, String> {
-        let found = files::parse_arrival_times(text).map_err(|why| why.to_string())?;
+        let found = files::parse_arrival_times(text).map_err(|reason| reason.to_string())?;
         let mut instants: Vec<SimDuration> =
             found.values.into_iter().map(SimDuration::from_secs_f64).collect();
         instants.sort_unstable();
@@ -79,7 +79,7 @@ impl Load {
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         match self {
-            Load::Closed { think } => think.validate().map_err(|why| format!("think: {why}")),
+            Load::Closed { think } => think.validate().map_err(|reason| format!("think: {reason}")),
             Load::Open { .. } => Ok(()),
             Load::Curve { points, repeats, .. } => super::rate_curve::validate(points, *repeats),
             Load::Replay(instants) if instants.windows(2).any(|pair| pair[0] > pair[1]) => {

@@ -113,7 +113,7 @@ impl ClientConfig {
             (true, false) => {
                 let one_at_a_time = matches!(self.load, Load::Closed { .. });
                 validate_for_clients(&self.policies, one_at_a_time)
-                    .map_err(|(place, reason)| (format!("policies[{place}]"), reason))
+                    .map_err(|(index, reason)| (format!("policies[{index}]"), reason))
             }
         }
     }

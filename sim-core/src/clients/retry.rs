@@ -121,7 +121,7 @@ impl RetryConfig {
             return Err("timeout: must be above 0".into());
         }
         for (i, guard) in self.guards.iter().enumerate() {
-            guard.validate().map_err(|why| format!("guards[{i}]: {why}"))?;
+            guard.validate().map_err(|reason| format!("guards[{i}]: {reason}"))?;
         }
         if let Backoff::Exponential { base, cap, .. } = self.backoff
             && (base == SimDuration::ZERO || cap < base)

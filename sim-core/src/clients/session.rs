@@ -59,14 +59,14 @@ impl UniqueValues {
     /// Creates one generator for each client group.
     fn for_groups(groups: &[ClientConfig]) -> Vec<UniqueValues> {
         let clients = |groups: &[ClientConfig], is_apart: bool| -> i64 {
-            let own = groups.iter().filter(|group| (group.mix.values == Values::Apart) == is_apart);
-            own.map(|group| i64::from(group.count)).sum()
+            let matching = groups.iter().filter(|group| (group.mix.values == Values::Apart) == is_apart);
+            matching.map(|group| i64::from(group.count)).sum()
         };
-        let of = |(place, group): (usize, &ClientConfig)| {
+        let of = |(index, group): (usize, &ClientConfig)| {
             let is_apart = group.mix.values == Values::Apart;
             UniqueValues {
                 count: clients(groups, is_apart),
-                others: clients(&groups[..place], !is_apart),
+                others: clients(&groups[..index], !is_apart),
                 is_apart,
             }
         };
@@ -242,8 +242,11 @@ impl Clients {
             if self.skews.is_empty() || step.is_some() { None } else { self.skewed(*group, client, number) };
         let lookup = |key: Option<Key>| {
             let key = skewed.map_or(key, |(_, key)| key);
-            let place = key.map_or(*seen_single, |key| seen.get(key.0));
-            place.and_then(|place| revealed_value(history.get(place as usize)?)).cloned().unwrap_or_default()
+            let seen_at = key.map_or(*seen_single, |key| seen.get(key.0));
+            seen_at
+                .and_then(|seen_at| revealed_value(history.get(seen_at as usize)?))
+                .cloned()
+                .unwrap_or_default()
         };
         let group = self.group(client);
         let stated = step.as_ref().and_then(|step| step.ask).or(skewed.map(|(ask, _)| ask));
@@ -366,7 +369,8 @@ impl Clients {
     /// Returns true if the client's policy stack is waiting for an attempt of this operation.
     pub(crate) fn awaits(&self, client: usize, process: u32, serial: u32) -> bool {
         let inside = || Some((self.list[client].layers.as_ref()?, self.op_of(client, process, serial)?));
-        inside().is_some_and(|(layers, op)| op.tokens.as_ref().is_some_and(|own| own.awaits(&layers.stack)))
+        inside()
+            .is_some_and(|(layers, op)| op.tokens.as_ref().is_some_and(|tokens| tokens.awaits(&layers.stack)))
     }
 
     /// Returns the token of attempt `number` if the policy stack is still waiting for it.
@@ -391,8 +395,8 @@ impl Clients {
         token: Layered,
     ) {
         let Client { layers, processes, .. } = &mut self.list[client];
-        let own = processes.get_mut(process as usize).filter(|own| own.serial == serial);
-        let inside = own.and_then(|own| own.op.as_mut()).and_then(|op| op.tokens.as_mut());
+        let state = processes.get_mut(process as usize).filter(|state| state.serial == serial);
+        let inside = state.and_then(|state| state.op.as_mut()).and_then(|op| op.tokens.as_mut());
         if let (Some(inside), Some(layers)) = (inside, layers) {
             inside.sent(number, token, &layers.stack);
         }
@@ -427,9 +431,9 @@ impl Clients {
         clients
             .flat_map(|(client, state)| {
                 let processes = state.processes.iter().enumerate();
-                processes.filter_map(move |(place, process)| {
+                processes.filter_map(move |(index, process)| {
                     let op = process.op.as_ref().filter(|op| op.target == node && !op.between_attempts)?;
-                    let name = self.process_id(client, place as u32);
+                    let name = self.process_id(client, index as u32);
                     let (client, serial) = (Peer::client(client as u32), process.serial);
                     Some(RequestId { client, process: name, serial, attempt: op.attempt })
                 })
@@ -463,11 +467,11 @@ impl Clients {
         if value_revealed_by(&operation.call, answer).is_none() {
             return;
         }
-        let (key, place) = (operation.key, *entry as u32);
+        let (key, index) = (operation.key, *entry as u32);
         let client = &mut self.list[client];
         match key {
-            Some(key) => client.last_seen.set(key.0, place),
-            None => client.last_seen_keyless = Some(place),
+            Some(key) => client.last_seen.set(key.0, index),
+            None => client.last_seen_keyless = Some(index),
         }
     }
 
@@ -481,7 +485,7 @@ impl Clients {
     #[inline(always)]
     fn router(&mut self, client: usize, process: u32, serial: u32) -> Option<(&mut Router, &mut Op)> {
         let Client { router, processes, .. } = &mut self.list[client];
-        let process = processes.get_mut(process as usize).filter(|own| own.serial == serial)?;
+        let process = processes.get_mut(process as usize).filter(|state| state.serial == serial)?;
         Some((router, process.op.as_mut()?))
     }
 

@@ -113,7 +113,7 @@ impl OperationKind {
     /// a transaction writes to key 0.
     #[inline(always)]
     #[must_use]
-    pub fn call(self, value: Value, place: u16) -> Call {
+    pub fn call(self, value: Value, position: u16) -> Call {
         match self {
             OperationKind::Read => Call::Read,
             OperationKind::Write => Call::Write(value),
@@ -125,8 +125,8 @@ impl OperationKind {
             OperationKind::Insert => Call::Insert(value),
             OperationKind::Remove => Call::Remove(value),
             OperationKind::Push => Call::Push(value),
-            OperationKind::InsertAt => Call::InsertAt { place, value },
-            OperationKind::RemoveAt => Call::RemoveAt { place },
+            OperationKind::InsertAt => Call::InsertAt { place: position, value },
+            OperationKind::RemoveAt => Call::RemoveAt { place: position },
             OperationKind::Enqueue => Call::Enqueue(value),
             OperationKind::Dequeue => Call::Dequeue,
             OperationKind::Acquire | OperationKind::Lock => Call::Acquire,

@@ -115,39 +115,39 @@ mod tests {
                 0..200,
             ),
         ) {
-            let (mut places, mut twin) = (IntIndex::default(), BTreeMap::new());
+            let (mut index, mut twin) = (IntIndex::default(), BTreeMap::new());
             for (what, key, position) in steps {
                 match what {
                     0 => {
-                        places.set(key, position);
+                        index.set(key, position);
                         twin.insert(key, position);
                     }
                     1 => {
-                        places.remove(key);
+                        index.remove(key);
                         twin.remove(&key);
                     }
-                    _ => assert_eq!(places.get_or_set(key, position), *twin.entry(key).or_insert(position)),
+                    _ => assert_eq!(index.get_or_set(key, position), *twin.entry(key).or_insert(position)),
                 }
-                assert_eq!((places.len, places.get(key)), (twin.len() as u64, twin.get(&key).copied()));
+                assert_eq!((index.len, index.get(key)), (twin.len() as u64, twin.get(&key).copied()));
             }
-            assert!(twin.iter().all(|(key, position)| places.get(*key) == Some(*position)));
+            assert!(twin.iter().all(|(key, position)| index.get(*key) == Some(*position)));
         }
     }
 
     #[test]
     fn a_large_number_costs_few_no_long_list() {
-        let mut places = IntIndex::default();
+        let mut index = IntIndex::default();
         for key in [MAX_DENSE_LEN - 1, MIN_DENSE_LEN - 1, 9_000] {
-            places.set(key, key as u32);
+            index.set(key, key as u32);
         }
         assert!(
-            places.small.len() <= MIN_DENSE_LEN as usize
-                && places.get(MAX_DENSE_LEN - 1) == Some(MAX_DENSE_LEN as u32 - 1)
+            index.small.len() <= MIN_DENSE_LEN as usize
+                && index.get(MAX_DENSE_LEN - 1) == Some(MAX_DENSE_LEN as u32 - 1)
         );
-        assert_eq!(places.large.len(), 2);
-        (0..1_600).for_each(|key| places.set(key, key as u32));
-        assert_eq!((places.large.len(), places.small.len(), places.get(9_000)), (2, 1_600, Some(9_000)));
-        places.set(9_001, 5);
-        assert_eq!((places.large.len(), places.get(9_000), places.get(8_999)), (1, Some(9_000), None));
+        assert_eq!(index.large.len(), 2);
+        (0..1_600).for_each(|key| index.set(key, key as u32));
+        assert_eq!((index.large.len(), index.small.len(), index.get(9_000)), (2, 1_600, Some(9_000)));
+        index.set(9_001, 5);
+        assert_eq!((index.large.len(), index.get(9_000), index.get(8_999)), (1, Some(9_000), None));
     }
 }

@@ -51,18 +51,18 @@ impl<M, T> crate::nodes::context::Effect<M, T> {
 impl<M, T> crate::nodes::context::Context<'_, M, T> {
     #[doc(hidden)]
     #[deprecated = "renamed to `speed_up_work`"]
-    pub fn go_on(&self, own: &mut crate::nodes::context::ScheduledWork) -> bool {
-        self.speed_up_work(own)
+    pub fn go_on(&self, work: &mut crate::nodes::context::ScheduledWork) -> bool {
+        self.speed_up_work(work)
     }
 
     #[doc(hidden)]
     #[deprecated = "renamed to `delay_work`"]
     pub fn fall_behind(
         &self,
-        own: &mut crate::nodes::context::ScheduledWork,
+        work: &mut crate::nodes::context::ScheduledWork,
         paused_for: crate::types::time::SimDuration,
     ) {
-        self.delay_work(own, paused_for)
+        self.delay_work(work, paused_for)
     }
 
     #[doc(hidden)]

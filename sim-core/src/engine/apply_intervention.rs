@@ -50,22 +50,22 @@ impl<N: EngineNode> World<N> {
         let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id()).collect();
         let (mut overrides, mut reseeds, mut ends, mut timeouts) =
             (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        for (place, change) in changes.iter().enumerate() {
+        for (index, change) in changes.iter().enumerate() {
             change.validate(names, self.node_traits.message_kinds, &ids).map_err(|(field, message, _)| {
-                ConfigError { path: format!("changes[{place}].{field}"), message }
+                ConfigError { path: format!("changes[{index}].{field}"), message }
             })?;
             if let Change::Reseed { entity, from, seed } = change {
-                let line = ids.len() + place;
+                let line = ids.len() + index;
                 reseeds.push(Reseed { entity: entity.clone(), from: Time::ZERO + *from, seed: *seed, line });
             }
             if let Change::End { fault, at } = change {
                 ends.extend(ids.iter().position(|id| id == fault).map(|line| (line, Time::ZERO + *at)));
             }
             if let Change::Timeout { node, at } = change {
-                let (at, line) = (Time::ZERO + *at, ids.len() + place);
+                let (at, line) = (Time::ZERO + *at, ids.len() + index);
                 timeouts.extend(names.peer(node).map(|node| EarlyTimeout { node, at, line }));
             }
-            overrides.extend(message_override(change, |name| names.peer(name), ids.len() + place));
+            overrides.extend(message_override(change, |name| names.peer(name), ids.len() + index));
         }
         (self.plan.reseeds, self.plan.ends, self.plan.timeouts) = (reseeds, ends, timeouts);
         if !overrides.is_empty() {
@@ -102,13 +102,13 @@ impl<N: EngineNode> World<N> {
         for (line, at) in self.plan.ends.clone() {
             self.schedule_engine(at, Event::EndLine { line: line as u32 });
         }
-        for place in 0..self.plan.timeouts.len() {
-            self.schedule_engine(self.plan.timeouts[place].at, Event::Timeout { place: place as u32 });
+        for index in 0..self.plan.timeouts.len() {
+            self.schedule_engine(self.plan.timeouts[index].at, Event::Timeout { place: index as u32 });
         }
-        for place in 0..self.plan.reseeds.len() {
-            match self.plan.reseeds[place].from {
-                Time::ZERO => self.reseed(0, place as u32, observer)?,
-                from => self.schedule_engine(from, Event::Reseed { place: place as u32 }),
+        for index in 0..self.plan.reseeds.len() {
+            match self.plan.reseeds[index].from {
+                Time::ZERO => self.reseed(0, index as u32, observer)?,
+                from => self.schedule_engine(from, Event::Reseed { place: index as u32 }),
             }
         }
         ControlFlow::Continue(())
@@ -120,10 +120,10 @@ impl<N: EngineNode> World<N> {
     pub(super) fn fire_timer_early<O: Observer<N>>(
         &mut self,
         tie: u64,
-        place: u32,
+        index: u32,
         observer: &mut O,
     ) -> Flow {
-        let EarlyTimeout { node, line, .. } = self.plan.timeouts[place as usize];
+        let EarlyTimeout { node, line, .. } = self.plan.timeouts[index as usize];
         let slot = &mut self.slots[node.index()];
         let Some(mut armed) = slot.timers.next().filter(|_| slot.state.is_some()) else {
             return ControlFlow::Continue(());
@@ -132,7 +132,7 @@ impl<N: EngineNode> World<N> {
         armed.arming = slot.armings;
         armed.due = slot.hardware.as_ref().map_or(self.now, |body| body.clock.monotonic(self.now));
         slot.timers.arm(armed.clone());
-        self.hash_event(tie, Kind::Fault, node, content_hash(&("timeout", place)));
+        self.hash_event(tie, Kind::Fault, node, content_hash(&("timeout", index)));
         self.record.faults.push(Injection {
             at: self.now,
             until: Some(self.now),
@@ -152,9 +152,9 @@ impl<N: EngineNode> World<N> {
     /// Switches an entity to another seed for the rest of the run.
     #[cold]
     #[inline(never)]
-    pub(super) fn reseed<O: Observer<N>>(&mut self, tie: u64, place: u32, observer: &mut O) -> Flow {
-        let Reseed { entity, seed, line, .. } = self.plan.reseeds[place as usize].clone();
-        self.hash_event(tie, Kind::Fault, Peer::ENGINE, content_hash(&("reseed", place, seed)));
+    pub(super) fn reseed<O: Observer<N>>(&mut self, tie: u64, index: u32, observer: &mut O) -> Flow {
+        let Reseed { entity, seed, line, .. } = self.plan.reseeds[index as usize].clone();
+        self.hash_event(tie, Kind::Fault, Peer::ENGINE, content_hash(&("reseed", index, seed)));
         let other = Streams::new(seed);
         let find = |name: &str| self.plan.names.peer(name).into_iter();
         let targets: Vec<Peer> = match &entity {
@@ -223,12 +223,12 @@ impl<N: EngineNode> World<N> {
             return;
         }
         let mut order: Vec<usize> = (0..record.faults.len()).collect();
-        order.sort_by_key(|place| record.faults[*place].at);
-        let new_index = |old: usize| order.iter().position(|place| *place == old).unwrap_or(old);
+        order.sort_by_key(|index| record.faults[*index].at);
+        let new_index = |old: usize| order.iter().position(|index| *index == old).unwrap_or(old);
         for parted in &mut record.parted {
             parted.fault = new_index(parted.fault);
         }
-        record.faults = order.iter().map(|place| record.faults[*place].clone()).collect();
+        record.faults = order.iter().map(|index| record.faults[*index].clone()).collect();
     }
 }
 

@@ -228,9 +228,9 @@ impl<N: EngineNode> World<N> {
                 }
             }
             MessageDelivery::Late(after, again) => self.send_delayed((from, to), after, again, &message),
-            MessageDelivery::Drop(why) => {
+            MessageDelivery::Drop(reason) => {
                 let kind = N::kind(&message);
-                self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: Some(why) })?;
+                self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: Some(reason) })?;
             }
         }
         ControlFlow::Continue(())

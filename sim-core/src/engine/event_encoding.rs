@@ -176,10 +176,10 @@ impl<N: EngineNode> World<N> {
                 return of_syncs && entry.slot & !(SYNC_FAILS | SYNC_ID_MASK) == SYNC && entry.target == boot;
             }
             let event = (!of_syncs).then(|| self.events.get(entry.slot)).flatten();
-            matches!(event, Some(Event::Done { boot: own, .. }) if *own == boot)
+            matches!(event, Some(Event::Done { boot: pending, .. }) if *pending == boot)
         };
-        let own = |entry: &&Entry| entry.at > self.now && self.source(entry.tie) == node && is_end(entry);
-        let mut ends: Vec<Entry> = self.queue.iter().filter(own).copied().collect();
+        let pending = |entry: &&Entry| entry.at > self.now && self.source(entry.tie) == node && is_end(entry);
+        let mut ends: Vec<Entry> = self.queue.iter().filter(pending).copied().collect();
         ends.sort_unstable();
         ends
     }
@@ -273,16 +273,16 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn what_is_told_is_understood(number in 0..=SLOT_MASK) {
-            for told in [
+            for decoded in [
                 DecodedEntry::Sync { low: number, result: SyncResult::Durable },
                 DecodedEntry::Sync { low: number, result: SyncResult::Failed },
                 DecodedEntry::Request(number),
                 DecodedEntry::Reply(number),
                 DecodedEntry::Event(number),
             ] {
-                let slot = told.encode();
-                assert_eq!(DecodedEntry::decode(slot), told);
-                assert!(slot >> 30 != MESSAGE >> 30 && slot >> 30 != TIMER >> 30, "{told:?}");
+                let slot = decoded.encode();
+                assert_eq!(DecodedEntry::decode(slot), decoded);
+                assert!(slot >> 30 != MESSAGE >> 30 && slot >> 30 != TIMER >> 30, "{decoded:?}");
             }
         }
 

@@ -72,9 +72,9 @@ impl Layout<'_> {
             }
         }
         if let (Some(topology), Ok(placement)) = (&self.network.topology, self.placement()) {
-            let places = topology.zone_names();
+            let zones = topology.zone_names();
             names.places = (0..self.node_count())
-                .map(|index| places[usize::from(placement.zone_of(Peer::node(index)))].clone())
+                .map(|index| zones[usize::from(placement.zone_of(Peer::node(index)))].clone())
                 .collect();
         }
         names
@@ -84,9 +84,10 @@ impl Layout<'_> {
     pub(super) fn record(&self, seed: u64, names: &Names) -> Record {
         let mut record = Record { seed, node_count: self.node_count(), ..Record::default() };
         if record.node_count <= MAX_NAMED_NODES {
-            let place = |i: usize| names.places.get(i).cloned().unwrap_or_default();
+            let zone_of = |i: usize| names.places.get(i).cloned().unwrap_or_default();
             let named = names.nodes.iter().enumerate();
-            record.nodes = named.map(|(i, name)| NodeInfo { name: name.clone(), place: place(i) }).collect();
+            record.nodes =
+                named.map(|(i, name)| NodeInfo { name: name.clone(), place: zone_of(i) }).collect();
         }
         record.clients = (0..self.client_count()).map(|i| Peer::client(i).to_string()).collect();
         let expected: f64 =
@@ -103,14 +104,14 @@ impl Layout<'_> {
         let count = topology.zone_names().len() as u16;
         let mut nodes = Vec::new();
         for (i, group) in self.groups.iter().enumerate() {
-            let mut places = Vec::new();
+            let mut zone_ids = Vec::new();
             for (j, name) in group.places.iter().enumerate() {
-                places.push(resolve_zone(topology, name, || format!("groups[{i}].places[{j}]"))?);
+                zone_ids.push(resolve_zone(topology, name, || format!("groups[{i}].places[{j}]"))?);
             }
-            if places.is_empty() {
-                places = (0..count).collect();
+            if zone_ids.is_empty() {
+                zone_ids = (0..count).collect();
             }
-            nodes.extend((0..group.count as usize).map(|k| places[k % places.len()]));
+            nodes.extend((0..group.count as usize).map(|k| zone_ids[k % zone_ids.len()]));
         }
         let mut clients = Vec::new();
         for (i, group) in self.clients.iter().enumerate() {
@@ -152,7 +153,7 @@ impl Layout<'_> {
             if let Load::Script(steps) = &clients.load {
                 script::validate(steps, clients.count).map_err(fail(at("load")))?;
             }
-            clients.validate_retry().map_err(|(field, why)| fail(at(&field))(why))?;
+            clients.validate_retry().map_err(|(field, reason)| fail(at(&field))(reason))?;
             clients.levels.validate().map_err(fail(at("levels")))?;
             if let Routing::Node(node) | Routing::OwnFrom(node) | Routing::StickyFrom(node) = clients.routing
                 && node >= self.node_count()

@@ -356,8 +356,8 @@ impl<N: EngineNode> World<N> {
             Event::EndFault { id } => self.end_fault(tie, id, observer),
             Event::EndLine { line } => self.end_entry_faults(tie, line, observer),
             Event::Heal => self.heal(tie, observer),
-            Event::Timeout { place } => self.fire_timer_early(tie, place, observer),
-            Event::Reseed { place } => self.reseed(tie, place, observer),
+            Event::Timeout { place: index } => self.fire_timer_early(tie, index, observer),
+            Event::Reseed { place: index } => self.reseed(tie, index, observer),
         }
     }
 

@@ -147,15 +147,16 @@ impl<N: EngineNode> World<N> {
         observer: &mut O,
     ) -> Flow {
         let kind = N::kind(message);
-        let why = self.network.blocks_arrival(from, to).then_some(crate::env::network::DropReason::Blocked);
-        match why {
+        let reason =
+            self.network.blocks_arrival(from, to).then_some(crate::env::network::DropReason::Blocked);
+        match reason {
             Some(_) => self.network.counts.blocked += 1,
             None => self.network.counts.to_dead += 1,
         }
-        self.record_drop(tie, from, to, kind, why, observer)?;
+        self.record_drop(tie, from, to, kind, reason, observer)?;
         let before = self.seq_checkpoint(to);
         match N::refuse(message) {
-            Some(refusal) if why.is_none() => self.send(to, from, refusal, observer)?,
+            Some(refusal) if reason.is_none() => self.send(to, from, refusal, observer)?,
             _ => {}
         }
         self.link_since(to, before, observer);
@@ -169,11 +170,11 @@ impl<N: EngineNode> World<N> {
         from: Peer,
         to: Peer,
         kind: &'static str,
-        why: Option<crate::env::network::DropReason>,
+        reason: Option<crate::env::network::DropReason>,
         observer: &mut O,
     ) -> Flow {
-        self.hash_event(tie, Kind::Dropped, to, content_hash(&why));
-        self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why })
+        self.hash_event(tie, Kind::Dropped, to, content_hash(&reason));
+        self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: reason })
     }
 
     pub(super) fn request_arrives<O: Observer<N>>(
@@ -345,8 +346,8 @@ impl<N: EngineNode> World<N> {
         }
         body.processor.busy += 1;
         let (boot, slowed) = (rest.boot, !body.processor.slow.is_empty());
-        let place = self.tasks.insert(|| queued);
-        let done = || Event::Done { node, boot, slot: place };
+        let task_slot = self.tasks.insert(|| queued);
+        let done = || Event::Done { node, boot, slot: task_slot };
         if slowed {
             self.serve_slowly(node, cost, done);
         } else {
@@ -362,11 +363,11 @@ impl<N: EngineNode> World<N> {
         tie: u64,
         node: Peer,
         boot: u32,
-        place: u32,
+        task_slot: u32,
         observer: &mut O,
     ) -> Flow {
         let _ = tie;
-        let task = self.tasks.take(place);
+        let task = self.tasks.take(task_slot);
         let slot = &mut self.slots[node.index()];
         let alive = self.cold_slots[node.index()].boot == boot && slot.state.is_some();
         let Some(body) = slot.hardware.as_mut().filter(|_| alive) else { return ControlFlow::Continue(()) };

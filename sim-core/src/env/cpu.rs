@@ -98,7 +98,7 @@ impl ProcessorConfig {
             ("request", &self.request),
             ("synced", &self.synced),
         ] {
-            cost.validate().map_err(|why| format!("{name}: {why}"))?;
+            cost.validate().map_err(|reason| format!("{name}: {reason}"))?;
         }
         Ok(())
     }

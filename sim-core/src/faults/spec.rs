@@ -66,7 +66,7 @@ impl FaultSpec {
     /// Checks every setting against the names of a cluster.
     pub(crate) fn validate(&self, names: &Names) -> Result<(), InvalidFault> {
         let invalid = |field, message| InvalidFault { field, message };
-        self.when.validate().map_err(|why| invalid("when", why))?;
+        self.when.validate().map_err(|reason| invalid("when", reason))?;
         let asks = self.when.events().iter().find_map(|event| match event {
             TriggerCondition::Asks(name) => Some(name),
             _ => None,
@@ -74,16 +74,16 @@ impl FaultSpec {
         if let Some(name) = asks
             && !names.peer(name).is_some_and(Peer::is_client)
         {
-            let why = match names.clients.checked_sub(1) {
+            let reason = match names.clients.checked_sub(1) {
                 Some(last) => format!("client \"{name}\" does not exist; use c0 to c{last}"),
                 None => format!("client \"{name}\" does not exist; this run has no clients"),
             };
-            return Err(invalid("when", why));
+            return Err(invalid("when", reason));
         }
-        self.target.validate(names).map_err(|why| invalid("target", why))?;
-        self.fault.validate(names).map_err(|why| invalid("fault", why))?;
+        self.target.validate(names).map_err(|reason| invalid("target", reason))?;
+        self.fault.validate(names).map_err(|reason| invalid("fault", reason))?;
         if let Some(duration) = &self.duration {
-            duration.validate().map_err(|why| invalid("lasts", why))?;
+            duration.validate().map_err(|reason| invalid("lasts", reason))?;
         }
         if matches!(self.fault, Fault::Stale(_)) && self.duration.is_none() {
             return Err(invalid("lasts", "Stale reverts sectors when it ends; set `duration`".into()));
@@ -106,7 +106,8 @@ impl FaultSpec {
         if self.target == Target::Cause && !self.when.has_cause() {
             return Err(invalid(
                 "target",
-                "Cause is the node that triggered the fault; it needs a trigger On(...) or InOrder(...)".into(),
+                "Cause is the node that triggered the fault; it needs a trigger On(...) or InOrder(...)"
+                    .into(),
             ));
         }
         Ok(())

@@ -87,8 +87,8 @@ impl Names {
     }
 }
 
-fn in_zone(place: &str, zone: &str) -> bool {
-    place == zone || place.split('/').next() == Some(zone)
+fn in_zone(location: &str, zone: &str) -> bool {
+    location == zone || location.split('/').next() == Some(zone)
 }
 
 impl Target {
@@ -107,7 +107,7 @@ impl Target {
                 Some(name) => Err(unknown_name_error("node", name, &names.nodes)),
                 None => Ok(()),
             },
-            Target::Zone(zone) if !names.places.iter().any(|place| in_zone(place, zone)) => {
+            Target::Zone(zone) if !names.places.iter().any(|location| in_zone(location, zone)) => {
                 Err(unknown_name_error("zone", zone, &names.places))
             }
             Target::OneOf(groups) if groups.is_empty() => Err("OneOf: no group is named".into()),

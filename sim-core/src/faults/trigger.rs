@@ -145,7 +145,7 @@ impl Trigger {
         }
         match self {
             Trigger::Every { gap, .. } => {
-                gap.validate().map_err(|why| format!("gap: {why}"))?;
+                gap.validate().map_err(|reason| format!("gap: {reason}"))?;
                 if gap.mean() == Some(SimDuration::ZERO) {
                     return Err("gap: must be above 0, or the injections would never end".into());
                 }

@@ -69,10 +69,10 @@ impl<M, T> Effect<M, T> {
     /// Converts the effect to other message and timer types.
     pub fn map<M2, T2>(self, message: impl FnOnce(M) -> M2, timer: impl FnOnce(T) -> T2) -> Effect<M2, T2> {
         match self {
-            Effect::Send { to, message: own } => Effect::Send { to, message: message(own) },
+            Effect::Send { to, message: inner } => Effect::Send { to, message: message(inner) },
             Effect::Reply { id, reply } => Effect::Reply { id, reply },
-            Effect::Arm { timer: own, after } => Effect::Arm { timer: timer(own), after },
-            Effect::Disarm { timer: own } => Effect::Disarm { timer: timer(own) },
+            Effect::Arm { timer: inner, after } => Effect::Arm { timer: timer(inner), after },
+            Effect::Disarm { timer: inner } => Effect::Disarm { timer: timer(inner) },
             Effect::Sync(sync) => Effect::Sync(sync),
             Effect::Mark(name) => Effect::Mark(name),
             Effect::Status(status) => Effect::Status(status),
@@ -319,25 +319,25 @@ impl<M, T> Context<'_, M, T> {
     }
     /// Postpones work in progress by `paused_for`, the length of a pause. If `paused_for` is zero, stretches the
     /// remaining work by the current slowdown faults instead.
-    pub fn delay_work(&self, own: &mut ScheduledWork, paused_for: SimDuration) {
+    pub fn delay_work(&self, scheduled: &mut ScheduledWork, paused_for: SimDuration) {
         if paused_for > SimDuration::ZERO {
-            own.work.begun += paused_for;
-            own.work.done = (own.work.done + paused_for).min(LATEST_TIME);
+            scheduled.work.begun += paused_for;
+            scheduled.work.done = (scheduled.work.done + paused_for).min(LATEST_TIME);
             return;
         }
-        own.work.newest_fault = self.slow.last().map_or(0, |(id, ..)| *id);
-        let begun = own.work.begun;
-        own.work.reschedule(self.now, begun, self.slowed(own.cost));
+        scheduled.work.newest_fault = self.slow.last().map_or(0, |(id, ..)| *id);
+        let begun = scheduled.work.begun;
+        scheduled.work.reschedule(self.now, begun, self.slowed(scheduled.cost));
     }
     /// Reschedules work in progress after a slowdown fault has ended. Returns true if the work finishes earlier than
     /// before.
     #[must_use]
-    pub fn speed_up_work(&self, own: &mut ScheduledWork) -> bool {
-        let was = own.work.done;
-        let active = self.slow.iter().filter(|(id, ..)| *id <= own.work.newest_fault);
-        let begun = own.work.begun;
-        own.work.reschedule(self.now, begun, apply_slowdown(active, own.cost));
-        own.work.done < was
+    pub fn speed_up_work(&self, scheduled: &mut ScheduledWork) -> bool {
+        let was = scheduled.work.done;
+        let active = self.slow.iter().filter(|(id, ..)| *id <= scheduled.work.newest_fault);
+        let begun = scheduled.work.begun;
+        scheduled.work.reschedule(self.now, begun, apply_slowdown(active, scheduled.cost));
+        scheduled.work.done < was
     }
     /// Stops the node after this handler returns, as a failed assertion would. The node stays down until it is
     /// restarted.

@@ -86,7 +86,7 @@ impl<N: Node> EngineNode for N {
             NodeInput::Request(request) => self.on_request(request, ctx),
             NodeInput::Synced(sync, result) => self.on_synced(sync, result, ctx),
             NodeInput::Faster => self.on_faster(ctx),
-            NodeInput::Slower { stood } => self.on_slower(stood, ctx),
+            NodeInput::Slower { stood: paused_for } => self.on_slower(paused_for, ctx),
         }
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message)) {

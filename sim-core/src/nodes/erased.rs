@@ -56,9 +56,9 @@ impl AnyConfig {
     /// Erases the configuration type of each node group.
     #[must_use]
     pub fn groups<N: Node + 'static>(groups: Vec<NodeGroup<N::Config>>) -> Vec<NodeGroup<AnyConfig>> {
-        let group = |NodeGroup { name, count, config, processor, disk, clock, places }| {
+        let group = |NodeGroup { name, count, config, processor, disk, clock, places: zones }| {
             let config = AnyConfig(Rc::new(TypedConfig::<N>(config)));
-            NodeGroup { name, count, config, processor, disk, clock, places }
+            NodeGroup { name, count, config, processor, disk, clock, places: zones }
         };
         groups.into_iter().map(group).collect()
     }
@@ -239,7 +239,7 @@ fn downcast_input<N: Node + 'static>(work: &NodeInput<AnyNode>) -> NodeInput<N> 
         NodeInput::Request(request) => NodeInput::Request(request.clone()),
         NodeInput::Synced(sync, result) => NodeInput::Synced(*sync, *result),
         NodeInput::Faster => NodeInput::Faster,
-        NodeInput::Slower { stood } => NodeInput::Slower { stood: *stood },
+        NodeInput::Slower { stood: paused_for } => NodeInput::Slower { stood: *paused_for },
     }
 }
 
@@ -384,7 +384,9 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for TypedObserver<N, O
                 work = downcast_input::<N>(any);
                 SimEvent::Work { node, work: &work }
             }
-            SimEvent::Dropped { from, to, kind, why } => SimEvent::Dropped { from, to, kind, why },
+            SimEvent::Dropped { from, to, kind, why: reason } => {
+                SimEvent::Dropped { from, to, kind, why: reason }
+            }
             SimEvent::Invoked(entry) => SimEvent::Invoked(entry),
             SimEvent::Attempt { id, to } => SimEvent::Attempt { id, to },
             SimEvent::Completed(entry) => SimEvent::Completed(entry),

@@ -107,10 +107,10 @@ macro_rules! node_kinds {
             }
             fn on_slower(
                 &mut self,
-                stood: $crate::types::time::SimDuration,
+                paused_for: $crate::types::time::SimDuration,
                 ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
             ) {
-                match self { $(Self::$kind(node) => node.on_slower(stood, ctx)),+ }
+                match self { $(Self::$kind(node) => node.on_slower(paused_for, ctx)),+ }
             }
             fn resets(&self, send: &mut dyn FnMut($crate::types::peer::Peer, $message)) {
                 match self { $(Self::$kind(node) => node.resets(send)),+ }
@@ -143,12 +143,12 @@ macro_rules! node_kinds {
                 let names = [$(<$node as $crate::nodes::Node>::message_kind(message)),+];
                 names.into_iter().find(|name| *name != "message").unwrap_or("message")
             }
-            fn carries(message: &$message, tell: &mut dyn FnMut($crate::nodes::payload::PayloadItem<'_>)) {
+            fn carries(message: &$message, emit: &mut dyn FnMut($crate::nodes::payload::PayloadItem<'_>)) {
                 let mut is_told = false;
                 $(if !is_told {
                     <$node as $crate::nodes::Node>::carries(message, &mut |carried| {
                         is_told = true;
-                        tell(carried);
+                        emit(carried);
                     });
                 })+
             }
@@ -220,9 +220,9 @@ pub const fn join<const N: usize>(kinds: &[Option<Vocabulary>], which: u8) -> [&
     let mut all = [""; N];
     let (mut kind, mut at) = (0, 0);
     while kind < kinds.len() {
-        let (own, mut i) = (list(&kinds[kind], which), 0);
-        while i < own.len() {
-            all[at] = own[i];
+        let (words, mut i) = (list(&kinds[kind], which), 0);
+        while i < words.len() {
+            all[at] = words[i];
             (i, at) = (i + 1, at + 1);
         }
         kind += 1;

@@ -186,20 +186,22 @@ impl CallCounts {
 
 impl From<BreakerConfig> for Rules {
     fn from(config: BreakerConfig) -> Rules {
-        let (in_a_row, window, share, least, slower) = match config.trips {
+        let (in_a_row, window, share, min, slower) = match config.trips {
             TripCondition::Consecutive(limit) => (Some(limit), Window::Calls(1), Ratio::ONE, 1, None),
-            TripCondition::Rate { share, window, least } => (None, Window::Calls(window), share, least, None),
-            TripCondition::Slow { slower, share, window, least } => {
-                (None, Window::Calls(window), share, least, Some(slower))
+            TripCondition::Rate { share, window, least: min } => {
+                (None, Window::Calls(window), share, min, None)
             }
-            TripCondition::Within { window, share, least, slower } => {
-                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, least, slower)
+            TripCondition::Slow { slower, share, window, least: min } => {
+                (None, Window::Calls(window), share, min, Some(slower))
+            }
+            TripCondition::Within { window, share, least: min, slower } => {
+                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, min, slower)
             }
         };
         Rules {
             in_a_row,
             window,
-            min_calls: least,
+            min_calls: min,
             failure_threshold: share.get(),
             slow_threshold: share.get(),
             slower: slower.unwrap_or(SimDuration::FOREVER),
@@ -212,15 +214,15 @@ impl From<BreakerConfig> for Rules {
 
 impl From<Resilience4j> for Rules {
     fn from(config: Resilience4j) -> Rules {
-        let (size, least) = (config.slidingWindowSize, config.minimumNumberOfCalls);
-        let (window, least) = match config.slidingWindowType {
-            SlidingWindowType::COUNT_BASED => (Window::Calls(size), least.min(size)),
-            SlidingWindowType::TIME_BASED => (Window::Steps(u64::from(size), SimDuration::secs(1)), least),
+        let (size, min) = (config.slidingWindowSize, config.minimumNumberOfCalls);
+        let (window, min) = match config.slidingWindowType {
+            SlidingWindowType::COUNT_BASED => (Window::Calls(size), min.min(size)),
+            SlidingWindowType::TIME_BASED => (Window::Steps(u64::from(size), SimDuration::secs(1)), min),
         };
         Rules {
             in_a_row: None,
             window,
-            min_calls: least,
+            min_calls: min,
             failure_threshold: config.failureRateThreshold.get(),
             slow_threshold: config.slowCallRateThreshold.get(),
             slower: config.slowCallDurationThreshold,
@@ -245,17 +247,15 @@ impl BreakerConfig {
             return Err("open_for: must be above 0".into());
         }
         match self.trips {
-            TripCondition::Within { window, least, .. } if window < SimDuration(10) || least == 0 => {
-                Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more"
-                    .into())
+            TripCondition::Within { window, least: min, .. } if window < SimDuration(10) || min == 0 => {
+                Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more".into())
             }
             TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
-            TripCondition::Rate { window, least, .. } | TripCondition::Slow { window, least, .. }
-                if window == 0 || least == 0 || least > window =>
+            TripCondition::Rate { window, least: min, .. }
+            | TripCondition::Slow { window, least: min, .. }
+                if window == 0 || min == 0 || min > window =>
             {
-                Err(format!(
-                    "opens_when: minimum_calls ({least}) is at least 1 and at most window ({window})"
-                ))
+                Err(format!("opens_when: minimum_calls ({min}) is at least 1 and at most window ({window})"))
             }
             _ => Ok(()),
         }
@@ -374,11 +374,11 @@ impl Breaker {
 
     /// Returns whether the failure rate or slow-call rate has reached its threshold, or `None` if the window has too
     /// few calls.
-    fn exceeds_threshold(&self, least: u32) -> Option<bool> {
+    fn exceeds_threshold(&self, min: u32) -> Option<bool> {
         let CallCounts { calls, failed, slow } = self.window.sum;
         // The epsilon absorbs floating-point error when the rate is exactly at the threshold.
         let above = |bad: u32, share: f64| bad > 0 && f64::from(bad) >= share * f64::from(calls) - 1e-9;
-        (calls >= least)
+        (calls >= min)
             .then(|| above(failed, self.rules.failure_threshold) || above(slow, self.rules.slow_threshold))
     }
 }
@@ -483,8 +483,8 @@ mod tests {
         let rate = TripCondition::Rate { share: half, window: 4, least: 4 };
         // One of two probes fails. That reopens the breaker at a 50% threshold, but closes it at 60%.
         check(rate, "----..+-", "cccoooho");
-        let most = Ratio::new(0.6).expect("a ratio");
-        check(TripCondition::Rate { share: most, window: 4, least: 4 }, "----..-+", "cccooohc");
+        let max = Ratio::new(0.6).expect("a ratio");
+        check(TripCondition::Rate { share: max, window: 4, least: 4 }, "----..-+", "cccooohc");
         // One call in three fails and one is slow, so neither rate reaches 50%.
         let slow = TripCondition::Slow { slower: SimDuration::ms(500), share: half, window: 3, least: 3 };
         check(slow, "-~+", "ccc");

@@ -44,8 +44,8 @@ pub enum BulkheadAdmission {
 impl BulkheadConfig {
     /// Creates settings for the given number of concurrent calls and no queue.
     #[must_use]
-    pub fn new(places: u32) -> BulkheadConfig {
-        BulkheadConfig { places, waiting: 0 }
+    pub fn new(slots: u32) -> BulkheadConfig {
+        BulkheadConfig { places: slots, waiting: 0 }
     }
 
     /// Validates the settings.

@@ -87,8 +87,8 @@ enum Algorithm {
 impl LimitConfig {
     /// Creates settings for a limit that starts at `initial` and has a minimum of 1.
     #[must_use]
-    pub fn new(rule: Rule, initial: u32, most: u32) -> LimitConfig {
-        LimitConfig { rule, initial, least: one(), most }
+    pub fn new(rule: Rule, initial: u32, max: u32) -> LimitConfig {
+        LimitConfig { rule, initial, least: one(), most: max }
     }
 
     /// Validates the settings.
@@ -308,17 +308,17 @@ mod tests {
 
     #[test]
     fn gradient_and_vegas_are_the_librarys() {
-        let of = |rule, least| Limit::new(LimitConfig { rule, initial: 20, least, most: 200 });
+        let of = |rule, min| Limit::new(LimitConfig { rule, initial: 20, least: min, most: 200 });
         let mut pairs = [
             (of(Rule::Gradient { tolerance: 1.5, smoothing: 0.2 }, 20), "Gradient2Limit()"),
             (of(Rule::Vegas { alpha: 3.0, beta: 6.0 }, 1), "VegasLimit(maxConcurrency: 200)"),
         ]
-        .map(|(own, text)| (own, Limit::of_library(&ron::from_str(text).expect("a limit"))));
+        .map(|(ours, text)| (ours, Limit::of_library(&ron::from_str(text).expect("a limit"))));
         for ms in (10..500).chain([20; 500]) {
-            for (own, library) in &mut pairs {
-                own.sample(true, SimDuration::ms(ms), 1000);
+            for (ours, library) in &mut pairs {
+                ours.sample(true, SimDuration::ms(ms), 1000);
                 library.sample(true, SimDuration::ms(ms), 1000);
-                assert_eq!(own.limit(), library.limit(), "{ms} ms");
+                assert_eq!(ours.limit(), library.limit(), "{ms} ms");
             }
         }
     }

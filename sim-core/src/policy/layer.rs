@@ -144,8 +144,8 @@ mod tests {
             ("[Bulkhead((places: 0))]", false, 0, "at least 1"),
         ] {
             let layers: Vec<Layer> = ron::from_str(text).expect("layers");
-            let (place, message) = validate_for_clients(&layers, one_at_a_time).expect_err(text);
-            assert!(place == at && message.contains(reason), "{text}: {place} {message}");
+            let (index, message) = validate_for_clients(&layers, one_at_a_time).expect_err(text);
+            assert!(index == at && message.contains(reason), "{text}: {index} {message}");
         }
         let layers: Vec<Layer> = ron::from_str(
             "[Coalesce, Timeout(\"1s\"), Deadline(margin: \"0s\"), Retry((attempts: 3)), Hedge((after: Fixed(\"1ms\")))]",

@@ -58,6 +58,7 @@ impl RetryConfig {
         {
             return Err(format!("Retry: backoff: base ({base}) must be above 0 and at most cap ({cap})"));
         }
-        self.budget.map_or(Ok(()), |budget| budget.validate().map_err(|why| format!("Retry: budget: {why}")))
+        self.budget
+            .map_or(Ok(()), |budget| budget.validate().map_err(|reason| format!("Retry: budget: {reason}")))
     }
 }

@@ -229,10 +229,10 @@ fn render_items(items: &[Item<'_>]) -> String {
 }
 
 fn render_fields(fields: &[(&str, Item<'_>)]) -> String {
-    let said = fields
+    let rendered = fields
         .iter()
         .filter_map(|(name, item)| Some(format!("{} {}", split_identifier(name), item.render_nested(name)?)));
-    said.collect::<Vec<_>>().join(", ")
+    rendered.collect::<Vec<_>>().join(", ")
 }
 
 /// Converts an identifier to lowercase words: `AntiEntropy` and `anti_entropy` become "anti entropy". Other text is

@@ -175,7 +175,7 @@ impl Shape {
     pub fn members(self) -> Cow<'static, [Member]> {
         match self.item() {
             Shape::Fields(fields) => Cow::Borrowed(fields),
-            other => other.description().map(|own| own.members).unwrap_or_default(),
+            other => other.description().map(|described| described.members).unwrap_or_default(),
         }
     }
 
@@ -313,9 +313,11 @@ mod tests {
 
     #[test]
     fn a_type_may_contain_itself() {
-        let contents: Vec<String> = Step::SHAPE.members().iter().map(|own| own.shape.to_string()).collect();
+        let contents: Vec<String> =
+            Step::SHAPE.members().iter().map(|member| member.shape.to_string()).collect();
         assert_eq!(contents, ["", "u8, String", ""]);
-        let inner = Step::SHAPE.member("Repeat").and_then(|own| own.shape.member("step")).expect("a field");
+        let inner =
+            Step::SHAPE.member("Repeat").and_then(|member| member.shape.member("step")).expect("a field");
         assert_eq!(inner.text, "The repeated step.");
         assert!(inner.shape.member("Repeat").is_some());
     }

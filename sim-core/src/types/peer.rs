@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn a_group_names_its_nodes_while_it_is_told() {
-        let told = || format!("{} {}", Peer::node(2), Peer::client(1));
-        assert_eq!((with_group_name("orders", told), told()), ("orders2 c1".into(), "n2 c1".into()));
+        let render = || format!("{} {}", Peer::node(2), Peer::client(1));
+        assert_eq!((with_group_name("orders", render), render()), ("orders2 c1".into(), "n2 c1".into()));
     }
 }

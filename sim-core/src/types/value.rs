@@ -89,7 +89,7 @@ impl Value {
     #[must_use]
     pub fn summary(&self, sought: &Value) -> Option<String> {
         let Value::List(all) = self else { return None };
-        let has = match all.iter().filter(|own| *own == sought).count() {
+        let has = match all.iter().filter(|item| *item == sought).count() {
             0 => format!("without {sought}"),
             1 => format!("with {sought}"),
             2 => format!("with {sought} twice"),
@@ -290,8 +290,10 @@ impl Call {
             Call::Release => Call::Release,
             Call::Txn(steps) => Call::Txn(steps.clone()),
             Call::Invoke { method, payload } => Call::Invoke { method: *method, payload: payload.clone() },
-            Call::InsertAt { place, value } => Call::InsertAt { place: *place, value: value.clone() },
-            Call::RemoveAt { place } => Call::RemoveAt { place: *place },
+            Call::InsertAt { place: position, value } => {
+                Call::InsertAt { place: *position, value: value.clone() }
+            }
+            Call::RemoveAt { place: position } => Call::RemoveAt { place: *position },
         }
     }
 
@@ -371,8 +373,8 @@ impl fmt::Display for Operation {
             }
             Call::Enqueue(v) | Call::Push(v) => write!(f, " {v}"),
             Call::Cas { from, to } => write!(f, " {from}→{to}"),
-            Call::InsertAt { place, value } => write!(f, " {value} at {place}/65536"),
-            Call::RemoveAt { place } => write!(f, " {place}/65536"),
+            Call::InsertAt { place: position, value } => write!(f, " {value} at {position}/65536"),
+            Call::RemoveAt { place: position } => write!(f, " {position}/65536"),
             Call::Add(n) => write!(f, " {n}"),
             Call::Txn(steps) => steps.iter().try_for_each(|step| write!(f, " {step}")),
             Call::Invoke { method, payload } => write!(f, " m{method} {payload}"),

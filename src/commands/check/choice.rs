@@ -86,7 +86,7 @@ impl ModelChoice {
             // operation.
             (model, []) => match model.or(inference.alternatives.first().copied()) {
                 Some(model) => choose(model, "the operations", Vec::new())
-                    .map_err(|why| format!("inferred --model {model}, but {why}")),
+                    .map_err(|reason| format!("inferred --model {model}, but {reason}")),
                 // For an empty history every model returns `unknown`, so any will do.
                 None if foreign.history.entries.is_empty() => ModelChoice::named("register", args),
                 None => {

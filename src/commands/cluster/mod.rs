@@ -123,8 +123,8 @@ struct CommandPlan {
 /// Parses and plans the command as its shards will, so that errors are reported before submission.
 fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
     let jobs = if name == "hunt" { None } else { Some("--jobs=1") };
-    let own = ["squall", name, "--shard=0/1", "--out=shard"].into_iter().chain(jobs);
-    let mut command = match Cli::try_parse_from(own.chain(words.iter().map(String::as_str))) {
+    let prefix = ["squall", name, "--shard=0/1", "--out=shard"].into_iter().chain(jobs);
+    let mut command = match Cli::try_parse_from(prefix.chain(words.iter().map(String::as_str))) {
         Ok(cli) => cli.command,
         Err(error) => {
             // clap's error may name options that were added above, so explain where they come from.

@@ -104,7 +104,7 @@ pub struct CompareArgs {
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let plan = plan(args)?;
     if let Some(code) =
-        determinism_guard::check_sample(plan.candidates.iter().map(|own| &own.loaded), plan.seeds.start)
+        determinism_guard::check_sample(plan.candidates.iter().map(|item| &item.loaded), plan.seeds.start)
     {
         return Ok(code);
     }
@@ -121,7 +121,7 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let stopping = on_ctrl_c()?;
     let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
     let meter = ProgressMeter::new("runs");
-    let mine = |hash: &str| plan.candidates.iter().any(|own| own.loaded.hash == hash);
+    let mine = |hash: &str| plan.candidates.iter().any(|item| item.loaded.hash == hash);
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
     let (result, worlds) = meter.follow(|| plan.run(&mut campaign));
@@ -132,7 +132,7 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
         folder.write(MANIFEST, manifest.to_text().as_bytes())?;
         return Ok(signals::shard_code(result.stopped));
     }
-    campaign::finish(&mut campaign, folder.as_ref(), |own| write_result(own, &result, args.slides));
+    campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &result, args.slides));
     if let Some(path) = &args.junit {
         deferred_errors::defer(junit::write(path, &result));
     }
@@ -151,7 +151,7 @@ pub fn exit_code(plan: &Plan, result: &Comparison, worlds: &RunTable) -> ExitCod
     }
     let is_well = match result.passages.as_slice() {
         [] => result.is_as_expected() && !result.breaks_bounds(),
-        passages => passages.iter().all(|own| own.passes),
+        passages => passages.iter().all(|gate| gate.passes),
     };
     ExitCode::from(u8::from(!is_well))
 }
@@ -309,8 +309,8 @@ fn summary(result: &Comparison) -> String {
         let mut table = Table::new(2, &[Left(0), Right(11), Right(10), Right(10), Right(0)]);
         table.row(["candidate", "mean", "p50", "p99", "difference from baseline", "less / more"]);
         for (c, label) in result.labels.iter().enumerate() {
-            let own = &metric.candidates[c];
-            let [mean, p50, p99] = [own.mean, own.p50, own.p99].map(number);
+            let stats = &metric.candidates[c];
+            let [mean, p50, p99] = [stats.mean, stats.p50, stats.p99].map(number);
             let (difference, worlds) = if c == result.baseline {
                 ("baseline".to_string(), String::new())
             } else {

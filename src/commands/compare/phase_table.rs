@@ -43,8 +43,8 @@ pub fn table(comparison: &Comparison) -> Option<PhaseTable> {
         if faulty { (&BY_PHASE, &PHASES) } else { (&WITHOUT_FAULTS, &["whole run"]) };
     let value = |metric: &str, phase: &str, system: usize| {
         let name = if faulty { format!("{metric}_{phase}") } else { metric.to_string() };
-        let own = comparison.metrics.get(&name)?.candidates.get(system)?;
-        Some(Mean { mean: own.mean, ci95: own.ci95 })
+        let item = comparison.metrics.get(&name)?.candidates.get(system)?;
+        Some(Mean { mean: item.mean, ci95: item.ci95 })
     };
     let measure = |(metric, name, unit): &(&str, &str, Unit)| {
         let systems = 0..comparison.labels.len();
@@ -58,7 +58,7 @@ pub fn table(comparison: &Comparison) -> Option<PhaseTable> {
         measures: measures
             .iter()
             .map(measure)
-            .filter(|own| own.values.iter().flatten().any(Option::is_some))
+            .filter(|item| item.values.iter().flatten().any(Option::is_some))
             .collect(),
         seeds: comparison.seeds.len(),
     })
@@ -94,8 +94,9 @@ pub fn format_table(table: &PhaseTable) -> String {
     for measure in &table.measures {
         for (index, (system, values)) in table.systems.iter().zip(&measure.values).enumerate() {
             let heading = if index == 0 { measure.name.clone() } else { String::new() };
-            let cells =
-                values.iter().map(|value| value.map_or("–".into(), |own| measure.unit.show(own.mean)));
+            let cells = values
+                .iter()
+                .map(|value| value.map_or("–".into(), |estimate| measure.unit.show(estimate.mean)));
             lines.row([heading, system.clone()].into_iter().chain(cells));
         }
     }

@@ -36,20 +36,20 @@ pub fn explain(args: &ExplainArgs) -> Result<ExitCode, CliError> {
     }
     // Only the plain `squall` binary needs the hint about custom models; a user's crate already knows its own.
     let is_type = args.name.starts_with(char::is_uppercase) && program() == "squall";
-    let own =
+    let hint =
         if is_type { "; a model of your own crate is known to `cargo run -- explain` there" } else { "" };
     match catalog::explain(&args.name) {
         Ok(text) => terminal::print(&format!("{}\n", text.trim_end()))?,
         Err(nearest) if nearest.is_empty() => {
             return Err(cli_error(format!(
-                "unknown name \"{}\"; `squall list --help` shows the kinds of names{own}",
+                "unknown name \"{}\"; `squall list --help` shows the kinds of names{hint}",
                 args.name
             )));
         }
         Err(nearest) => {
             let nearest = nearest.join("\", \"");
             return Err(cli_error(format!(
-                "unknown name \"{}\"; did you mean \"{nearest}\"?{own}",
+                "unknown name \"{}\"; did you mean \"{nearest}\"?{hint}",
                 args.name
             )));
         }

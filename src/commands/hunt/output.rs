@@ -104,12 +104,13 @@ impl Report<'_> {
             );
         }
         for (cause, Unjudged { runs, first, detail, .. }) in &self.found.unjudged {
-            let why = match cause {
+            let reason = match cause {
                 Cause::Invalid => "the changes made the scenario invalid",
                 Cause::Limit => "stopped at a limit",
                 _ => "no check could decide",
             };
-            let _ = writeln!(text, "no verdict in {}: {why}\n  run {first}: {detail}", counted(*runs, "run"));
+            let _ =
+                writeln!(text, "no verdict in {}: {reason}\n  run {first}: {detail}", counted(*runs, "run"));
         }
         text
     }

@@ -58,10 +58,10 @@ pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<
     let phases = crate::commands::compare::phase_table::table(found);
     let metric = |(name, metric): (&String, &MetricComparison)| {
         let policy = |index_of: usize| {
-            let (difference, own) = (metric.differences[index_of], &metric.candidates[index_of]);
+            let (difference, stats) = (metric.differences[index_of], &metric.candidates[index_of]);
             ComparedPolicy {
                 values: metric.values[index_of].clone(),
-                mean: own.mean,
+                mean: stats.mean,
                 difference: difference.mean,
                 ci95: difference.ci95,
                 ci95_unpaired: difference.ci95_unpaired,
@@ -119,18 +119,18 @@ fn origin(found: &Comparison) -> String {
 /// Writes a sweep's charts and report to `dir`.
 pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliError> {
     let metrics = plan.metrics();
-    let point = |own: &scenarios::studies::sweep::analyze::PointResult| reports::data::sweep::Point {
-        label: own.label.clone(),
-        values: own.values.clone(),
-        coordinates: own.coordinates.clone(),
+    let point = |item: &scenarios::studies::sweep::analyze::PointResult| reports::data::sweep::Point {
+        label: item.label.clone(),
+        values: item.values.clone(),
+        coordinates: item.coordinates.clone(),
         means: metrics
             .iter()
-            .map(|name| own.metrics.get(name).map_or((f64::NAN, f64::NAN), |m| (m.mean, m.ci95)))
+            .map(|name| item.metrics.get(name).map_or((f64::NAN, f64::NAN), |m| (m.mean, m.ci95)))
             .collect(),
-        keeps: own.breaks.is_empty(),
-        worlds: own.worlds,
+        keeps: item.breaks.is_empty(),
+        worlds: item.worlds,
     };
-    let index_of = |name: &String| metrics.iter().position(|own| own == name).unwrap_or(0);
+    let index_of = |name: &String| metrics.iter().position(|item| item == name).unwrap_or(0);
     let input = reports::data::sweep::Sweep {
         title: plan.scenario.clone(),
         parameters: plan
@@ -152,10 +152,10 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliErro
         sensitivity: found
             .sensitivity
             .iter()
-            .map(|(metric, own)| reports::data::sweep::Sensitivity {
+            .map(|(metric, item)| reports::data::sweep::Sensitivity {
                 metric: metric.clone(),
-                r_squared: own.r_squared,
-                parameters: own.coefficients.iter().copied().zip(own.first_order.iter().copied()).collect(),
+                r_squared: item.r_squared,
+                parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
             })
             .collect(),
         conclusions: found.conclusions.clone(),

@@ -43,7 +43,8 @@ pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, opening: &Header, show
     let is_resolution = |name: &str| {
         let mut shown = outcome.metrics.keys().filter(|metric| is_shown(metric));
         shown.any(|metric| {
-            resolution(metric, |name| outcome.metrics.get(name).copied()).is_some_and(|(own, _)| own == name)
+            resolution(metric, |name| outcome.metrics.get(name).copied())
+                .is_some_and(|(other, _)| other == name)
         })
     };
     metric_table(outcome, |name| is_shown(name) || is_resolution(name)) + &steady(outcome)
@@ -70,10 +71,10 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     let listed = outcome.metrics.iter().filter(|(name, _)| !services::in_tables(name));
     let (zero, other): (Vec<_>, Vec<_>) =
         listed.partition(|(name, value)| **value == 0.0 && !name.starts_with("availability"));
-    let (clients, own): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
-    let mut shown: Vec<_> = own.iter().filter(|(name, _)| is_told(name)).collect();
+    let (clients, overall): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
+    let mut shown: Vec<_> = overall.iter().filter(|(name, _)| is_told(name)).collect();
     if shown.len() < FEW {
-        shown = own
+        shown = overall
             .iter()
             .enumerate()
             .filter(|(index, (name, _))| *index < FIRST || is_told(name))
@@ -82,7 +83,7 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     }
     let lines: Vec<(String, String)> =
         shown.iter().map(|(name, value)| ((*name).clone(), number(**value))).collect();
-    let left = phrases::omitted_note(own.len() - shown.len(), zero.len(), clients.len());
+    let left = phrases::omitted_note(overall.len() - shown.len(), zero.len(), clients.len());
     format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
 }
 

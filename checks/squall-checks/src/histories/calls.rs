@@ -161,13 +161,15 @@ pub(crate) fn call(function: &Function, argument: Payload) -> Result<Call, Strin
 fn positional_call(function: &Function, argument: Datum) -> Result<Call, String> {
     if *function == Function::RemoveAt {
         return match argument {
-            Datum::Int(place) if u16::try_from(place).is_ok() => Ok(Call::RemoveAt { place: place as u16 }),
+            Datum::Int(position) if u16::try_from(position).is_ok() => {
+                Ok(Call::RemoveAt { place: position as u16 })
+            }
             _ => Err("expected a place in 65,536ths of the length".to_owned()),
         };
     }
     match argument.into_pair() {
-        Some((Datum::Int(place), element)) if u16::try_from(place).is_ok() => {
-            Ok(Call::InsertAt { place: place as u16, value: element.into_value() })
+        Some((Datum::Int(position), element)) if u16::try_from(position).is_ok() => {
+            Ok(Call::InsertAt { place: position as u16, value: element.into_value() })
         }
         _ => Err("expected a pair [place element], the place in 65,536ths of the length".to_owned()),
     }
@@ -262,8 +264,10 @@ pub(crate) fn argument(call: &Call) -> Value {
         Call::Write(v) | Call::Append(v) | Call::Insert(v) | Call::Remove(v) | Call::Contains(v) => v.clone(),
         Call::Enqueue(v) | Call::Push(v) => v.clone(),
         Call::Cas { from, to } => Value::List(vec![from.clone(), to.clone()]),
-        Call::InsertAt { place, value } => Value::List(vec![Value::Int(i64::from(*place)), value.clone()]),
-        Call::RemoveAt { place } => Value::Int(i64::from(*place)),
+        Call::InsertAt { place: position, value } => {
+            Value::List(vec![Value::Int(i64::from(*position)), value.clone()])
+        }
+        Call::RemoveAt { place: position } => Value::Int(i64::from(*position)),
         Call::Add(n) => Value::Int(*n),
         Call::Invoke { method, payload } => {
             Value::List(vec![Value::Int(i64::from(*method)), payload.clone()])

@@ -137,7 +137,7 @@ impl Field {
         const CLIENTS: [&str; 7] = ["client", "client_id", "clientId", "thread", "worker", "session", "pid"];
         const OBJECTS: [&str; 2] = ["k", "object"];
         let among = |names: &[&'static str]| {
-            names.iter().copied().find(|own| own.as_bytes().eq_ignore_ascii_case(name))
+            names.iter().copied().find(|alias| alias.as_bytes().eq_ignore_ascii_case(name))
         };
         if let Some(client) = among(&CLIENTS) {
             return Some(Field::Client(client));
@@ -189,7 +189,7 @@ impl Event {
                 self.time = count(&datum).or_else(|| date(&datum));
                 self.is_date = self.time.is_some() && count(&datum).is_none();
                 let fraction = datum.text().and_then(|text| text.parse::<f64>().ok());
-                self.seconds = fraction.filter(|own| self.time.is_none() && own.is_finite());
+                self.seconds = fraction.filter(|seconds| self.time.is_none() && seconds.is_finite());
                 self.has_invalid_time = datum != Datum::Nil && self.time.is_none() && self.seconds.is_none();
             }
             Field::Index => self.index = count(&datum),

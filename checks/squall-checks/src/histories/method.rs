@@ -46,7 +46,7 @@ impl Method {
 
     /// Parses a method from its `:f` name.
     pub(crate) fn named(name: &[u8]) -> Option<Method> {
-        Method::NAMES.iter().find(|(own, _)| own.as_bytes() == name).map(|(_, method)| *method)
+        Method::NAMES.iter().find(|(known, _)| known.as_bytes() == name).map(|(_, method)| *method)
     }
 
     /// Returns the method's `:f` name.

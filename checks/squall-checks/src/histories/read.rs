@@ -79,7 +79,7 @@ pub fn read_history(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<R
     notes.extend(client_names_note(&assembled.clients));
     notes.extend(
         early_end_reason(bytes, dialect)
-            .map(|why| format!("only the beginning of a run, which was cut short: {why}")),
+            .map(|reason| format!("only the beginning of a run, which was cut short: {reason}")),
     );
     let Assembled { history, names, clock, .. } = assembled;
     let is_text = |line: &[u8]| !line.trim_ascii().is_empty() && !line.trim_ascii_start().starts_with(b";");
@@ -162,8 +162,8 @@ pub fn operation_line(bytes: &[u8], options: &ReadOptions, operation: usize) -> 
 pub fn operation_lines(bytes: &[u8], options: &ReadOptions, operations: &[usize]) -> Option<Vec<usize>> {
     let text = files::text(bytes).ok()?;
     let bytes = text.as_bytes();
-    let places = parse_and_pair(bytes, dialect(bytes, options), true).ok()?.0.offsets;
-    operations.iter().map(|place| Some(files::line_and_column(bytes, *places.get(*place)?).0)).collect()
+    let offsets = parse_and_pair(bytes, dialect(bytes, options), true).ok()?.0.offsets;
+    operations.iter().map(|index| Some(files::line_and_column(bytes, *offsets.get(*index)?).0)).collect()
 }
 
 /// Detects a file's format from its first lines. Returns `None` if the file is not text.
@@ -241,8 +241,8 @@ fn early_end_reason(bytes: &[u8], dialect: Dialect) -> Option<String> {
             let mut remarks = bytes
                 .split(|&byte| byte == b'\n')
                 .take_while(|line| line.starts_with(b";") || line.is_empty());
-            let why = remarks.find_map(|line| line.strip_prefix(CUT_EDN.as_bytes()))?;
-            Some(String::from_utf8_lossy(why).trim().to_owned())
+            let reason = remarks.find_map(|line| line.strip_prefix(CUT_EDN.as_bytes()))?;
+            Some(String::from_utf8_lossy(reason).trim().to_owned())
         }
     }
 }
@@ -250,11 +250,11 @@ fn early_end_reason(bytes: &[u8], dialect: Dialect) -> Option<String> {
 /// Returns a note that maps process numbers to client names, if any clients have names.
 fn client_names_note(clients: &[Box<str>]) -> Option<String> {
     const SHOWN: usize = 8;
-    let told =
+    let labels =
         clients.iter().take(SHOWN).zip(NAMED_FROM..).map(|(name, process)| format!("{process} is {name:?}"));
-    let told: Vec<String> = told.collect();
+    let labels: Vec<String> = labels.collect();
     let more = if clients.len() > SHOWN { ", …" } else { "" };
-    (!told.is_empty()).then(|| format!("clients have names: process {}{more}", told.join(", ")))
+    (!labels.is_empty()).then(|| format!("clients have names: process {}{more}", labels.join(", ")))
 }
 
 /// Parses, orders and pairs all events. Parses the file again if the lines are out of order or an assumption about the
@@ -313,8 +313,8 @@ fn parse_and_pair(
         return Err(ParseError::new(at, reason));
     }
     let mut sorted = read.and_then(|()| assembly.finish());
-    for told in [&mut by_lines, &mut sorted].into_iter().flatten() {
-        told.repairs.repeated_index = again.map(line);
+    for result in [&mut by_lines, &mut sorted].into_iter().flatten() {
+        result.repairs.repeated_index = again.map(line);
     }
     match (by_lines, sorted) {
         // Sorting put completions before their invocations, so the sort field is unreliable.

@@ -174,8 +174,8 @@ fn a_malformed_line_is_told_with_its_number_and_reason() {
         (&"[".repeat(100_000), "expected a map"),
         (&format!("{{:value {}", "[#_".repeat(100_000)), "nested deeper"),
     ] {
-        let told = fault(text);
-        assert!(told.contains(wanted), "{told:?} lacks {wanted:?}");
+        let message = fault(text);
+        assert!(message.contains(wanted), "{message:?} lacks {wanted:?}");
     }
 }
 
@@ -398,8 +398,8 @@ fn what_is_wrong_with_an_array_is_told_with_its_line() {
         (format!("[{one},\n{{\"process\":0,\n\"type\" \"ok\"}}]"), "test:3: expected a colon behind"),
         (format!("[{one},\n\n{{\"process\":0,\n\"f\":\"read\"}}]"), "test:3: this event has no :type"),
     ] {
-        let told = fault(&text);
-        assert!(told.contains(expected), "{text}\n{told}");
+        let message = fault(&text);
+        assert!(message.contains(expected), "{text}\n{message}");
     }
 }
 
@@ -434,8 +434,8 @@ fn a_map_may_name_the_namespace_of_its_keys() {
         ("\n#:a{:process 0, :type :ok\n", "test:3: expected a keyword such as :process, or the map's end }"),
         ("#:a", "test:1: expected the map {…} of the namespace #:a, found the end of the file"),
     ] {
-        let told = fault(text);
-        assert!(told.contains(expected), "{text}\n{told}");
+        let message = fault(text);
+        assert!(message.contains(expected), "{text}\n{message}");
     }
 }
 

@@ -49,8 +49,8 @@ pub fn write_jepsen_edn_of(
     out: &mut impl Write,
 ) -> io::Result<()> {
     out.write_all(HEADER_EDN.as_bytes())?;
-    if let Some(why) = cut {
-        writeln!(out, "{CUT_EDN}{}", why.replace('\n', " "))?;
+    if let Some(reason) = cut {
+        writeln!(out, "{CUT_EDN}{}", reason.replace('\n', " "))?;
     }
     write_events(history, names, Style::Edn, out)
 }
@@ -75,13 +75,13 @@ pub fn write_json_lines_of(
 ) -> io::Result<()> {
     match cut {
         None => out.write_all(HEADER_JSON.as_bytes())?,
-        Some(why) => {
+        Some(reason) => {
             let mut line = EventWriter { out: &mut *out, style: Style::Json, names, first: true };
             line.out.write_all(b"{")?;
             line.name(MARK)?;
             line.out.write_all(b"1")?;
             line.name(CUT)?;
-            line.text(why)?;
+            line.text(reason)?;
             line.out.write_all(b"}\n")?;
         }
     }

@@ -276,7 +276,7 @@ fn ages_are_told_by_client() {
 
 #[test]
 fn liveness_is_of_the_calm_part_only() {
-    let live = |record: &Record, least| properties::live(record, &compute(record, &PHASES), &PHASES, least).0;
+    let live = |record: &Record, min| properties::live(record, &compute(record, &PHASES), &PHASES, min).0;
     let faulty = record(0..3900, Vec::new());
     assert_eq!(live(&faulty, 1.0), Verdict::Pass);
     assert!(properties::available(&faulty, &compute(&faulty, &PHASES), 0.5).0.is_fail());

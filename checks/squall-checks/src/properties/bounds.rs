@@ -178,9 +178,9 @@ pub fn budget(record: &Record, goal: &Goal) -> Option<Budget> {
 /// the run.
 #[must_use]
 pub fn budget_over(record: &Record, goal: &Goal, period: Option<SimDuration>) -> Option<Budget> {
-    let own = budget(record, goal)?;
+    let of_run = budget(record, goal)?;
     let part = |period: SimDuration| record.ended.as_secs_f64() / period.as_secs_f64().max(1e-9);
-    Some(Budget { spent: own.spent * period.map_or(1.0, part), ..own })
+    Some(Budget { spent: of_run.spent * period.map_or(1.0, part), ..of_run })
 }
 
 /// Returns the start time and the fraction of budget spent for each whole period of a run. Omits periods without
@@ -231,7 +231,7 @@ pub fn objective_over(record: &Record, goal: &Goal, period: Option<SimDuration>)
         let worst = all.iter().copied().max_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or_default();
         let line = format!(
             "{} of {} periods of {} spent more than their error budget; the worst spent {:.1}%, from {} on{}",
-            all.iter().filter(|own| own.1 > 1.0).count(),
+            all.iter().filter(|entry| entry.1 > 1.0).count(),
             all.len(),
             in_days(period),
             worst.1 * 100.0,

@@ -131,22 +131,22 @@ pub fn budget_report(
     let mut parts: BTreeMap<Option<usize>, Part> = BTreeMap::new();
     for entry in &missed {
         let event = met(entry);
-        let (own, why) = parts.entry(event.map(|event| events[event].group)).or_default();
-        own.insert(event.unwrap_or(usize::MAX), event.map_or(entry.invoked, |event| events[event].from));
-        *why.entry(reasons.classify(entry, goal)).or_default() += 1;
+        let (starts, reason) = parts.entry(event.map(|event| events[event].group)).or_default();
+        starts.insert(event.unwrap_or(usize::MAX), event.map_or(entry.invoked, |event| events[event].from));
+        *reason.entry(reasons.classify(entry, goal)).or_default() += 1;
     }
     let all = missed.len() as f64;
-    let cause = |(group, (own, why)): (Option<usize>, Part)| {
-        let missed: u64 = why.values().sum();
-        let mut why: Vec<(MissReason, u64)> = why.into_iter().collect();
-        why.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+    let cause = |(group, (starts, reason)): (Option<usize>, Part)| {
+        let missed: u64 = reason.values().sum();
+        let mut reason: Vec<(MissReason, u64)> = reason.into_iter().collect();
+        reason.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         Cause {
             name: group.map(|group| names[group].clone()),
-            from: own.values().min().copied().unwrap_or_default(),
-            times: own.len(),
+            from: starts.values().min().copied().unwrap_or_default(),
+            times: starts.len(),
             missed,
             spent: budget.spent * missed as f64 / all,
-            why,
+            why: reason,
         }
     };
     let mut causes: Vec<Cause> = parts.into_iter().map(cause).collect();
@@ -157,7 +157,7 @@ pub fn budget_report(
 /// Returns the faults and planned work sorted by start time, and the names of their groups.
 fn events(record: &Record, goal: &Goal, planned: &[PlannedWork]) -> (Vec<Event>, Vec<String>) {
     let faults = record.effective_faults().map(|fault| fault.at);
-    let first = faults.chain(planned.iter().map(|own| own.from)).min().unwrap_or(record.ended);
+    let first = faults.chain(planned.iter().map(|work| work.from)).min().unwrap_or(record.ended);
     let healthy = HealthyWindows::of(record, goal, first);
     let mut keys: Vec<Result<usize, &str>> = Vec::new();
     let mut group = |key| {
@@ -175,11 +175,11 @@ fn events(record: &Record, goal: &Goal, planned: &[PlannedWork]) -> (Vec<Event>,
             until: healthy.recovered_at(until),
         });
     }
-    for own in planned.iter().filter(|own| own.from < record.ended) {
+    for work in planned.iter().filter(|work| work.from < record.ended) {
         events.push(Event {
-            group: group(Err(&own.name)),
-            from: own.from,
-            until: healthy.recovered_at(own.until),
+            group: group(Err(&work.name)),
+            from: work.from,
+            until: healthy.recovered_at(work.until),
         });
     }
     events.sort_by_key(|event| event.from);
@@ -196,11 +196,11 @@ const MAX_NAMED_TARGETS: usize = 3;
 
 /// Returns the name of a fault in the plan, with its targets if all injections had the same ones.
 fn name(record: &Record, line: usize) -> String {
-    let mut own = record.effective_faults().filter(|fault| fault.line == line);
-    let Some(first) = own.next() else { return String::new() };
+    let mut injections = record.effective_faults().filter(|fault| fault.line == line);
+    let Some(first) = injections.next() else { return String::new() };
     let targets: Vec<String> = first.targets.iter().map(|peer| record.name_of(*peer)).collect();
-    let is_one =
-        (1..=MAX_NAMED_TARGETS).contains(&targets.len()) && own.all(|fault| fault.targets == first.targets);
+    let is_one = (1..=MAX_NAMED_TARGETS).contains(&targets.len())
+        && injections.all(|fault| fault.targets == first.targets);
     if is_one { format!("{} of {}", first.fault, targets.join(", ")) } else { first.fault.clone() }
 }
 
@@ -261,13 +261,18 @@ impl Reasons {
     fn of(record: &Record) -> Reasons {
         let mut windows: Vec<(Time, MissReason)> = Vec::new();
         for (edge, ..) in edges(record) {
-            let open = measures_named(record, &format!("breaker {edge}")).iter().filter(|own| own.value == 2);
-            windows.extend(open.map(|own| (own.at, MissReason::BreakerOpen(edge.to_string()))));
+            let open = measures_named(record, &format!("breaker {edge}"))
+                .iter()
+                .filter(|measure| measure.value == 2);
+            windows.extend(open.map(|measure| (measure.at, MissReason::BreakerOpen(edge.to_string()))));
         }
-        let shed = measures_named(record, "turned away").iter().filter(|own| own.value > 0);
-        windows.extend(shed.map(|own| (own.at, MissReason::Shed(service_of(record, own.node).to_string()))));
+        let shed = measures_named(record, "turned away").iter().filter(|measure| measure.value > 0);
+        windows.extend(
+            shed.map(|measure| (measure.at, MissReason::Shed(service_of(record, measure.node).to_string()))),
+        );
         windows.sort();
-        let mut ends: Vec<Time> = measures_named(record, "requests").iter().map(|own| own.at).collect();
+        let mut ends: Vec<Time> =
+            measures_named(record, "requests").iter().map(|measure| measure.at).collect();
         ends.sort();
         let gaps = ends.windows(2).map(|pair| pair[1].since(pair[0]));
         let window = gaps.filter(|gap| *gap > SimDuration::ms(1)).min().unwrap_or_default();
@@ -296,7 +301,10 @@ impl Reasons {
     /// Returns the open breaker or shedding service in the metric window that contains `at`, if any.
     fn rejection_at(&self, at: Time) -> Option<MissReason> {
         let next = self.windows.partition_point(|(end, _)| *end < at);
-        self.windows.get(next).filter(|(end, _)| end.since(at) <= self.window).map(|(_, why)| why.clone())
+        self.windows
+            .get(next)
+            .filter(|(end, _)| end.since(at) <= self.window)
+            .map(|(_, reason)| reason.clone())
     }
 }
 
@@ -356,7 +364,7 @@ mod tests {
         let found = budget_report(&record(&[(20_000, 23_000), (50_000, 52_000)], end), &GOAL, None, &[]);
         let found = found.expect("operations");
         assert!((found.budget.spent - 0.61).abs() < 1e-9, "61 of 100: {found:?}");
-        let causes: Vec<_> = found.causes.iter().map(|own| (own.name.as_deref(), own.missed)).collect();
+        let causes: Vec<_> = found.causes.iter().map(|cause| (cause.name.as_deref(), cause.missed)).collect();
         assert_eq!(causes, [(Some("Crash of db0"), 40), (Some("Crash of db0"), 20), (None, 1)]);
         assert!((found.causes[0].spent - 0.40).abs() < 1e-9 && found.causes[1].from == at(50_000));
         assert_eq!(found.causes[0].why, [(MissReason::Timeout, 40)]);
@@ -373,8 +381,11 @@ mod tests {
         let found = budget_report(&record(&[], end), &GOAL, Some(SimDuration::secs(1_000)), &planned)
             .expect("operations");
         assert!((found.budget.spent - 0.01).abs() < 1e-9, "10 of 1,000 in ten such runs: {found:?}");
-        let own = &found.causes[0];
-        assert_eq!((own.name.as_deref(), own.times, own.from), (Some("deployment of web"), 1, at(30_000)));
+        let cause = &found.causes[0];
+        assert_eq!(
+            (cause.name.as_deref(), cause.times, cause.from),
+            (Some("deployment of web"), 1, at(30_000))
+        );
     }
 
     #[test]
@@ -385,8 +396,8 @@ mod tests {
         };
         let mut record = record(&[], end);
         let mut measure = |name: &str, ms: u64, value: i64| {
-            let own = Measure { at: at(ms), node: Peer::node(0), value };
-            record.measures.entry(name.to_string()).or_default().push(own);
+            let sample = Measure { at: at(ms), node: Peer::node(0), value };
+            record.measures.entry(name.to_string()).or_default().push(sample);
         };
         (1..100).for_each(|second| measure("requests", 1_000 * second, 10));
         measure("calls web→db", 11_000, 10);
@@ -398,8 +409,8 @@ mod tests {
         // Make one operation slow.
         record.history.entries[500].completed = at(50_500);
         let found = budget_report(&record, &GOAL, None, &[]).expect("operations");
-        let mut why: Vec<String> = found.causes[0].why.iter().map(|(why, _)| why.words()).collect();
-        why.sort();
-        assert_eq!(why, ["breaker open on web→db", "no leader", "rejected", "shed by db", "slow"]);
+        let mut reason: Vec<String> = found.causes[0].why.iter().map(|(reason, _)| reason.words()).collect();
+        reason.sort();
+        assert_eq!(reason, ["breaker open on web→db", "no leader", "rejected", "shed by db", "slow"]);
     }
 }

@@ -73,11 +73,11 @@ fn keys_are_called_what_the_file_calls_them() {
     for (text, model) in cases {
         let foreign = read_bytes("test", text.as_bytes(), &ReadOptions::default()).expect(text);
         let question = Query::new(&QueryArgs { model, ..QueryArgs::default() }).expect("a question");
-        let told = question.ask(&foreign).answer().to_string();
+        let output = question.ask(&foreign).answer().to_string();
         let name = if model == "key-value" { "key 4" } else { "\"acct/x\"" };
-        assert!(told.contains(name), "{model}: {told}");
+        assert!(output.contains(name), "{model}: {output}");
         let strange = ["x4", "[:r 0", "[:w 0", "[:append 0", "key 0", "x0"];
-        assert!(!strange.iter().any(|other| told.contains(other)), "{model}: {told}");
+        assert!(!strange.iter().any(|other| output.contains(other)), "{model}: {output}");
     }
 }
 
@@ -178,10 +178,12 @@ fn a_history_of_something_else_is_no_doubt_but_a_misfit() {
     ] {
         let foreign = read_bytes("test", text.as_bytes(), &ReadOptions::default()).expect(text);
         let question = Query::new(&QueryArgs { model, ..QueryArgs::default() }).expect("a question");
-        let told = question.misfit(&foreign).map(|misfit| misfit.reason);
+        let reason = question.misfit(&foreign).map(|misfit| misfit.reason);
         match wanted {
-            Some(wanted) => assert!(told.as_ref().is_some_and(|told| told.starts_with(wanted)), "{told:?}"),
-            None => assert_eq!(told, None),
+            Some(wanted) => {
+                assert!(reason.as_ref().is_some_and(|reason| reason.starts_with(wanted)), "{reason:?}")
+            }
+            None => assert_eq!(reason, None),
         }
     }
 }
@@ -201,7 +203,7 @@ fn an_element_appended_twice_is_judged_without_guessing_whose_it_was() {
     let line = |process: usize, kind: &str, steps: &str| {
         format!("{{:process {process} :type :{kind} :f :txn :value [{steps}]}}")
     };
-    let told = |lines: &[String]| {
+    let verdict_of = |lines: &[String]| {
         let words = QueryArgs { model: "list-append", ..QueryArgs::default() };
         let foreign =
             read_bytes("test", lines.concat().as_bytes(), &ReadOptions::default()).expect("a history");
@@ -210,21 +212,21 @@ fn an_element_appended_twice_is_judged_without_guessing_whose_it_was() {
     };
     let append = "[:append 0 1]";
     let retried = [line(0, "fail", append), line(0, "ok", append), line(1, "ok", "[:r 0 [1]]")];
-    assert_eq!(told(&retried), ("pass", None));
+    assert_eq!(verdict_of(&retried), ("pass", None));
     let aborted = [line(0, "fail", append), line(0, "fail", append), line(1, "ok", "[:r 0 [1]]")];
-    assert_eq!(told(&aborted), ("fail", Some("G1a".to_owned())));
+    assert_eq!(verdict_of(&aborted), ("fail", Some("G1a".to_owned())));
     // The failed transaction appended again after the 1, but the committed one did not.
     let half =
         [line(0, "fail", "[:append 0 1] [:append 0 2]"), line(0, "ok", append), line(1, "ok", "[:r 0 [1]]")];
-    assert_eq!(told(&half), ("pass", None));
+    assert_eq!(verdict_of(&half), ("pass", None));
     let twice = [line(0, "ok", append), line(1, "ok", append), line(2, "ok", "[:r 0 [1 1]]")];
-    assert_eq!(told(&twice), ("pass", None));
+    assert_eq!(verdict_of(&twice), ("pass", None));
     let thrice = [line(0, "ok", append), line(1, "ok", append), line(2, "ok", "[:r 0 [1 1 1]]")];
-    assert_eq!(told(&thrice), ("fail", Some("duplicate-elements".to_owned())));
+    assert_eq!(verdict_of(&thrice), ("fail", Some("duplicate-elements".to_owned())));
     // Process 1 read process 0's append before appending the same value itself.
-    let own =
+    let read_first =
         [line(0, "ok", append), line(1, "ok", "[:r 0 [1]] [:append 0 1]"), line(2, "ok", "[:r 0 [1 1]]")];
-    assert_eq!(told(&own), ("pass", None));
+    assert_eq!(verdict_of(&read_first), ("pass", None));
     // An unambiguous anomaly is still found despite the duplicate appends.
     let skew = [
         line(0, "ok", append),
@@ -233,14 +235,14 @@ fn an_element_appended_twice_is_judged_without_guessing_whose_it_was() {
         line(3, "ok", "[:r 2 []] [:append 1 5]"),
         line(4, "ok", "[:r 0 [1 1]] [:r 1 [5]] [:r 2 [5]]"),
     ];
-    assert_eq!(told(&skew), ("fail", Some("G2-item".to_owned())));
+    assert_eq!(verdict_of(&skew), ("fail", Some("G2-item".to_owned())));
 }
 
 #[test]
 fn registers_without_a_known_order_are_searched_where_they_are_few() {
     let line =
         |process: usize, steps: &str| format!("{{:process {process} :type :ok :f :txn :value [{steps}]}}\n");
-    let told = |lines: &[String], consistency: &str| {
+    let verdict_of = |lines: &[String], consistency: &str| {
         let consistency = [consistency.to_owned()];
         let words = QueryArgs { model: "rw-register", consistency: &consistency, ..QueryArgs::default() };
         let foreign =
@@ -257,16 +259,16 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
         line(3, "[:r :x 2] [:r :y 1]"),
     ];
     for model in ["serializable", "snapshot-isolation"] {
-        assert_eq!(told(&mixed, model).0, "fail");
-        assert_eq!(told(&mixed, model).1, [model]);
+        assert_eq!(verdict_of(&mixed, model).0, "fail");
+        assert_eq!(verdict_of(&mixed, model).1, [model]);
         let plain = [&mixed[..2], &[line(2, "[:r :x 1] [:r :y 1]")]].concat();
-        let (verdict, _, notes) = told(&plain, model);
+        let (verdict, _, notes) = verdict_of(&plain, model);
         assert!(verdict == "pass" && notes.contains("shows that"), "{verdict} {notes}");
     }
     // Unread writes add no constraints, however many there are.
     let crowd: Vec<String> = (0..700).map(|n| line(4 + n, &format!("[:w :z {n}]"))).collect();
-    assert_eq!(told(&[&mixed[..], &crowd].concat(), "serializable").0, "fail");
-    assert_eq!(told(&mixed, "read-committed"), ("pass", Vec::new(), String::new()));
+    assert_eq!(verdict_of(&[&mixed[..], &crowd].concat(), "serializable").0, "fail");
+    assert_eq!(verdict_of(&mixed, "read-committed"), ("pass", Vec::new(), String::new()));
     // Without an explicit consistency model, the verdict comes from Elle-style inference and includes a note.
     let foreign = read_bytes("test", mixed.concat().as_bytes(), &ReadOptions::default()).expect("a history");
     let question =
@@ -275,19 +277,19 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
     assert_eq!(told_by_default.verdict.word(), "pass");
     assert!(told_by_default.notes[0].contains("--consistency strict-serializable"));
     let unread = [line(0, "[:w :x 1]"), line(1, "[:r :x 1] [:r :y 7]"), line(2, "[:r :x 1]")];
-    let (verdict, _, notes) = told(&unread, "serializable");
+    let (verdict, _, notes) = verdict_of(&unread, "serializable");
     assert!(verdict == "pass" && notes.contains("not decided"), "{verdict} {notes}");
     let many: Vec<String> = (0..3_000).map(|n| line(0, &format!("[:w {n} 1] [:r {n} 1]"))).collect();
     let joined = [many.concat(), line(1, "[:r 0 1]")];
     // An explicitly requested model that cannot be decided does not pass.
-    assert_eq!(told(&joined, "serializable").0, "unknown");
+    assert_eq!(verdict_of(&joined, "serializable").0, "unknown");
     // A key with too many writers to order does not hide a violation on other keys.
     let hot: Vec<String> =
         (0..500).map(|n| line(5, &format!("[:w :z {n}]")) + &line(6, &format!("[:r :z {n}]"))).collect();
-    assert_eq!(told(&[&mixed[..], &hot].concat(), "serializable").0, "fail");
-    assert_eq!(told(&hot, "serializable").0, "pass", "the order of the lines explains it");
+    assert_eq!(verdict_of(&[&mixed[..], &hot].concat(), "serializable").0, "fail");
+    assert_eq!(verdict_of(&hot, "serializable").0, "pass", "the order of the lines explains it");
     let late = [&hot[..], &[line(7, "[:r :z 7]")]].concat();
-    assert_eq!(told(&late, "serializable").0, "unknown");
+    assert_eq!(verdict_of(&late, "serializable").0, "unknown");
 }
 
 /// Generates JSON events for a few interleaved transactions on three registers. Each value is written once.
@@ -297,9 +299,10 @@ fn several_registers() -> impl Strategy<Value = String> {
     vec(txn, 1..7).prop_map(|txns| {
         let mut events = Vec::new();
         for (process, (steps, begin, length, fate)) in txns.into_iter().enumerate() {
-            let told = |is_end: bool| {
-                let step = |(place, (key, writes, read)): (usize, &(u8, bool, u8))| match (writes, is_end) {
-                    (true, _) => format!("[\"w\",{key},{}]", 1 + 3 * process + place),
+            let steps_json = |is_end: bool| {
+                let step = |(position, (key, writes, read)): (usize, &(u8, bool, u8))| match (writes, is_end)
+                {
+                    (true, _) => format!("[\"w\",{key},{}]", 1 + 3 * process + position),
                     (false, true) if *read > 0 => format!("[\"r\",{key},{read}]"),
                     (false, _) => format!("[\"r\",{key},null]"),
                 };
@@ -307,7 +310,7 @@ fn several_registers() -> impl Strategy<Value = String> {
             };
             let end = if fate == 0 { "info" } else { "ok" };
             for (at, kind) in [(begin, "invoke"), (begin + length, end)] {
-                let value = told(kind == "ok");
+                let value = steps_json(kind == "ok");
                 let line = format!(
                     "{{\"process\":{process},\"type\":\"{kind}\",\"f\":\"txn\",\"value\":[{value}]}}\n"
                 );
@@ -328,7 +331,7 @@ proptest! {
         let options = ReadOptions { nil_reads, ..ReadOptions::default() };
         let foreign = read_bytes("test", text.as_bytes(), &options).expect("a history");
         let question = Query::new(&QueryArgs { model: "multi-register", ..QueryArgs::default() }).expect("a question");
-        let told = question.ask(&foreign).answer().verdict.word().to_owned();
+        let verdict = question.ask(&foreign).answer().verdict.word().to_owned();
         let options = linearizability::Options {
             initial: foreign.initial(),
             names: foreign.keys.clone(),
@@ -337,7 +340,7 @@ proptest! {
         let model = linearizability::Model::MultiRegister;
         let searched = linearizability::decide(&foreign.history, model, &options).word();
         // A history without successful operations has nothing to check.
-        let expected = if told == "unknown" { "pass" } else { &told };
+        let expected = if verdict == "unknown" { "pass" } else { &verdict };
         prop_assert_eq!(expected, searched, "{}", text);
     }
 }

@@ -197,8 +197,8 @@ pub(super) fn stack(broken: bool, seed: u64) -> History {
 }
 
 pub(super) fn priority_queue(broken: bool, seed: u64) -> History {
-    let least = |held: &[i64]| (0..held.len()).min_by_key(|&at| held[at]).unwrap_or(0);
-    let pick = move |held: &[i64], now: bool| if broken && now { 0 } else { least(held) };
+    let min = |held: &[i64]| (0..held.len()).min_by_key(|&at| held[at]).unwrap_or(0);
+    let pick = move |held: &[i64], now: bool| if broken && now { 0 } else { min(held) };
     container(seed, (Call::Enqueue, Call::Dequeue), pick)
 }
 

@@ -60,17 +60,18 @@ fn transactions(broken: bool, seed: u64, count: u64, keys: u64) -> History {
     let mut fresh = 0;
     let one = |at: u64| {
         let process = draws.below(3);
-        let mut own: Vec<(u64, Value)> = Vec::new();
+        let mut own_writes: Vec<(u64, Value)> = Vec::new();
         let steps = (0..1 + draws.below(3)).map(|_| {
             let key = draws.below(keys);
             let replica = replicas.any(&mut draws);
             if draws.below(2) == 0 {
                 fresh += 1;
-                own.push((key, Value::Int(fresh)));
+                own_writes.push((key, Value::Int(fresh)));
                 replicas.write(replica, key as usize, Value::Int(fresh));
                 return MicroOp::Write(Key(key), Value::Int(fresh));
             }
-            let mine = own.iter().rev().find(|(other, _)| *other == key).map(|(_, value)| value.clone());
+            let mine =
+                own_writes.iter().rev().find(|(other, _)| *other == key).map(|(_, value)| value.clone());
             MicroOp::Read(
                 Key(key),
                 Some(mine.unwrap_or_else(|| replicas.held[replica][key as usize].clone())),
@@ -247,7 +248,7 @@ fn older(seed: u64) -> [i64; 4] {
 /// rereads first. In the broken store it overwrites a value it has not seen.
 pub(super) fn unknowing(broken: bool, seed: u64) -> History {
     let (mut draws, mut held, mut entries) = (Draws(seed), [0_i64; 4], Vec::new());
-    let mut tell = |process: u64, key: u64, call: Call, seen: i64| {
+    let mut emit = |process: u64, key: u64, call: Call, seen: i64| {
         let answer = Answer::Value(if seen == 0 { Value::Nil } else { Value::Int(seen) });
         let mut entry = at_once(process, entries.len() as u64, call, answer);
         entry.operation.key = Some(Key(key));
@@ -255,18 +256,18 @@ pub(super) fn unknowing(broken: bool, seed: u64) -> History {
     };
     for round in 0..12 {
         let key = draws.below(4);
-        let own = &mut held[key as usize];
-        tell(0, key, Call::Read, *own);
-        tell(1, key, Call::Read, *own);
+        let current = &mut held[key as usize];
+        emit(0, key, Call::Read, *current);
+        emit(1, key, Call::Read, *current);
         for process in 0..2 {
             if process == 1 && !broken {
-                tell(1, key, Call::Read, *own);
+                emit(1, key, Call::Read, *current);
             }
-            *own = 2 * round + process as i64 + 1;
-            tell(process, key, Call::Write(Value::Int(*own)), 0);
+            *current = 2 * round + process as i64 + 1;
+            emit(process, key, Call::Write(Value::Int(*current)), 0);
         }
     }
-    (0..4).for_each(|key| tell(2, key, Call::Read, held[key as usize]));
+    (0..4).for_each(|key| emit(2, key, Call::Read, held[key as usize]));
     History { entries }
 }
 

@@ -60,7 +60,7 @@ fn effects_are_everywhere_once_or_nowhere() {
 
 /// Generates operations on two stores. Some miss a store or are applied to it twice.
 fn random(seed: u64) -> History {
-    let (mut draws, mut places) = (Draws(seed), [Vec::new(), Vec::new()]);
+    let (mut draws, mut stores) = (Draws(seed), [Vec::new(), Vec::new()]);
     let count = 3 + draws.below(4);
     let mut entries: Vec<Entry> = (0..count)
         .map(|at| {
@@ -71,20 +71,20 @@ fn random(seed: u64) -> History {
                 _ => Outcome::Ok(Answer::Value(Value::Nil)),
             };
             let happens = !matches!(outcome, Outcome::Failed(_)) || draws.below(6) == 0;
-            for place in &mut places {
+            for store in &mut stores {
                 let times = match draws.below(20) {
                     0 => 0,
                     1 => 2,
                     _ => 1,
                 };
-                (0..if happens { times } else { 0 }).for_each(|_| place.push(value.clone()));
+                (0..if happens { times } else { 0 }).for_each(|_| store.push(value.clone()));
             }
             entry(at as u32, 4 * at, 4 * at + 1, Operation { key: None, call: Call::Enqueue(value) }, outcome)
         })
         .collect();
-    for (at, place) in (count..).zip(places) {
+    for (at, store) in (count..).zip(stores) {
         let operation = Operation { key: Some(Key(at - count)), call: Call::Read };
-        let outcome = Outcome::Ok(Answer::Value(Value::List(place)));
+        let outcome = Outcome::Ok(Answer::Value(Value::List(store)));
         entries.push(entry(at as u32, 4 * at, 4 * at + 1, operation, outcome));
     }
     History { entries }

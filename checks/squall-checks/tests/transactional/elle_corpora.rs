@@ -99,7 +99,7 @@ fn every_row_of_the_table_is_answered_as_elle_does() {
         rows += 1;
         let analysis = check(&foreign.history, &options(&row, &foreign.history));
         wrong.extend(
-            compare(&row, &analysis).into_iter().map(|why| format!("{} ({}): {why}", row[0], row[2])),
+            compare(&row, &analysis).into_iter().map(|reason| format!("{} ({}): {reason}", row[0], row[2])),
         );
         if let checks::verdict::Verdict::Fail(witness) = &analysis.verdict {
             assert!(!witness.headline.is_empty() && !witness.story.is_empty() && !witness.entries.is_empty());

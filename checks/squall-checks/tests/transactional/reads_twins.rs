@@ -150,8 +150,8 @@ proptest! {
                 let its = steps(&history, txn).0;
                 its.iter().enumerate().filter_map(move |(at, step)| match step {
                     MicroOp::Read(key, Some(value)) if *value != Value::Nil => {
-                        let own = its[..at].iter().any(|step| matches!(step, MicroOp::Write(other, _) if other == key));
-                        Some((txn, *key, value, own))
+                        let is_own = its[..at].iter().any(|step| matches!(step, MicroOp::Write(other, _) if other == key));
+                        Some((txn, *key, value, is_own))
                     }
                     _ => None,
                 })
@@ -160,13 +160,13 @@ proptest! {
         let writers: Vec<_> = all.iter().map(|(_, key, value, _)| writer(&history, *key, value)).collect();
         if writers.iter().all(Option::is_some) {
             let analysis = check(&history, &Options::new(Workload::RwRegister));
-            let told = format!("{:?} {history:?}", analysis.anomaly_names());
+            let context = format!("{:?} {history:?}", analysis.anomaly_names());
             let pairs = || all.iter().zip(writers.iter().flatten());
-            let aborted = pairs().any(|((.., own), (_, committed))| !committed && !own);
-            assert!(!aborted || analysis.anomaly_names().contains(&"G1a"), "{told}");
+            let aborted = pairs().any(|((.., is_own), (_, committed))| !committed && !is_own);
+            assert!(!aborted || analysis.anomaly_names().contains(&"G1a"), "{context}");
             // Transactions run sequentially, so reading a later write creates a cycle.
             let early = pairs().any(|((reader, ..), (writer, committed))| *committed && writer > reader);
-            assert!(!early || analysis.validity == Validity::Invalid, "{told}");
+            assert!(!early || analysis.validity == Validity::Invalid, "{context}");
         }
     }
 }

@@ -237,10 +237,10 @@ fn a_counter_is_no_register() {
     }
     let updates = checks::consistency::weak::lost_update::check(&history, SimDuration::ZERO, &Value::Nil);
     assert_eq!(updates.word(), "unknown");
-    let Verdict::Unknown(why) = durability::check(&history, SimDuration::ZERO, &Value::Nil) else {
+    let Verdict::Unknown(reason) = durability::check(&history, SimDuration::ZERO, &Value::Nil) else {
         panic!("additions have no versions that could be lost")
     };
-    assert!(why.contains("no write of a register"), "{why}");
+    assert!(reason.contains("no write of a register"), "{reason}");
 }
 
 #[test]

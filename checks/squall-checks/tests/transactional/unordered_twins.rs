@@ -26,16 +26,16 @@ fn random(draws: &mut Draws, single: bool) -> History {
     let mut fresh = 0;
     let mut history = History::default();
     for (i, shape) in shapes.iter().enumerate() {
-        let mut own: [Option<i64>; 2] = [None; 2];
+        let mut own_writes: [Option<i64>; 2] = [None; 2];
         let steps = shape.iter().map(|(write, key)| {
             let k = *key as usize;
             if *write {
                 fresh += 1;
-                own[k] = Some(fresh);
+                own_writes[k] = Some(fresh);
                 return MicroOp::Write(Key(*key), Value::Int(fresh));
             }
             let pick = draws.below(written[k].len() as u64 + 1) as usize;
-            let value = own[k].or(written[k].get(pick).copied());
+            let value = own_writes[k].or(written[k].get(pick).copied());
             MicroOp::Read(Key(*key), Some(value.map_or(Value::Nil, Value::Int)))
         });
         let steps = steps.collect();

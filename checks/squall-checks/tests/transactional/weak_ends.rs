@@ -44,7 +44,7 @@ fn holds(history: &History, level: Level) -> bool {
         let mut entries: Vec<Entry> = Vec::new();
         for (at, entry) in history.entries.iter().enumerate() {
             let happened = match unknown.iter().position(|&other| other == at) {
-                Some(place) => chosen >> place & 1 == 1,
+                Some(bit) => chosen >> bit & 1 == 1,
                 None => entry.is_ok(),
             };
             let mut entry = entry.clone();

@@ -32,15 +32,15 @@ pub(super) fn history(plan: &Plan) -> History {
     }
     let mut values = values.into_iter();
     let entries = plan.iter().enumerate().map(|(i, (process, steps))| {
-        let mut own: [Option<i64>; 2] = [None; 2];
+        let mut own_writes: [Option<i64>; 2] = [None; 2];
         let steps = steps.iter().map(|(write, key, pick)| {
             let value = values.next().expect("one for each step");
             let k = *key as usize;
             if *write {
-                own[k] = Some(value);
+                own_writes[k] = Some(value);
                 return MicroOp::Write(Key(*key), Value::Int(value));
             }
-            let seen = own[k].filter(|_| *pick != 0).or_else(|| written[k].get(*pick).copied());
+            let seen = own_writes[k].filter(|_| *pick != 0).or_else(|| written[k].get(*pick).copied());
             MicroOp::Read(Key(*key), Some(seen.map_or(Value::Nil, Value::Int)))
         });
         transaction(*process, 2 * i as u64, 2 * i as u64 + 1, steps.collect())
@@ -71,8 +71,8 @@ fn sources(history: &History) -> Option<Vec<Sources>> {
                     _ => None,
                 })
             };
-            if let Some(own) = last(reader, at) {
-                if own != *value {
+            if let Some(own_write) = last(reader, at) {
+                if own_write != *value {
                     return None;
                 }
                 continue;

@@ -183,14 +183,20 @@ fn log(text: &str) -> History {
             history.entries.push(one(9, at, at + 9, Call::Read, Value::List(items)));
             continue;
         }
-        for (item, place) in items.into_iter().zip(0..) {
+        for (item, position) in items.into_iter().zip(0..) {
             let outcome = match &word[..1] {
                 "?" => Outcome::Unknown(Reason::Timeout),
                 "!" => Outcome::Failed(Reason::Rejected),
                 _ => Outcome::Ok(Answer::Value(Value::Nil)),
             };
             let operation = Operation { key: None, call: Call::Append(item) };
-            history.entries.push(entry(3 * place as u32, at + place, at + 5 + place, operation, outcome));
+            history.entries.push(entry(
+                3 * position as u32,
+                at + position,
+                at + 5 + position,
+                operation,
+                outcome,
+            ));
         }
     }
     history

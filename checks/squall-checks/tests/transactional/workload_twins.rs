@@ -384,16 +384,21 @@ fn records_fare_as_every_pair_of_them_tells() {
             })
             .collect();
         let is_wrong = |items: &Vec<Value>| {
-            let place = |value: &Value| items.iter().position(|item| item == value);
-            let sent =
-                |value: &Value| appends.iter().any(|(append, own)| *own == value && !append.is_failed());
+            let index_of = |value: &Value| items.iter().position(|item| item == value);
+            let sent = |value: &Value| {
+                appends.iter().any(|(append, appended)| *appended == value && !append.is_failed())
+            };
             let once = |value: &Value| items.iter().filter(|item| *item == value).count() == 1;
             let swapped = |(a, b): (usize, usize)| {
                 let ((a, first), (b, second)) = (appends[a], appends[b]);
-                let Some(behind) = place(second) else { return false };
+                let Some(behind) = index_of(second) else { return false };
                 let same = clients.is_some_and(|count| a.process % count == b.process % count);
-                a.is_ok() && a.completed_index < b.invoked_index && place(first).is_none_or(|at| at > behind)
-                    || same && a.invoked_index < b.invoked_index && place(first).is_some_and(|at| at > behind)
+                a.is_ok()
+                    && a.completed_index < b.invoked_index
+                    && index_of(first).is_none_or(|at| at > behind)
+                    || same
+                        && a.invoked_index < b.invoked_index
+                        && index_of(first).is_some_and(|at| at > behind)
             };
             !items.iter().all(|value| sent(value) && once(value)) || pairs(appends.len()).any(swapped)
         };

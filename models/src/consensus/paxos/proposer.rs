@@ -107,7 +107,7 @@ impl Server {
     /// Records a ballot, and steps down if it is higher than this server's ballot (§2.2).
     pub(super) fn observe_ballot(&mut self, ballot: Ballot, ctx: &mut Ctx<'_>) {
         self.highest_seen = self.highest_seen.max(ballot);
-        if self.role.ballot().is_none_or(|own| own >= ballot) {
+        if self.role.ballot().is_none_or(|current| current >= ballot) {
             return;
         }
         ctx.mark("outbid");
@@ -277,7 +277,7 @@ impl Server {
         let oldest = leading.proposals.first_key_value().filter(|(instance, _)| **instance < looked);
         let repeated = oldest.map(|(first, oldest)| {
             let values: Vec<_> =
-                leading.proposals.values().take(MAX_BATCH).map(|own| own.value.clone()).collect();
+                leading.proposals.values().take(MAX_BATCH).map(|proposal| proposal.value.clone()).collect();
             (oldest.accepted.clone(), Message::Accept { ballot, first: *first, values, chosen })
         });
         for peer in self.others() {

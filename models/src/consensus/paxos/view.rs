@@ -55,16 +55,16 @@ pub(super) fn object(server: &Server) -> Json {
 }
 
 /// Fills in the state snapshot that is recorded after each of a server's steps.
-pub(super) fn glance(server: &Server, glance: &mut StateSnapshot) {
-    glance.put("role", server.role.name());
-    glance.headline("promised", server.promised);
-    glance.put("chosen", server.chosen);
+pub(super) fn glance(server: &Server, snapshot: &mut StateSnapshot) {
+    snapshot.put("role", server.role.name());
+    snapshot.headline("promised", server.promised);
+    snapshot.put("chosen", server.chosen);
     for (instance, vote, is_chosen) in latest(server) {
-        glance.log_entry("accepted", LogEntry::new(instance, is_chosen), vote);
+        snapshot.log_entry("accepted", LogEntry::new(instance, is_chosen), vote);
     }
-    for key in glance.keys().to_vec() {
+    for key in snapshot.keys().to_vec() {
         if let Answer::Value(value) = server.machine.read(&Operation { key, call: Call::Read }) {
-            glance.object(key, value);
+            snapshot.object(key, value);
         }
     }
 }

@@ -64,9 +64,9 @@ impl Replica {
 
     /// Adds a request to the waiting list. `view` is the view in which the request received a sequence number, if any.
     fn await_execution(&mut self, request: &Arc<Request>, view: Option<View>, ctx: &mut Ctx<'_>) {
-        let is_same = |own: &&mut PendingRequest| {
-            let (own, other) = (&own.request.command, &request.command);
-            (own.process, own.serial) == (other.process, other.serial)
+        let is_same = |pending: &&mut PendingRequest| {
+            let (pending, other) = (&pending.request.command, &request.command);
+            (pending.process, pending.serial) == (other.process, other.serial)
         };
         if let Some(known) = self.waiting.iter_mut().find(is_same) {
             known.view = known.view.max(view);
@@ -97,7 +97,8 @@ impl Replica {
             let last = self.slots.iter().rev().find(|(_, slot)| slot.accepted_in(view).is_some());
             let sequence =
                 last.map_or(0, |(last, _)| *last).max(self.checkpoints.stable).max(self.executed) + 1;
-            let next = self.waiting.iter().find(|own| own.view.is_none_or(|assigned| assigned < view));
+            let next =
+                self.waiting.iter().find(|pending| pending.view.is_none_or(|assigned| assigned < view));
             let Some(next) = next.filter(|_| self.is_in_window(sequence, 2)) else { return };
             let value = Some(next.request.clone());
             self.accept(sequence, value.clone(), ctx);
@@ -168,14 +169,14 @@ impl Replica {
         let Some(slot) = self.slots.get_mut(&sequence).filter(|_| !self.is_changing) else { return };
         let Some(accepted) = slot.accepted_in(view).cloned() else { return };
         let vote = (view, accepted.digest);
-        let is_matching = |(peer, own): &(&Peer, &(View, u64))| **peer != primary && **own == vote;
+        let is_matching = |(peer, cast): &(&Peer, &(View, u64))| **peer != primary && **cast == vote;
         if slot.prepared_in(view).is_none() && slot.prepares.iter().filter(is_matching).count() >= 2 * faulty
         {
             slot.prepared = Some(accepted);
             self.persist(&Record::Prepared { sequence }, ctx);
             return self.multicast(Message::Commit { view, sequence, digest: vote.1 }, ctx);
         }
-        let commits = slot.commits.values().filter(|own| **own == vote).count();
+        let commits = slot.commits.values().filter(|cast| **cast == vote).count();
         if slot.prepared_in(view).is_some() && slot.decided.is_none() && commits > 2 * faulty {
             slot.decided = Some(accepted.value);
             self.execute(ctx);
@@ -184,7 +185,9 @@ impl Replica {
 
     /// Executes committed requests in sequence order, up to the first gap.
     pub(super) fn execute(&mut self, ctx: &mut Ctx<'_>) {
-        let next = |own: &Replica| own.slots.get(&(own.executed + 1)).and_then(|slot| slot.decided.clone());
+        let next = |replica: &Replica| {
+            replica.slots.get(&(replica.executed + 1)).and_then(|slot| slot.decided.clone())
+        };
         while let Some(value) = next(self) {
             self.persist(&Record::Executed { value: value.clone() }, ctx);
             let answer = self.apply_next(&value);
@@ -200,11 +203,11 @@ impl Replica {
 
     fn remove_waiting(&mut self, request: &Request, ctx: &mut Ctx<'_>) {
         let Command { process, serial, .. } = request.command;
-        let is_done = |own: &PendingRequest| {
-            own.request.command.process == process && own.request.command.serial <= serial
+        let is_done = |pending: &PendingRequest| {
+            pending.request.command.process == process && pending.request.command.serial <= serial
         };
         let was_watched = self.waiting.front().is_some_and(is_done);
-        self.waiting.retain(|own| !is_done(own));
+        self.waiting.retain(|pending| !is_done(pending));
         if was_watched {
             self.failed_views = 0;
             self.reset_view_timer(ctx);

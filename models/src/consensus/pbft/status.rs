@@ -31,8 +31,8 @@ impl Replica {
             }
         } else if !self.is_primary() {
             let primary = self.shared.primary(view);
-            for own in self.waiting.iter().take(MAX_BATCH) {
-                self.send(primary, Message::Submit(own.request.clone()), ctx);
+            for pending in self.waiting.iter().take(MAX_BATCH) {
+                self.send(primary, Message::Submit(pending.request.clone()), ctx);
             }
         }
     }
@@ -47,8 +47,8 @@ impl Replica {
         executed: Sequence,
         ctx: &mut Ctx<'_>,
     ) {
-        let own = (self.view, !self.is_changing);
-        if let Some(begun) = self.new_view.clone().filter(|_| own.1 && view < own) {
+        let current = (self.view, !self.is_changing);
+        if let Some(begun) = self.new_view.clone().filter(|_| current.1 && view < current) {
             self.send_durably(from, Message::NewView(begun), ctx);
         }
         if executed < self.executed {
@@ -68,7 +68,7 @@ impl Replica {
         if let Some(message) = self.checkpoints.message(latest).filter(|_| latest > stable) {
             self.send_durably(from, message, ctx);
         }
-        if view == own && own.1 {
+        if view == current && current.1 {
             self.retransmit(from, executed.max(self.executed) + 1, ctx);
         }
     }

@@ -86,20 +86,20 @@ pub(super) fn object(node: &Member) -> Json {
 }
 
 /// Fills in the state snapshot that is recorded after each of a node's steps.
-pub(super) fn glance(node: &Member, glance: &mut StateSnapshot) {
+pub(super) fn glance(node: &Member, snapshot: &mut StateSnapshot) {
     let replica = match node {
         Member::Replica(replica) => replica,
-        Member::Library(library) => return glance.put("unanswered", library.calls.len()),
+        Member::Library(library) => return snapshot.put("unanswered", library.calls.len()),
     };
-    glance.put("role", replica.role());
-    glance.headline("view", replica.view);
-    glance.put("executed", replica.executed);
+    snapshot.put("role", replica.role());
+    snapshot.headline("view", replica.view);
+    snapshot.put("executed", replica.executed);
     for (sequence, value, phase) in latest(replica) {
-        glance.indexed("requests", sequence, format_args!("{phase}: {value}"));
+        snapshot.indexed("requests", sequence, format_args!("{phase}: {value}"));
     }
-    for key in glance.keys().to_vec() {
+    for key in snapshot.keys().to_vec() {
         if let Answer::Value(value) = replica.machine.read(&Operation { key, call: Call::Read }) {
-            glance.object(key, value);
+            snapshot.object(key, value);
         }
     }
 }

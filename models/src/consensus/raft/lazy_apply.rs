@@ -107,9 +107,9 @@ mod tests {
             for (index, (key, serial, number, what)) in (1..).zip(steps) {
                 let command = command(key, serial, number);
                 log.append(Arc::new(Entry::new(index, 1, Payload::Command(command.clone()))));
-                let told = twin.apply(&command, true);
+                let expected = twin.apply(&command, true);
                 match what.as_str() {
-                    "answer" => assert_eq!(state.apply_with_result(&log, index), told),
+                    "answer" => assert_eq!(state.apply_with_result(&log, index), expected),
                     "look" => assert_eq!(*state.at(&log, index), twin),
                     "compact" => {
                         drop(state.at(&log, index));

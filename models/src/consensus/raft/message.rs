@@ -229,8 +229,8 @@ impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Vote { term, last_index, last_term, transfer, .. } => {
-                let why = if *transfer { " (transfer)" } else { "" };
-                write!(f, "{} t{term} last {last_index}/{last_term}{why}", self.kind())
+                let reason = if *transfer { " (transfer)" } else { "" };
+                write!(f, "{} t{term} last {last_index}/{last_term}{reason}", self.kind())
             }
             Message::VoteReply { term, granted, .. } => {
                 write!(f, "{} t{term} {}", self.kind(), if *granted { "granted" } else { "denied" })

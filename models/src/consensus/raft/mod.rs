@@ -88,7 +88,7 @@ fn run_until(
     invariants: Option<&mut Invariants>,
 ) -> ControlFlow<Violation> {
     match invariants {
-        Some(own) => world.run(until, own),
+        Some(observer) => world.run(until, observer),
         None => world.run(until, &mut ()),
     }
 }

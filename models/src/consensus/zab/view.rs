@@ -68,22 +68,22 @@ pub(super) fn object(server: &Server) -> Json {
 }
 
 /// Adds a server's state to the snapshot taken after each step.
-pub(super) fn glance(server: &Server, glance: &mut StateSnapshot) {
-    glance.put("role", server.role_name());
-    glance.headline("epoch", server.epochs.current);
-    glance.put("delivered", server.delivered);
+pub(super) fn glance(server: &Server, snapshot: &mut StateSnapshot) {
+    snapshot.put("role", server.role_name());
+    snapshot.headline("epoch", server.epochs.current);
+    snapshot.put("delivered", server.delivered);
     for index in latest_indexes(server) {
         if let Some((at, entry)) = server.log.position(index).zip(server.log.get(index)) {
-            glance.log_entry(
+            snapshot.log_entry(
                 "history",
                 LogEntry::new(index, index <= server.delivered).named(at),
                 describe_entry(entry),
             );
         }
     }
-    for key in glance.keys().to_vec() {
+    for key in snapshot.keys().to_vec() {
         if let Answer::Value(value) = server.machine.read(&Operation { key, call: Call::Read }) {
-            glance.object(key, value);
+            snapshot.object(key, value);
         }
     }
 }

@@ -187,26 +187,26 @@ fn node_json(node: &Member) -> serde_json::Value {
 }
 
 /// Adds the node's fields to the state shown after each step.
-fn node_fields(node: &Member, glance: &mut StateSnapshot) {
+fn node_fields(node: &Member, snapshot: &mut StateSnapshot) {
     match node {
         Member::Locks(service) => {
-            glance.headline("holder", holder_name(service.lock().holder));
-            glance.put("token", display_token(service.lock().token));
+            snapshot.headline("holder", holder_name(service.lock().holder));
+            snapshot.put("token", display_token(service.lock().token));
         }
         Member::Storage(storage) => {
             let state = storage.state();
-            glance.put("token", display_token(state.token));
-            for key in glance.keys().to_vec() {
-                glance.object(
+            snapshot.put("token", display_token(state.token));
+            for key in snapshot.keys().to_vec() {
+                snapshot.object(
                     key,
                     state.records.get(&key).map(|record| record.value.clone()).unwrap_or_default(),
                 );
             }
         }
         Member::Worker(worker) => {
-            glance.put("has the lock", if worker.lease.is_holder() { "yes" } else { "no" });
-            glance.put("token", display_token(worker.lease.token()));
-            glance.put("queue", worker.queue.len());
+            snapshot.put("has the lock", if worker.lease.is_holder() { "yes" } else { "no" });
+            snapshot.put("token", display_token(worker.lease.token()));
+            snapshot.put("queue", worker.queue.len());
         }
     }
 }

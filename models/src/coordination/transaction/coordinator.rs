@@ -156,14 +156,14 @@ fn apply_record(
             let status =
                 if matches!(record, Record::Begin(..)) { TxStatus::Begun } else { TxStatus::Committed };
             open.insert(*tx, (order.clone(), status));
-            keys.extend(operation.map(|own| (own, (*at, Some(*tx)))));
+            keys.extend(operation.map(|item| (item, (*at, Some(*tx)))));
         }
         Record::Cancel(tx) => {
             if let Some((_, status)) = open.get_mut(tx) {
                 *status = TxStatus::Cancelled;
             }
             // Release the idempotency key, so that the client can retry.
-            keys.retain(|_, (_, own)| *own != Some(*tx));
+            keys.retain(|_, (_, item)| *item != Some(*tx));
         }
         Record::End(tx) => _ = open.remove(tx),
         Record::Key(operation, at) => _ = keys.insert(*operation, (*at, None)),
@@ -221,12 +221,12 @@ impl Coordinator {
         let keys = self.shared.settings.keys;
         let operation = keys.map(|_| (id.process, id.serial));
         if let Some(IdempotencyKeys { ttl, stored }) = keys {
-            let own = (id.process, id.serial);
+            let dedup_key = (id.process, id.serial);
             if let Some(run) = self.active.values_mut().find(|run| run.operation == operation) {
                 run.request = Some(id);
                 return;
             }
-            match self.keys.get(&own).copied() {
+            match self.keys.get(&dedup_key).copied() {
                 Some((at, tx)) if ctx.now().since(at) < ttl => {
                     ctx.mark("retry recognised");
                     // A saga stores its key when it begins, so it may still be running.
@@ -239,12 +239,12 @@ impl Coordinator {
                 }
                 Some(_) => {
                     ctx.mark("key expired");
-                    self.keys.remove(&own);
+                    self.keys.remove(&dedup_key);
                 }
                 None => {}
             }
             if stored == KeyWritePoint::BeforeWork {
-                self.ledger.write(Record::Key(own, ctx.now()), ctx);
+                self.ledger.write(Record::Key(dedup_key, ctx.now()), ctx);
             }
         }
         self.latest += 1;
@@ -417,7 +417,7 @@ impl Coordinator {
     /// The abort goes through the ledger first, because a deposed leader does not know its successor's transactions.
     fn on_inquire(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
         // A delayed inquiry must not release the idempotency key of a completed order.
-        let has_key = self.keys.values().any(|(_, own)| *own == Some(tx));
+        let has_key = self.keys.values().any(|(_, owner)| *owner == Some(tx));
         if !self.open.contains_key(&tx) && !self.active.contains_key(&tx) && !has_key {
             self.ledger.write(Record::Cancel(tx), ctx);
         }

@@ -49,8 +49,8 @@ impl Ledger {
         match replicated {
             Some(config) => Ledger::Replicated(Box::new(EmbeddedRaft::boot(config, ctx))),
             None => Ledger::Local(Box::new(Journal::open(ctx, |bytes| {
-                if let Some(own) = Record::read(bytes) {
-                    record(own);
+                if let Some(decoded) = Record::read(bytes) {
+                    record(decoded);
                 }
             }))),
         }
@@ -78,7 +78,7 @@ impl Ledger {
             Ledger::Local(journal) => journal.released(),
             Ledger::Replicated(hosted) => loop {
                 let (_, Value::Text(text)) = hosted.next_committed()? else { continue };
-                let bytes: Vec<u8> = text.chars().filter_map(|own| u8::try_from(own).ok()).collect();
+                let bytes: Vec<u8> = text.chars().filter_map(|c| u8::try_from(c).ok()).collect();
                 if let Some(record) = Record::read(&bytes) {
                     return Some(record);
                 }

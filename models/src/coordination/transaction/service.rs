@@ -126,13 +126,13 @@ impl Node for Service {
     }
 
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
-        let own = self.shared.service_for_read(request.operation.key);
+        let owner = self.shared.service_for_read(request.operation.key);
         match request.operation.call {
-            Call::Read if own == ctx.me() => {
+            Call::Read if owner == ctx.me() => {
                 self.journal.wait(AfterSync::Reader(request.id), ctx);
                 self.release(ctx);
             }
-            Call::Read => ctx.reply(request.id, Reply::Redirect(Some(own))),
+            Call::Read => ctx.reply(request.id, Reply::Redirect(Some(owner))),
             _ => ctx.reply(request.id, Reply::Redirect(Some(self.shared.coordinator_of(&request.id)))),
         }
     }
@@ -228,11 +228,11 @@ impl Service {
     fn on_decision(&mut self, from: Peer, tx: Tx, act: TxAction, order: Order, ctx: &mut Ctx<'_>) {
         assert!(matches!(act, TxAction::Commit | TxAction::Abort));
         match self.database.states.get(&tx).cloned() {
-            Some((State::Prepared, own)) => {
+            Some((State::Prepared, prepared)) => {
                 let state = if act == TxAction::Commit { State::Done } else { State::Undone };
-                self.write(tx, state, &own, None, ctx);
+                self.write(tx, state, &prepared, None, ctx);
                 self.ended.push((tx, state));
-                self.locks.remove(&own.key);
+                self.locks.remove(&prepared.key);
             }
             // Record the abort, so that a delayed `Prepare` gets a no vote.
             None if act == TxAction::Abort => self.write(tx, State::Undone, &order, None, ctx),
@@ -291,7 +291,7 @@ impl Service {
             let next = match (refuses, self.index) {
                 (true, 0) => Some(TxAction::Finished(false)),
                 (true, _) => Some(TxAction::Back),
-                (false, place) if place + 1 < SERVICES => Some(TxAction::Forward),
+                (false, index) if index + 1 < SERVICES => Some(TxAction::Forward),
                 // Notify the coordinator only if the client is still waiting for its reply.
                 _ => (!self.shared.settings.replies_early()).then_some(TxAction::Finished(true)),
             };
@@ -347,7 +347,7 @@ impl Database {
     fn apply(&mut self, tx: Tx, state: State, order: Order) {
         match state {
             State::Done => self.done.push((tx, order.value.clone())),
-            State::Undone => self.done.retain(|(own, _)| *own != tx),
+            State::Undone => self.done.retain(|(other, _)| *other != tx),
             State::Prepared => {}
         }
         self.states.insert(tx, (state, order));
@@ -381,7 +381,7 @@ fn encode_event_ack(tx: Tx, act: TxAction, out: &mut Vec<u8>) {
 
 /// Returns the code of an event in log records, starting at 1.
 fn event_code(act: TxAction) -> u64 {
-    EVENTS.iter().position(|own| *own == act).map_or(0, |place| place as u64 + 1)
+    EVENTS.iter().position(|event| *event == act).map_or(0, |index| index as u64 + 1)
 }
 
 /// Replays one log record. Returns `None` if the record is malformed.

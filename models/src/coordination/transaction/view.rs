@@ -45,15 +45,15 @@ pub(super) fn object(node: &Member) -> Json {
 }
 
 /// Adds a node's counters to the state snapshot taken after each step.
-pub(super) fn glance(node: &Member, glance: &mut StateSnapshot) {
+pub(super) fn glance(node: &Member, snapshot: &mut StateSnapshot) {
     match node {
         Member::Coordinator(member) => {
-            glance.put("in work", member.active.len());
-            glance.put("without an end", member.open.len());
+            snapshot.put("in work", member.active.len());
+            snapshot.put("without an end", member.open.len());
         }
         Member::Service(member) => {
-            glance.put("done", member.database.done.len());
-            glance.put("events", member.events.len());
+            snapshot.put("done", member.database.done.len());
+            snapshot.put("events", member.events.len());
         }
     }
 }

@@ -15,19 +15,20 @@ pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
     found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
     let keys: BTreeSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
     for key in keys {
-        let own = |index: usize| nodes[index].1.objects().states.get(key);
-        let first = own(0);
-        let all_equal = (1..nodes.len()).all(|index| own(index) == first);
+        let state_of = |index: usize| nodes[index].1.objects().states.get(key);
+        let first = state_of(0);
+        let all_equal = (1..nodes.len()).all(|index| state_of(index) == first);
         if let Some(state) = first.filter(|_| all_equal && all_up) {
             found.agreed.push((*key, values(state)));
         } else {
             found.unsettled += 1;
         }
         // Compute the join of all replicas only for keys on which they differ.
-        let all = (!all_equal).then(|| joined((0..nodes.len()).filter_map(own))).flatten();
+        let all = (!all_equal).then(|| joined((0..nodes.len()).filter_map(state_of))).flatten();
         for (index, (_, state)) in found.states.iter_mut().enumerate() {
-            state.versions = state.versions.max(own(index).map_or(0, |own| values(own).len() as u64));
-            state.behind += u64::from(all.is_some() && own(index) != all.as_ref());
+            state.versions =
+                state.versions.max(state_of(index).map_or(0, |state_of| values(state_of).len() as u64));
+            state.behind += u64::from(all.is_some() && state_of(index) != all.as_ref());
         }
     }
     found

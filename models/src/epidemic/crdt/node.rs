@@ -136,7 +136,7 @@ impl Node for CrdtNode {
                 (Some(process), Some(serial)) => {
                     updated.extend(u32::try_from(process).ok().zip(u32::try_from(serial).ok()));
                 }
-                (Some(own), None) => author = u32::try_from(own).map_or(author, Peer::node),
+                (Some(stored), None) => author = u32::try_from(stored).map_or(author, Peer::node),
                 (None, _) => {}
             }
         }
@@ -217,11 +217,11 @@ impl Node for CrdtNode {
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
         let Request { id, operation, .. } = request;
         let fresh = State::new(self.crdt.kind);
-        let own = self.objects.states.get(&operation.key).unwrap_or(&fresh);
+        let current = self.objects.states.get(&operation.key).unwrap_or(&fresh);
         let answer = match &operation.call {
-            Call::Read => own.value(),
+            Call::Read => current.value(),
             Call::Contains(element) => {
-                Value::Bool(matches!(own.value(), Value::List(all) if all.contains(element)))
+                Value::Bool(matches!(current.value(), Value::List(all) if all.contains(element)))
             }
             _ if self.last_serials.get(&id.process).is_some_and(|serial| *serial >= id.serial) => {
                 ctx.mark("known update");
@@ -231,7 +231,7 @@ impl Node for CrdtNode {
                 // Only this type has timestamps, so clock faults have no effect on the others.
                 let wall = if self.crdt.kind == Kind::LwwRegister { ctx.wall().0 } else { 0 };
                 let author = Author { node: self.author, wall };
-                let Some(delta) = own.delta(call, author) else {
+                let Some(delta) = current.delta(call, author) else {
                     return ctx.reply(id, Reply::Rejected);
                 };
                 let delta = Objects { states: [(operation.key, delta)].into() };
@@ -293,11 +293,11 @@ impl CrdtNode {
     }
 
     /// Adds the watched keys to the snapshot, each with the value that a read would return.
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
-        for key in glance.keys().to_vec() {
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
+        for key in snapshot.keys().to_vec() {
             match self.objects.states.get(&key) {
-                Some(state) => glance.object(key, state.value()),
-                None => glance.object(key, StateSnapshot::NO_VALUE),
+                Some(state) => snapshot.object(key, state.value()),
+                None => snapshot.object(key, StateSnapshot::NO_VALUE),
             }
         }
     }

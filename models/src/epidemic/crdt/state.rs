@@ -43,14 +43,14 @@ macro_rules! states {
             #[must_use]
             pub fn delta(&self, call: &Call, author: Author) -> Option<State> {
                 match self {
-                    $(State::$kind(own) => own.delta(call, author).map(State::$kind),)*
+                    $(State::$kind(inner) => inner.delta(call, author).map(State::$kind),)*
                 }
             }
 
             /// Joins `other` into `self`, and returns whether `self` changed. A state of another type is ignored.
             pub fn join(&mut self, other: &State) -> bool {
                 match (self, other) {
-                    $((State::$kind(own), State::$kind(other)) => own.join(other),)*
+                    $((State::$kind(inner), State::$kind(other)) => inner.join(other),)*
                     _ => false,
                 }
             }
@@ -59,7 +59,7 @@ macro_rules! states {
             #[must_use]
             pub fn value(&self) -> Value {
                 match self {
-                    $(State::$kind(own) => own.value(),)*
+                    $(State::$kind(inner) => inner.value(),)*
                 }
             }
         }
@@ -67,9 +67,9 @@ macro_rules! states {
         impl Codec for State {
             fn put(&self, out: &mut Writer<'_>) {
                 match self {
-                    $(State::$kind(own) => {
+                    $(State::$kind(inner) => {
                         out.byte($number);
-                        own.put(out);
+                        inner.put(out);
                     })*
                 }
             }
@@ -108,7 +108,7 @@ impl Lattice for Objects {
         let mut changed = false;
         for (key, state) in &other.states {
             match self.states.get_mut(key) {
-                Some(own) => changed |= own.join(state),
+                Some(existing) => changed |= existing.join(state),
                 None => {
                     self.states.insert(*key, state.clone());
                     changed = true;

@@ -43,8 +43,8 @@ fn calls() -> impl Strategy<Value = Call> {
         element().prop_map(Call::Write),
         element().prop_map(Call::Append),
         element().prop_map(Call::Push),
-        (any::<u16>(), element()).prop_map(|(place, value)| Call::InsertAt { place, value }),
-        any::<u16>().prop_map(|place| Call::RemoveAt { place }),
+        (any::<u16>(), element()).prop_map(|(position, value)| Call::InsertAt { place: position, value }),
+        any::<u16>().prop_map(|position| Call::RemoveAt { place: position }),
         Just(Call::Delete),
     ]
 }
@@ -142,9 +142,9 @@ proptest! {
             let all = states.iter().fold(State::new(kind), |all, state| joined(&all, state));
             let mut shuffled: Vec<&State> = deltas.iter().chain(&deltas).collect();
             let mut draw = seed | 1;
-            for place in (1..shuffled.len()).rev() {
+            for index in (1..shuffled.len()).rev() {
                 draw = draw.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-                shuffled.swap(place, (draw >> 33) as usize % (place + 1));
+                shuffled.swap(index, (draw >> 33) as usize % (index + 1));
             }
             if !shuffled.is_empty() {
                 shuffled.rotate_left(order.index(deltas.len().max(1)));
@@ -183,7 +183,7 @@ proptest! {
                 }
             }
         }
-        let value = |kind: Kind| states[&KINDS.iter().position(|own| *own == kind).unwrap_or(0)].value();
+        let value = |kind: Kind| states[&KINDS.iter().position(|other| *other == kind).unwrap_or(0)].value();
         prop_assert_eq!(value(Kind::GCounter), Value::Int(plain.up));
         prop_assert_eq!(value(Kind::PnCounter), Value::Int(plain.sum));
         prop_assert_eq!(value(Kind::OrSet), Value::List(plain.set.iter().cloned().collect()));
@@ -219,8 +219,8 @@ impl Plain {
             }
             Call::Remove(v) => {
                 self.set.remove(v);
-                if let Some(place) = self.list.iter().position(|own| own == v) {
-                    self.list.remove(place);
+                if let Some(position) = self.list.iter().position(|item| item == v) {
+                    self.list.remove(position);
                 }
             }
             Call::Write(v) => {
@@ -230,12 +230,12 @@ impl Plain {
             Call::Delete => self.register = Value::Nil,
             Call::Append(v) => self.list.push(v.clone()),
             Call::Push(v) => self.list.insert(0, v.clone()),
-            Call::InsertAt { place, value } => {
-                let at = (self.list.len() + 1) * usize::from(*place) / 65_536;
+            Call::InsertAt { place: position, value } => {
+                let at = (self.list.len() + 1) * usize::from(*position) / 65_536;
                 self.list.insert(at, value.clone());
             }
-            Call::RemoveAt { place } if !self.list.is_empty() => {
-                self.list.remove(self.list.len() * usize::from(*place) / 65_536);
+            Call::RemoveAt { place: position } if !self.list.is_empty() => {
+                self.list.remove(self.list.len() * usize::from(*position) / 65_536);
             }
             _ => {}
         }

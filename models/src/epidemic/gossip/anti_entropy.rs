@@ -324,13 +324,13 @@ impl AntiEntropyNode {
 }
 
 impl AntiEntropyNode {
-    fn glance(&self, glance: &mut StateSnapshot) {
-        glance.put("keys", self.rows.len());
-        for key in glance.keys().to_vec() {
+    fn glance(&self, snapshot: &mut StateSnapshot) {
+        snapshot.put("keys", self.rows.len());
+        for key in snapshot.keys().to_vec() {
             let row = key.and_then(|key| self.rows.get(&key.0));
             match row {
-                Some((_, value)) => glance.object(key, value),
-                None => glance.object(key, StateSnapshot::NO_VALUE),
+                Some((_, value)) => snapshot.object(key, value),
+                None => snapshot.object(key, StateSnapshot::NO_VALUE),
             }
         }
     }

@@ -244,8 +244,8 @@ impl Node for SwimNode {
 
 impl SwimNode {
     /// Adds the membership list to a state snapshot. In large clusters, lists only suspect and dead members.
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
-        glance.put("incarnation", self.incarnation);
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
+        snapshot.put("incarnation", self.incarnation);
         let is_small = self.members.len() <= MAX_MEMBERS_SHOWN;
         let shown = |(_, member): &(usize, &Member)| is_small || member.status != Status::Alive;
         for (member, belief) in self.members.iter().enumerate().filter(shown).take(MAX_MEMBERS_SHOWN) {
@@ -254,7 +254,7 @@ impl SwimNode {
                 Status::Suspect => "suspect",
                 Status::Dead => "dead",
             };
-            glance.item("members", Peer::node(member as u32), word);
+            snapshot.item("members", Peer::node(member as u32), word);
         }
     }
 

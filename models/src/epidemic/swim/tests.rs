@@ -10,7 +10,7 @@ fn update(member: u32, status: Status, incarnation: u32) -> Update {
 #[test]
 fn worse_news_and_later_incarnations_win() {
     use Status::{Alive, Dead, Suspect};
-    for (said, believed, news) in [
+    for (claimed, believed, news) in [
         ((Suspect, 0), (Alive, 0), true),
         ((Alive, 0), (Suspect, 0), false),
         ((Alive, 1), (Suspect, 0), true),
@@ -20,7 +20,11 @@ fn worse_news_and_later_incarnations_win() {
         ((Alive, 1), (Dead, 0), true),
         ((Alive, 0), (Alive, 0), false),
     ] {
-        assert_eq!(update(1, said.0, said.1).beats(believed.0, believed.1), news, "{said:?} {believed:?}");
+        assert_eq!(
+            update(1, claimed.0, claimed.1).beats(believed.0, believed.1),
+            news,
+            "{claimed:?} {believed:?}"
+        );
     }
 }
 

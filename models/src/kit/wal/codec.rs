@@ -127,13 +127,13 @@ impl<S: Sink> Writer<'_, S> {
                 self.tagged(16, payload);
                 self.number(u64::from(*method));
             }
-            Call::InsertAt { place, value } => {
+            Call::InsertAt { place: position, value } => {
                 self.tagged(17, value);
-                self.number(u64::from(*place));
+                self.number(u64::from(*position));
             }
-            Call::RemoveAt { place } => {
+            Call::RemoveAt { place: position } => {
                 self.byte(18);
-                self.number(u64::from(*place));
+                self.number(u64::from(*position));
             }
         }
     }

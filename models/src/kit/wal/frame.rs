@@ -182,7 +182,7 @@ impl Scan {
     pub(super) fn lost_durable(&self, min_generation: u32) -> bool {
         let counts = |generation: Generation| generation.number() >= min_generation;
         let end = |of: Generation| if self.generation == Some(of) { self.end as u64 } else { 0 };
-        self.generation.is_some_and(|own| counts(own) && self.durable > self.end as u64)
+        self.generation.is_some_and(|current| counts(current) && self.durable > self.end as u64)
             || self.trailing_frames.iter().any(|(of, durable)| counts(*of) && *durable > end(*of))
     }
 }

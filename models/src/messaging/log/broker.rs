@@ -50,8 +50,8 @@ pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 /// Returns an empty recovery state for each partition that `broker` replicates.
 pub(super) fn empty_replicas(shared: &NodeConfig, broker: Peer) -> BTreeMap<u32, RecoveredReplica> {
     let numbers = 0..shared.settings.all_partitions();
-    let own = numbers.filter(|number| shared.replicas(*number).any(|replica| replica == broker));
-    own.map(|number| (number, RecoveredReplica::default())).collect()
+    let hosted = numbers.filter(|number| shared.replicas(*number).any(|replica| replica == broker));
+    hosted.map(|number| (number, RecoveredReplica::default())).collect()
 }
 
 impl Node for Broker {
@@ -241,7 +241,7 @@ impl Broker {
         replica.written = replica.written.min(end);
         replica.high_watermark = replica.high_watermark.min(end);
         self.journal.append(ctx, |out| Change::Truncate(end).write(number, out));
-        for (_, waiting) in self.journal.waiting().flatten().filter(|(own, _)| *own == number) {
+        for (_, waiting) in self.journal.waiting().flatten().filter(|(other, _)| *other == number) {
             *waiting = end.min(*waiting);
         }
     }

@@ -199,10 +199,10 @@ impl Broker {
     pub(super) fn on_fetch(&mut self, from: Peer, fetch: Fetch, ctx: &mut Ctx<'_>) {
         let Fetch { partition, epoch, life, offset, last_epoch, is_late } = fetch;
         let truncation = self.shared.settings.truncation;
-        let Some(replica) = self.replicas.get_mut(&partition).filter(|own| own.epoch == epoch) else {
+        let Some(replica) = self.replicas.get_mut(&partition).filter(|state| state.epoch == epoch) else {
             return;
         };
-        let Some(follower) = replica.leading.as_mut().and_then(|own| own.followers.get_mut(&from)) else {
+        let Some(follower) = replica.leading.as_mut().and_then(|state| state.followers.get_mut(&from)) else {
             return;
         };
         if life < follower.incarnation {
@@ -244,7 +244,10 @@ impl Broker {
     pub(super) fn serve_followers(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get(&number) else { return };
         let Some(leading) = &replica.leading else { return };
-        let due = leading.followers.iter().filter(|(_, own)| own.is_parked && own.end < replica.written);
+        let due = leading
+            .followers
+            .iter()
+            .filter(|(_, follower)| follower.is_parked && follower.end < replica.written);
         for peer in due.map(|(peer, _)| *peer).collect::<Vec<_>>() {
             self.send_records(number, peer, ctx);
         }
@@ -252,7 +255,8 @@ impl Broker {
 
     fn send_records(&mut self, number: u32, to: Peer, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
-        let Some(follower) = replica.leading.as_mut().and_then(|own| own.followers.get_mut(&to)) else {
+        let Some(follower) = replica.leading.as_mut().and_then(|leading| leading.followers.get_mut(&to))
+        else {
             return;
         };
         follower.is_parked = false;
@@ -280,7 +284,7 @@ impl Broker {
             let isr: Vec<_> = state
                 .isr
                 .iter()
-                .map(|own| self.with_incarnation(own))
+                .map(|member| self.with_incarnation(member))
                 .chain([(peer, follower.incarnation)])
                 .collect();
             self.request_isr(number, isr, ctx);
@@ -299,10 +303,15 @@ impl Broker {
             let isr: Vec<(Peer, u32)> = leading.pending_isr.as_ref().map_or_else(
                 || {
                     let keeps = |peer: &&Peer| {
-                        let own = leading.followers.get(*peer);
-                        own.is_none_or(|own| own.is_caught_up(replica.written, now, lag))
+                        let member = leading.followers.get(*peer);
+                        member.is_none_or(|member| member.is_caught_up(replica.written, now, lag))
                     };
-                    state.isr.iter().filter(keeps).map(|own| self.with_incarnation(own)).collect::<Vec<_>>()
+                    state
+                        .isr
+                        .iter()
+                        .filter(keeps)
+                        .map(|member| self.with_incarnation(member))
+                        .collect::<Vec<_>>()
                 },
                 |(_, asked)| asked.clone(),
             );

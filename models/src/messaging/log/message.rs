@@ -320,7 +320,7 @@ impl fmt::Debug for Message {
                 let all = metadata.partitions.iter().zip(0..);
                 all.take(8).try_for_each(|(partition, number)| {
                     let leader =
-                        partition.leader.map_or_else(|| "no leader".to_string(), |own| own.to_string());
+                        partition.leader.map_or_else(|| "no leader".to_string(), |peer| peer.to_string());
                     write!(f, ", p{number}: {leader} e{}", partition.epoch)
                 })
             }

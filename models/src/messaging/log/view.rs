@@ -168,32 +168,32 @@ fn of_metadata(metadata: &Metadata) -> Json {
 }
 
 /// Fills in the state snapshot that is recorded after each of a node's steps.
-pub(super) fn glance(node: &Member, glance: &mut StateSnapshot) {
+pub(super) fn glance(node: &Member, snapshot: &mut StateSnapshot) {
     match node {
         Member::Controller(controller) => {
             for (partition, number) in controller.metadata().partitions.iter().zip(0..) {
-                glance.indexed("leader", number, name(partition.leader));
-                glance.indexed("in sync", number, names(&partition.isr));
+                snapshot.indexed("leader", number, name(partition.leader));
+                snapshot.indexed("in sync", number, names(&partition.isr));
             }
         }
         Member::View(view) => {
             let (version, positions) = view.state();
-            glance.put("version", version);
-            positions.for_each(|(partition, next)| glance.indexed("next", u64::from(partition), next));
+            snapshot.put("version", version);
+            positions.for_each(|(partition, next)| snapshot.indexed("next", u64::from(partition), next));
         }
         Member::Consumer(consumer) => {
-            glance.put("generation", consumer.generation);
+            snapshot.put("generation", consumer.generation);
             positions(consumer)
-                .for_each(|(partition, next)| glance.indexed("next", u64::from(partition), next));
+                .for_each(|(partition, next)| snapshot.indexed("next", u64::from(partition), next));
         }
         Member::Application(application) => {
-            glance.put("unacknowledged", application.lanes.iter().map(|lane| lane.len()).sum::<usize>());
+            snapshot.put("unacknowledged", application.lanes.iter().map(|lane| lane.len()).sum::<usize>());
         }
         Member::Broker(broker) => {
             for (number, replica) in &broker.replicas {
-                glance.indexed("role", u64::from(*number), role(replica));
-                glance.indexed("log", u64::from(*number), replica.log.end());
-                glance.indexed("high watermark", u64::from(*number), replica.high_watermark);
+                snapshot.indexed("role", u64::from(*number), role(replica));
+                snapshot.indexed("log", u64::from(*number), replica.log.end());
+                snapshot.indexed("high watermark", u64::from(*number), replica.high_watermark);
             }
         }
     }
@@ -255,14 +255,19 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
     let settings = &first.shared.settings;
     found.states = brokers.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect();
     for number in 0..settings.all_partitions() {
-        let replicas =
-            || brokers.iter().enumerate().filter_map(|(at, (_, own))| Some((at, own.replicas.get(&number)?)));
-        let Some((_, newest)) = replicas().max_by_key(|(_, own)| (own.log.last_epoch(), own.log.end()))
+        let replicas = || {
+            brokers
+                .iter()
+                .enumerate()
+                .filter_map(|(at, (_, member))| Some((at, member.replicas.get(&number)?)))
+        };
+        let Some((_, newest)) =
+            replicas().max_by_key(|(_, member)| (member.log.last_epoch(), member.log.end()))
         else {
             continue;
         };
         let behind: Vec<usize> =
-            replicas().filter(|(_, own)| !are_equal(&own.log, &newest.log)).map(|(at, _)| at).collect();
+            replicas().filter(|(_, member)| !are_equal(&member.log, &newest.log)).map(|(at, _)| at).collect();
         behind.iter().for_each(|at| found.states[*at].1.behind += 1);
         if behind.is_empty() && replicas().count() == settings.replication_factor as usize {
             let end = i64::try_from(newest.log.end()).unwrap_or(i64::MAX);

@@ -272,12 +272,12 @@ impl Mirrors {
 
     /// Returns whether this broker should take over: there is no leader and no more eligible broker.
     fn should_take_over(&self, now: Time) -> bool {
-        let own = (self.candidacy(), self.view.epoch, Reverse(self.me));
+        let own_rank = (self.candidacy(), self.view.epoch, Reverse(self.me));
         let fitter =
-            |(peer, other): (&Peer, &PeerStatus)| (other.standing, other.epoch, Reverse(*peer)) > own;
+            |(peer, other): (&Peer, &PeerStatus)| (other.standing, other.epoch, Reverse(*peer)) > own_rank;
         let is_old = self.standing >= Candidacy::Partial || now.since(self.booted) >= self.tick;
         let knows_all = is_old || self.others.len() + 1 == self.brokers as usize;
-        own.0 > Candidacy::Unfit && knows_all && !self.others.iter().any(fitter)
+        own_rank.0 > Candidacy::Unfit && knows_all && !self.others.iter().any(fitter)
     }
 
     /// Retransmits changes to lagging mirrors that made no progress since the previous tick.
@@ -310,7 +310,7 @@ impl Mirrors {
         ctx: &mut Ctx<'_>,
     ) {
         self.others.insert(from, PeerStatus { at: ctx.now(), standing, epoch: view.epoch });
-        if self.is_leader() && self.view.mirrors.get(&from).is_some_and(|own| *own != life) {
+        if self.is_leader() && self.view.mirrors.get(&from).is_some_and(|known| *known != life) {
             // The mirror restarted and lost everything that it had acknowledged.
             self.acked.remove(&from);
         }

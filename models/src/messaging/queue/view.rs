@@ -47,21 +47,21 @@ pub(super) fn object(node: &Member) -> Json {
 }
 
 /// Fills in the state snapshot that is recorded after each of the node's steps.
-pub(super) fn glance(node: &Member, glance: &mut StateSnapshot) {
+pub(super) fn glance(node: &Member, snapshot: &mut StateSnapshot) {
     match node {
         Member::Broker(broker) => {
-            glance.headline("leader", name(broker.leader()));
-            glance.put("tasks", broker.tasks.all.len());
+            snapshot.headline("leader", name(broker.leader()));
+            snapshot.put("tasks", broker.tasks.all.len());
             if let Some(dispatch) = &broker.dispatch {
-                glance.put("ready", dispatch.ready());
-                glance.put("at workers", dispatch.unacknowledged());
+                snapshot.put("ready", dispatch.ready());
+                snapshot.put("at workers", dispatch.unacknowledged());
             }
         }
         Member::Worker(worker) => {
-            glance.put("in work", worker.jobs.len());
-            glance.put("buffer", worker.buffer.len());
+            snapshot.put("in work", worker.jobs.len());
+            snapshot.put("buffer", worker.buffer.len());
         }
-        Member::Store(store) => glance.put("results", store.results.len()),
+        Member::Store(store) => snapshot.put("results", store.results.len()),
     }
 }
 

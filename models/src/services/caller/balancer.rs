@@ -494,11 +494,11 @@ mod tests {
     /// Returns the share of 10,000 keys that move when a fifth instance is added.
     fn moved(text: &str) -> f64 {
         let (mut balancer, mut rng) = (balancer(text, 0, &[0; 5]), Rng::from_key(1));
-        let mut places = |instances: &[u32]| -> Vec<Option<u32>> {
+        let mut owners = |instances: &[u32]| -> Vec<Option<u32>> {
             balancer.registered(instances, Time(0));
             (0..10_000).map(|key| balancer.pick(key, None, Time(0), &mut rng)).collect()
         };
-        let (before, after) = (places(&[0, 1, 2, 3]), places(&[0, 1, 2, 3, 4]));
+        let (before, after) = (owners(&[0, 1, 2, 3]), owners(&[0, 1, 2, 3, 4]));
         before.iter().zip(&after).filter(|(before, after)| before != after).count() as f64 / 10_000.0
     }
 

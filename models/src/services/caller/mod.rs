@@ -76,16 +76,16 @@ pub(super) struct OutgoingAttempt {
 
 impl Caller {
     pub(super) fn new(plan: &Plan, part: &Part, me: Peer) -> Caller {
-        let own = me.index() - part.first as usize;
+        let instance = me.index() - part.first as usize;
         discovery::forget(part.edges.iter().map(|edge| &plan.parts[usize::from(edge.to)]), me);
         let edges = part.edges.iter().map(|edge| {
             let to = &plan.parts[usize::from(edge.to)];
-            let zone = part.zones.get(own).copied().unwrap_or(0);
+            let zone = part.zones.get(instance).copied().unwrap_or(0);
             let repeats = |layer: &Layer| matches!(layer, Layer::Retry(_) | Layer::Hedge(_));
             EdgeState {
                 stack: Stack::new(&edge.spec.policies),
                 chance: edge.spec.chance.get(),
-                balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, own as u64),
+                balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, instance as u64),
                 flights: Vec::new(),
                 connections: vec![Connection::default(); to.count as usize],
                 last_instance: BTreeMap::new(),
@@ -258,8 +258,8 @@ impl Caller {
             TiedRequest::Of(other) => match out.flights.get(other.index() as usize) {
                 Some(Some(there)) if there.attempt == other => {
                     let (node, other) = (Peer::node(to.first + there.instance), other.raw());
-                    let own = Peer::node(to.first + flight.instance);
-                    let twin = Message::Twin { edge, attempt: other, node: own, other: attempt.raw() };
+                    let first_node = Peer::node(to.first + flight.instance);
+                    let twin = Message::Twin { edge, attempt: other, node: first_node, other: attempt.raw() };
                     ctx.send(node, twin);
                     Tie::To(node, other)
                 }
@@ -497,19 +497,19 @@ impl Caller {
     }
 
     /// Adds each edge's circuit breaker and retry budget state to a state snapshot.
-    pub(super) fn glance(&self, part: &Part, glance: &mut StateSnapshot) {
+    pub(super) fn glance(&self, part: &Part, snapshot: &mut StateSnapshot) {
         for (out, edge) in self.edges.iter().zip(&part.edges) {
-            if let Some(state) = out.stack.breaker(glance.now()) {
+            if let Some(state) = out.stack.breaker(snapshot.now()) {
                 let word = match state {
                     BreakerState::Closed => "closed",
                     BreakerState::HalfOpen { .. } => "half-open",
                     BreakerState::Open { .. } => "open",
                 };
-                glance.item("breakers", edge.spec.to.as_str(), word);
+                snapshot.item("breakers", edge.spec.to.as_str(), word);
             }
-            if let Some(may_retry) = out.stack.may_retry(glance.now()) {
+            if let Some(may_retry) = out.stack.may_retry(snapshot.now()) {
                 let word = if may_retry { "allowed" } else { "budget empty" };
-                glance.item("retries", edge.spec.to.as_str(), word);
+                snapshot.item("retries", edge.spec.to.as_str(), word);
             }
         }
     }

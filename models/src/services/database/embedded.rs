@@ -141,8 +141,8 @@ macro_rules! stores {
                 }
             }
 
-            pub(crate) fn glance(&self, glance: &mut StateSnapshot) {
-                match self { $(DbNode::$name(node) => <$model as Model>::inspect(NodeState::Up(node), &mut StateView::brief(glance))),+ }
+            pub(crate) fn glance(&self, snapshot: &mut StateSnapshot) {
+                match self { $(DbNode::$name(node) => <$model as Model>::inspect(NodeState::Up(node), &mut StateView::brief(snapshot))),+ }
             }
         }
 
@@ -151,8 +151,8 @@ macro_rules! stores {
                 match self { $(DbMessage::$name(message) => <$model as Model>::Node::message_kind(message)),+ }
             }
 
-            pub(crate) fn carries(&self, tell: &mut dyn FnMut(PayloadItem<'_>)) {
-                match self { $(DbMessage::$name(message) => <$model as Model>::Node::carries(message, tell)),+ }
+            pub(crate) fn carries(&self, emit: &mut dyn FnMut(PayloadItem<'_>)) {
+                match self { $(DbMessage::$name(message) => <$model as Model>::Node::carries(message, emit)),+ }
             }
 
             pub(crate) fn bytes(&self) -> u32 {

@@ -197,22 +197,22 @@ pub struct NodePlan {
 }
 
 impl Plan {
-    /// Compiles a validated graph. `places` are the default zones, assigned round-robin.
+    /// Compiles a validated graph. `locations` are the default zones, assigned round-robin.
     #[must_use]
-    pub fn new(service: &Service, places: &[String]) -> Plan {
+    pub fn new(service: &Service, locations: &[String]) -> Plan {
         let mut zones: Vec<String> = Vec::new();
-        let mut zone_of = |place: &String| {
-            let found = zones.iter().position(|zone| zone == place);
+        let mut zone_of = |location: &String| {
+            let found = zones.iter().position(|zone| zone == location);
             found.unwrap_or_else(|| {
-                zones.push(place.clone());
+                zones.push(location.clone());
                 zones.len() - 1
             }) as u16
         };
         let mut parts: Vec<Part> = Vec::new();
-        let mut add = |parts: &mut Vec<Part>, label: &str, count: u32, own: &[String], kind: PartKind| {
-            let places = if own.is_empty() { places } else { own };
+        let mut add = |parts: &mut Vec<Part>, label: &str, count: u32, chosen: &[String], kind: PartKind| {
+            let locations = if chosen.is_empty() { locations } else { chosen };
             let zones: Vec<_> = (0..count as usize)
-                .map(|i| if places.is_empty() { 0 } else { zone_of(&places[i % places.len()]) })
+                .map(|i| if locations.is_empty() { 0 } else { zone_of(&locations[i % locations.len()]) })
                 .collect();
             let first = parts.last().map_or(0, |part: &Part| part.first + part.count);
             let registered = match &kind {
@@ -282,7 +282,7 @@ impl Program {
     #[must_use]
     pub fn entry(&self, route: Route) -> Option<u16> {
         let Some(name) = route.0 else { return Some(0) };
-        self.routes.iter().find(|(own, _)| own == name).map(|(_, at)| *at)
+        self.routes.iter().find(|(other, _)| other == name).map(|(_, at)| *at)
     }
 }
 
@@ -408,7 +408,8 @@ fn compile(steps: &[Step], program: &mut Program, edges: &mut Edges<'_>) {
                 program.ops[at] = Op::WriteBack(number, program.ops.len() as u16);
             }
             Step::Flag { shares, on, off } => {
-                let shares: Vec<_> = shares.iter().map(|own| (Time::ZERO + own.0, own.1.get())).collect();
+                let shares: Vec<_> =
+                    shares.iter().map(|share| (Time::ZERO + share.0, share.1.get())).collect();
                 let at = program.ops.len();
                 program.ops.push(Op::Jump(0));
                 compile(on, program, edges);

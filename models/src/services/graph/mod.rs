@@ -46,11 +46,11 @@ impl<'a> CallGraph<'a> {
             .flat_map(|(name, spec)| spec.routes.keys().map(|route| (name.as_str(), Some(route.as_str()))));
         let names: Vec<(&str, Option<&str>)> = plain.chain(routed).collect();
         let nodes: Vec<NodeIndex> = names.iter().map(|(name, _)| graph.add_node(*name)).collect();
-        let place = |name: &str, route: Option<&str>| {
-            names.iter().position(|own| *own == (name, route)).map(|place| nodes[place])
+        let lookup = |name: &str, route: Option<&str>| {
+            names.iter().position(|other| *other == (name, route)).map(|lookup| nodes[lookup])
         };
         let mut add = |from: NodeIndex, edge: &Edge, calls: f64| {
-            if let Some(to) = place(&edge.to, edge.route.as_deref()) {
+            if let Some(to) = lookup(&edge.to, edge.route.as_deref()) {
                 let calls = calls * edge.chance.get();
                 match graph.find_edge(from, to) {
                     Some(known) => graph[known] += calls,
@@ -62,13 +62,13 @@ impl<'a> CallGraph<'a> {
         for (name, spec) in &service.services {
             let routes = spec.routes.iter().map(|(route, steps)| (Some(route.as_str()), steps));
             for (route, steps) in std::iter::once((None, &spec.steps)).chain(routes) {
-                if let Some(from) = place(name, route) {
+                if let Some(from) = lookup(name, route) {
                     walk(steps, 1.0, &mut |edge, calls| add(from, edge, calls));
                 }
             }
         }
         for (name, topic) in &service.topics {
-            if let Some(from) = place(name, None) {
+            if let Some(from) = lookup(name, None) {
                 topic.subscriptions.iter().for_each(|subscription| add(from, &subscription.deliver, 1.0));
             }
         }
@@ -98,8 +98,8 @@ impl<'a> CallGraph<'a> {
             let next: Vec<f64> = part
                 .iter()
                 .zip(&vector)
-                .map(|(from, own)| {
-                    own + part.iter().zip(&vector).map(|(to, x)| self.weight(*from, *to) * x).sum::<f64>()
+                .map(|(from, current)| {
+                    current + part.iter().zip(&vector).map(|(to, x)| self.weight(*from, *to) * x).sum::<f64>()
                 })
                 .collect();
             radius = next.iter().fold(0.0_f64, |max, x| max.max(*x));
@@ -162,9 +162,9 @@ mod tests {
         let text = format!("(users: (calls: [(to: \"a\")]), services: {{ {services} }})");
         let service: Service = ron::from_str(&text).expect("a graph");
         let found = CallGraph::new(&service).unbounded_cycle();
-        let told = found.map(|found| (found.path.join(" → "), (found.growth * 100.0 + 0.5) as u32));
+        let actual = found.map(|found| (found.path.join(" → "), (found.growth * 100.0 + 0.5) as u32));
         assert_eq!(
-            told,
+            actual,
             expected.map(|(path, growth)| (path.to_string(), (growth * 100.0 + 0.5) as u32)),
             "{services}"
         );

@@ -36,22 +36,22 @@ impl ServiceNode {
     }
 
     /// Adds the node's role-specific state and its circuit breakers to a state snapshot.
-    pub(crate) fn glance(&self, glance: &mut StateSnapshot) {
+    pub(crate) fn glance(&self, snapshot: &mut StateSnapshot) {
         let Some(plan) = &self.plan else { return };
         let part = &plan.parts[usize::from(self.part)];
-        glance.put("service", part.name);
+        snapshot.put("service", part.name);
         match &self.role {
             Role::Users(_) => {}
-            Role::Server(server) => server.glance(glance),
-            Role::Topic(topic) => glance.put("not delivered", topic.lag()),
-            Role::Store(database) => with_group_name(part.name, || database.node.glance(glance)),
+            Role::Server(server) => server.glance(snapshot),
+            Role::Topic(topic) => snapshot.put("not delivered", topic.lag()),
+            Role::Store(database) => with_group_name(part.name, || database.node.glance(snapshot)),
             Role::Scaler(_) => {
-                scale_target(plan, part).iter().for_each(|of| Scaler::glance(of.fleet, glance))
+                scale_target(plan, part).iter().for_each(|of| Scaler::glance(of.fleet, snapshot))
             }
             Role::Controller(_) => {
-                managed_service(plan, part).iter().for_each(|of| Controller::glance(*of, glance))
+                managed_service(plan, part).iter().for_each(|of| Controller::glance(*of, snapshot))
             }
         }
-        self.caller.glance(part, glance);
+        self.caller.glance(part, snapshot);
     }
 }

@@ -152,9 +152,9 @@ impl Node for ServiceNode {
         self.handle_event(ctx, |node, _, part, ctx| node.with_server(part, ctx, Server::faster));
     }
 
-    fn on_slower(&mut self, stood: SimDuration, ctx: &mut Ctx<'_>) {
+    fn on_slower(&mut self, paused_for: SimDuration, ctx: &mut Ctx<'_>) {
         self.handle_event(ctx, |node, _, part, ctx| {
-            node.with_server(part, ctx, |server, env| server.slower(stood, env));
+            node.with_server(part, ctx, |server, env| server.slower(paused_for, env));
         });
     }
 
@@ -372,7 +372,7 @@ impl ServiceNode {
             return;
         };
         part.bill.iter().for_each(|bill| bill.request(ctx.now()));
-        let deadline = left.map_or(Time::NEVER, |left| came + left);
+        let deadline = left.map_or(Time::NEVER, |left| arrived + left);
         if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
             let taken = topic.publish(spec, baggage, &mut self.caller, ctx);
             let outcome = if taken { Outcome::Ok } else { Outcome::Rejected };
@@ -390,18 +390,8 @@ impl ServiceNode {
             return ctx
                 .send(from, Message::Return { attempt, edge, outcome: Outcome::Fatal, bytes: HEADER_BYTES });
         };
-        let origin = NewJob {
-            from,
-            arrived: arrived,
-            attempt,
-            edge,
-            reply_bytes,
-            baggage,
-            deadline,
-            probe: None,
-            tie,
-            entry,
-        };
+        let origin =
+            NewJob { from, arrived, attempt, edge, reply_bytes, baggage, deadline, probe: None, tie, entry };
         self.with_server(part, ctx, |server, env| server.on_call(&origin, env));
     }
 
@@ -458,9 +448,9 @@ impl ServiceNode {
                 }
             }
             Wake::Kubelet { life, duty } => {
-                let stood = self.is_paused();
+                let was_paused = self.is_paused();
                 self.with_server(part, ctx, |server, env| server.on_kubelet_timer(life, duty, env));
-                if stood && !self.is_paused() {
+                if was_paused && !self.is_paused() {
                     self.drain_pause_buffer(plan, part, ctx);
                 }
             }
@@ -488,8 +478,8 @@ impl ServiceNode {
                     let sent = OutgoingAttempt { edge, attempt, tag, deadline, twin };
                     self.caller.send(plan, part, sent, baggage, timers, ctx);
                 }
-                PolicyAction::Cancel { attempt, why } => {
-                    self.caller.cancelled(plan, part, edge, attempt, why, ctx)
+                PolicyAction::Cancel { attempt, why: reason } => {
+                    self.caller.cancelled(plan, part, edge, attempt, reason, ctx)
                 }
                 PolicyAction::Wake { at, token } => self.timers.at(at, Wake::Policy { edge, token }),
                 PolicyAction::Done { tag, outcome } => {

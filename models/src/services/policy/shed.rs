@@ -58,7 +58,7 @@ impl ShedConfig {
             ShedConfig::Priority { classes: 0, .. } => Err("Priority: classes: at least 1".into()),
             ShedConfig::Concurrency(config) => config.validate(),
             ShedConfig::ConcurrencyLimits(config) => {
-                config.validate().map_err(|why| format!("ConcurrencyLimits: {why}"))
+                config.validate().map_err(|reason| format!("ConcurrencyLimits: {reason}"))
             }
             _ => Ok(()),
         }

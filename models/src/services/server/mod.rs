@@ -129,7 +129,7 @@ impl Server {
         }
     }
 
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
         let stage = match self.stage {
             _ if self.paused => "stands still",
             Stage::Starting => "starting",
@@ -138,10 +138,10 @@ impl Server {
             Stage::Draining => "draining",
             Stage::Down => "down",
         };
-        glance.put("stage", stage);
-        glance.put("busy workers", self.busy);
-        glance.put("queue", self.queue.len());
-        self.pod.iter().for_each(|pod| pod.glance(glance));
+        snapshot.put("stage", stage);
+        snapshot.put("busy workers", self.busy);
+        snapshot.put("queue", self.queue.len());
+        self.pod.iter().for_each(|pod| pod.glance(snapshot));
     }
 
     /// Returns whether workers may start jobs in the current lifecycle stage.

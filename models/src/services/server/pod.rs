@@ -49,9 +49,9 @@ pub(super) struct Pod {
 }
 
 impl Pod {
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
-        glance.put("ready", if self.is_ready { "yes" } else { "no" });
-        glance.put("restarts", self.restarts);
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
+        snapshot.put("ready", if self.is_ready { "yes" } else { "no" });
+        snapshot.put("restarts", self.restarts);
     }
 
     fn prober(&mut self, kind: ProbeKind) -> &mut Prober {
@@ -280,7 +280,7 @@ impl Server {
             outlived_pause: pod.outlived_pause,
             ..Pod::default()
         };
-        if let Some(endpoints) = env.endpoints.filter(|own| own.machine(env.instance).is_taken) {
+        if let Some(endpoints) = env.endpoints.filter(|shared| shared.machine(env.instance).is_taken) {
             endpoints.set_taken(env.instance, false, env.ctx.now());
             notify_controller(env);
         }

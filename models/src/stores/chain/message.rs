@@ -238,8 +238,8 @@ mod tests {
             servers: vec![node(2), node(0), node(1)],
             newcomer: Some(node(3)),
         };
-        let places = [("middle", Some(2), Some(1)), ("tail", Some(0), Some(3)), ("head", None, Some(0))];
-        for (server, (role, predecessor, successor)) in (0..).map(node).zip(places) {
+        let positions = [("middle", Some(2), Some(1)), ("tail", Some(0), Some(3)), ("head", None, Some(0))];
+        for (server, (role, predecessor, successor)) in (0..).map(node).zip(positions) {
             let found = (order.role(server), order.predecessor(server), order.successor(server));
             assert_eq!(found, (role, predecessor.map(node), successor.map(node)));
         }

@@ -60,19 +60,19 @@ pub(super) fn object(node: &Member) -> Value {
 }
 
 /// Fills in the state snapshot that is recorded after each of a node's steps.
-pub(super) fn glance(node: &Member, glance: &mut StateSnapshot) {
+pub(super) fn glance(node: &Member, snapshot: &mut StateSnapshot) {
     let order = order(node);
     let Member::Server(server) = node else {
-        glance.headline("chain", chain(order));
-        return glance.put("order", order.epoch);
+        snapshot.headline("chain", chain(order));
+        return snapshot.put("order", order.epoch);
     };
-    glance.put("role", order.role(server.me));
-    glance.put("order", order.epoch);
-    glance.put("log", server.log.end());
-    glance.put("processed", server.processed);
-    for key in glance.keys().to_vec() {
+    snapshot.put("role", order.role(server.me));
+    snapshot.put("order", order.epoch);
+    snapshot.put("log", server.log.end());
+    snapshot.put("processed", server.processed);
+    for key in snapshot.keys().to_vec() {
         if let Answer::Value(value) = server.machine.read(&Operation { key, call: Call::Read }) {
-            glance.object(key, value);
+            snapshot.object(key, value);
         }
     }
 }

@@ -204,12 +204,9 @@ impl Replication {
             return fail("sentinels", reason);
         }
         let Some(replicas) = nodes.checked_sub(1 + self.sentinels.max(1)) else {
-            let least = 1 + self.sentinels.max(1);
+            let min = 1 + self.sentinels.max(1);
             let beside = if self.sentinels > 0 { "the sentinels" } else { "the lock service" };
-            return fail(
-                "cluster.nodes",
-                format!("{least} at least: a database and {beside}, found {nodes}"),
-            );
+            return fail("cluster.nodes", format!("{min} at least: a database and {beside}, found {nodes}"));
         };
         if self.sentinels > 0 && replicas == 0 {
             let reason = format!(
@@ -229,8 +226,8 @@ impl Replication {
                     "Replicas requires sentinels; with the lock service use Watchdog or Loop".into(),
                 );
             }
-            Fencing::Replicas { least, .. } if !(1..=replicas).contains(&least) => {
-                return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {least}"));
+            Fencing::Replicas { least: min, .. } if !(1..=replicas).contains(&min) => {
+                return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {min}"));
             }
             // Replicas reply once per second.
             Fencing::Replicas { lag, .. } if lag < SimDuration::secs(2) => {
@@ -261,9 +258,9 @@ impl Replication {
                 return fail(field, format!("{MIN_INTERVAL} at least, found {length}"));
             }
         }
-        let least = self.loop_wait + self.retry_timeout + self.retry_timeout;
-        if self.ttl < least {
-            let reason = format!("loop_wait + 2 * retry_timeout = {least} at least, found {}", self.ttl);
+        let min = self.loop_wait + self.retry_timeout + self.retry_timeout;
+        if self.ttl < min {
+            let reason = format!("loop_wait + 2 * retry_timeout = {min} at least, found {}", self.ttl);
             return fail("ttl", reason);
         }
         if self.safety_margin + self.loop_wait >= self.ttl {

@@ -197,8 +197,8 @@ impl Node for Database {
         message.kind()
     }
 
-    fn carries(message: &Message, tell: &mut dyn FnMut(PayloadItem<'_>)) {
-        message.carries(tell);
+    fn carries(message: &Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
+        message.carries(emit);
     }
 }
 

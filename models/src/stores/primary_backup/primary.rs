@@ -196,12 +196,13 @@ impl Database {
     /// Returns whether enough replicas have replied recently to satisfy `Fencing::Replicas`. Always true under other
     /// fencing modes.
     pub(super) fn has_replicas(&self, now: Time) -> bool {
-        let (Fencing::Replicas { least, lag }, Some(leading)) = (self.shared.settings.fencing, &self.leading)
+        let (Fencing::Replicas { least: min, lag }, Some(leading)) =
+            (self.shared.settings.fencing, &self.leading)
         else {
             return true;
         };
         let responsive = leading.followers.values().filter(|follower| now.since(follower.last_heard) <= lag);
-        responsive.count() as u32 >= least
+        responsive.count() as u32 >= min
     }
 
     /// Handles a replica's confirmation of the log up to `index`.

@@ -96,8 +96,8 @@ impl Node for Sentinel {
         message.kind()
     }
 
-    fn carries(message: &Message, tell: &mut dyn FnMut(PayloadItem<'_>)) {
-        message.carries(tell);
+    fn carries(message: &Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
+        message.carries(emit);
     }
 }
 

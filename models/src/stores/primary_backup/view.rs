@@ -91,25 +91,25 @@ pub(super) fn object(member: &Member) -> Value {
 }
 
 /// Fills in the state snapshot that is recorded after each of the node's steps.
-pub(super) fn glance(member: &Member, glance: &mut StateSnapshot) {
+pub(super) fn glance(member: &Member, snapshot: &mut StateSnapshot) {
     let database = match member {
         Member::Database(database) => database,
         Member::Locks(_) | Member::Sentinel(_) => {
             let lock = lock_of(member);
-            glance.headline("holder", name(lock.holder));
-            return glance.put("token", lock.token);
+            snapshot.headline("holder", name(lock.holder));
+            return snapshot.put("token", lock.token);
         }
     };
-    glance.put("role", role(database));
-    glance.put("epoch", database.epoch);
-    glance.put("log", database.log.last());
-    glance.put("visible", database.applied);
+    snapshot.put("role", role(database));
+    snapshot.put("epoch", database.epoch);
+    snapshot.put("log", database.log.last());
+    snapshot.put("visible", database.applied);
     for (peer, follower) in database.leading.iter().flat_map(|leading| &leading.followers) {
-        glance.item("confirmed", peer, follower.confirmed);
+        snapshot.item("confirmed", peer, follower.confirmed);
     }
-    for key in glance.keys().to_vec() {
+    for key in snapshot.keys().to_vec() {
         match database.machine.read(&Operation { key, call: Call::Read }) {
-            Answer::Value(value) => glance.object(key, value),
+            Answer::Value(value) => snapshot.object(key, value),
             Answer::Txn(_) => {}
         }
     }

@@ -111,7 +111,7 @@ mod tests {
             epoch: Epoch(0),
             of: None,
         };
-        for (message, said) in [
+        for (message, expected) in [
             (write(Cell(vec![version(1, Some(235))]), Cause::Write, None), "write x1 = 235 #7158"),
             (
                 write(Cell(vec![version(1, None)]), Cause::Repair, Some(Peer::node(2))),
@@ -127,7 +127,7 @@ mod tests {
             ),
             (Message::Response { number: 12, cell: Cell::default(), arrived: false }, "response nothing #12"),
         ] {
-            assert_eq!(format!("{message:?}"), said);
+            assert_eq!(format!("{message:?}"), expected);
         }
         assert_eq!(format!("{:?}", Timer::Deadline(20_003)), "deadline #3");
     }

@@ -223,19 +223,19 @@ impl QuorumNode {
     }
 
     /// Adds the tracked keys, the first few hints and the suspected nodes to a state snapshot.
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
-        for key in glance.keys().to_vec() {
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
+        for key in snapshot.keys().to_vec() {
             match self.held.get(&key) {
-                Some(held) => glance.object(key, held.cell.answer()),
-                None => glance.object(key, StateSnapshot::NO_VALUE),
+                Some(held) => snapshot.object(key, held.cell.answer()),
+                None => snapshot.object(key, StateSnapshot::NO_VALUE),
             }
         }
         for ((home, key), hint) in self.hints.iter().take(MAX_HINTS_SHOWN) {
             let name = key.map_or_else(|| "object".to_string(), |key| format!("x{key}"));
-            glance.item("kept for others", format_args!("{name} for {home}"), hint.cell.answer());
+            snapshot.item("kept for others", format_args!("{name} for {home}"), hint.cell.answer());
         }
         for (peer, _) in self.watches.iter().filter(|(_, (_, suspected))| *suspected) {
-            glance.item("suspects", peer, "suspected");
+            snapshot.item("suspects", peer, "suspected");
         }
     }
 

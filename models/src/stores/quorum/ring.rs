@@ -145,7 +145,7 @@ mod tests {
     /// Returns the mean number of keys lost when 1% of 5,000 nodes fail at once, with three replicas per key.
     fn lost(placement: Placement, keys: u32, trials: u64) -> f64 {
         let ring = ring(5_000, 1).placed(placement, 3);
-        let places: Vec<[usize; 3]> = (0..keys)
+        let home_sets: Vec<[usize; 3]> = (0..keys)
             .map(|key| {
                 let homes = ring.first(super::ring_position(Some(Key(u64::from(key)))));
                 [homes[0].index(), homes[1].index(), homes[2].index()]
@@ -159,7 +159,7 @@ mod tests {
                 let node = rng.below(5_000) as usize;
                 left -= u32::from(!std::mem::replace(&mut failed[node], true));
             }
-            lost += places.iter().filter(|homes| homes.iter().all(|home| failed[*home])).count();
+            lost += home_sets.iter().filter(|homes| homes.iter().all(|home| failed[*home])).count();
         }
         lost as f64 / trials as f64
     }

@@ -99,8 +99,8 @@ impl LanePainter<'_> {
             Fill::Hatched(..) if narrow && segment.running == ProcessState::Up => Fill::Solid(ORANGE),
             fill => fill,
         };
-        let least = if style.rank >= 7 { 2.0 } else { 0.4 };
-        let bar = Rect::new(x, middle - h / 2.0, (right - x).max(least), h);
+        let min = if style.rank >= 7 { 2.0 } else { 0.4 };
+        let bar = Rect::new(x, middle - h / 2.0, (right - x).max(min), h);
         canvas.rect(bar, &Paint::filled(fill));
     }
 

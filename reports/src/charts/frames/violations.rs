@@ -70,7 +70,7 @@ pub fn layout_markers(run: &Run<'_>, chart: &Chart) -> Vec<Marker> {
         found.push((healed.0, false, "all healed".into()));
     }
     let mut taken: Vec<(usize, f64, f64)> = Vec::new();
-    let place = |(at, alarm, text): (u64, bool, String)| {
+    let to_marker = |(at, alarm, text): (u64, bool, String)| {
         let text = format!("{text}, {}", instant(at, end));
         let x = chart.at_x(at as f64);
         let text = fit(&text, SMALL.size, true, chart.rect.w - 20.0);
@@ -83,7 +83,7 @@ pub fn layout_markers(run: &Run<'_>, chart: &Chart) -> Vec<Marker> {
         taken.push((row, from, to));
         Marker { x, row, text, anchor, alarm }
     };
-    found.into_iter().map(place).collect()
+    found.into_iter().map(to_marker).collect()
 }
 
 /// Draws each marker's vertical line, from its label down to `bottom`.

@@ -38,13 +38,13 @@ pub fn amplification(run: &Run<'_>) -> Option<String> {
                 points.push((*now, sum(&attempts) as f64 / sum(&calls) as f64));
             }
         }
-        let said = format!("{} over the whole run", fixed(tried as f64 / all.max(1) as f64, 2));
-        lines.push(Line { name: edge.to_string(), said, points });
+        let summary = format!("{} over the whole run", fixed(tried as f64 / all.max(1) as f64, 2));
+        lines.push(Line { name: edge.to_string(), said: summary, points });
     }
     let highest = highest(&lines)?;
-    let most = fixed(highest.greatest(), 1);
+    let max = fixed(highest.greatest(), 1);
     let story =
-        format!("up to {most} attempts for each call over {} · smoothed over three windows", highest.name);
+        format!("up to {max} attempts for each call over {} · smoothed over three windows", highest.name);
     let words = ChartOptions {
         picture: "amplification",
         width: run.width(),

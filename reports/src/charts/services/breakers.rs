@@ -24,8 +24,8 @@ pub fn breakers(run: &Run<'_>) -> Option<String> {
         let points: Vec<(u64, f64)> =
             windows.into_iter().map(|(at, (open, all))| (at, 100.0 * open / all)).collect();
         let mean = points.iter().map(|(_, open)| open).sum::<f64>() / (points.len() as f64).max(1.0);
-        let said = format!("open {} of the time", percent(mean / 100.0));
-        lines.push(Line { name: edge.to_string(), said, points });
+        let summary = format!("open {} of the time", percent(mean / 100.0));
+        lines.push(Line { name: edge.to_string(), said: summary, points });
     }
     let words = ChartOptions {
         picture: "breakers",

@@ -22,8 +22,8 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
     let record = run.record;
     graph_stats(record)?;
     let loads = loads(record);
-    let most = |of: fn(&Load) -> f64| loads.iter().map(of).fold(0.0, f64::max);
-    let (offered, goodput) = (most(|load| load.offered), most(|load| load.goodput));
+    let max = |of: fn(&Load) -> f64| loads.iter().map(of).fold(0.0, f64::max);
+    let (offered, goodput) = (max(|load| load.offered), max(|load| load.goodput));
     if loads.is_empty() || offered <= 0.0 {
         return None;
     }
@@ -72,8 +72,8 @@ pub fn goodput(run: &Run<'_>) -> Option<String> {
 fn label(canvas: &mut Canvas, chart: &Chart, edge: f64) {
     let look = SMALL.color(MUTED).halo();
     let (x, y) = (chart.at_x(edge * 0.62), chart.at_y(edge * 0.62));
-    let places = [(x - 12.0, y - 8.0, look.end()), (x + 14.0, y + 18.0, look)];
-    if let Some((x, y, look)) = LabelLayout::default().place("100% success", &places, &chart.rect) {
+    let positions = [(x - 12.0, y - 8.0, look.end()), (x + 14.0, y + 18.0, look)];
+    if let Some((x, y, look)) = LabelLayout::default().place("100% success", &positions, &chart.rect) {
         canvas.text(x, y, "100% success", &look);
     }
 }

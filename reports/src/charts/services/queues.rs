@@ -23,14 +23,14 @@ pub fn queues(run: &Run<'_>) -> Option<String> {
     }
     services.retain(|_, line| line.values().any(|value| *value > 0));
     let line = |(name, line): (String, BTreeMap<u64, i64>)| {
-        let most = line.values().max().copied().unwrap_or(0).unsigned_abs();
+        let max = line.values().max().copied().unwrap_or(0).unsigned_abs();
         let points: Vec<_> = line.into_iter().map(|(at, value)| (at, value as f64)).collect();
-        Line { name, said: format!("at most {}", whole(most)), points }
+        Line { name, said: format!("at most {}", whole(max)), points }
     };
     let lines: Vec<Line> = services.into_iter().map(line).collect();
     let highest = highest(&lines)?;
-    let most = count(highest.greatest() as u64, "request");
-    let story = format!("up to {most} in a queue of {} · of each service the longest queue", highest.name);
+    let max = count(highest.greatest() as u64, "request");
+    let story = format!("up to {max} in a queue of {} · of each service the longest queue", highest.name);
     let words = ChartOptions {
         picture: "queues",
         width: run.width(),

@@ -44,15 +44,15 @@ pub fn service_graph(run: &Run<'_>) -> Option<String> {
     let mut canvas = Canvas::new("service-graph", run.width());
     let top = heading(&mut canvas, "the services, coloured by errors", &run_name(record), subtitle) + 10.0;
     let words = ["none failed", "under 1%", "under 10%", "under 50%", "more"];
-    let key = |(place, word): (usize, &&str)| LegendEntry {
-        paint: Paint::solid(ERROR_COLORS[place].0).outlined(ERROR_COLORS[place].1, 1.4),
+    let key = |(item, word): (usize, &&str)| LegendEntry {
+        paint: Paint::solid(ERROR_COLORS[item].0).outlined(ERROR_COLORS[item].1, 1.4),
         word: (*word).to_string(),
     };
     let key_list: Vec<LegendEntry> = words.iter().enumerate().map(key).collect();
     let top = draw_legend(&mut canvas, MARGIN, top, &key_list) + 14.0;
     let (boxes, bottom) = layout(&figures, top, canvas.width());
     let mut taken = LabelLayout::default();
-    boxes.iter().for_each(|place| taken.add(place.rect));
+    boxes.iter().for_each(|item| taken.add(item.rect));
     let whole = Rect::new(MARGIN, top, canvas.width() - 2.0 * MARGIN, bottom - top);
     let arrows: Vec<(Arrow, &EdgeStats)> =
         figures.edges.iter().filter_map(|edge| Some((arrow(&boxes, edge)?, edge))).collect();
@@ -69,8 +69,8 @@ pub fn service_graph(run: &Run<'_>) -> Option<String> {
         let width = 1.6 + libm::log10((edge.calls.max(1)) as f64) * 0.5;
         canvas.with_tooltip(&tip, |canvas| arrow.draw(canvas, color, width, ""));
     }
-    for place in &boxes {
-        service(&mut canvas, place, &figures, record);
+    for item in &boxes {
+        service(&mut canvas, item, &figures, record);
     }
     for (arrow, edge) in &arrows {
         label(&mut canvas, arrow, edge, &mut taken, &whole);
@@ -106,7 +106,7 @@ fn layout(figures: &GraphStats, top: f64, width: f64) -> (Vec<ServiceBox<'_>>, f
             names.push(name);
         }
     }
-    let index = |name: &str| names.iter().position(|own| *own == name).unwrap_or(0);
+    let index = |name: &str| names.iter().position(|other| *other == name).unwrap_or(0);
     let edges: Vec<(usize, usize)> =
         figures.edges.iter().map(|edge| (index(&edge.from), index(&edge.to))).collect();
     let layers = layers(names.len(), &edges);
@@ -114,7 +114,7 @@ fn layout(figures: &GraphStats, top: f64, width: f64) -> (Vec<ServiceBox<'_>>, f
     let column = (width - 2.0 * MARGIN) / count as f64;
     let wide = (column * 0.58).min(190.0);
     let deepest =
-        (0..count).map(|layer| layers.iter().filter(|own| **own == layer).count()).max().unwrap_or(1);
+        (0..count).map(|layer| layers.iter().filter(|other| **other == layer).count()).max().unwrap_or(1);
     let height = ROW * deepest as f64;
     let mut middle = vec![0.0; names.len()];
     let mut boxes = Vec::new();
@@ -168,7 +168,7 @@ fn layers(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
 }
 
 fn arrow(boxes: &[ServiceBox<'_>], edge: &EdgeStats) -> Option<Arrow> {
-    let find = |name: &str| boxes.iter().find(|place| place.name == name);
+    let find = |name: &str| boxes.iter().find(|node| node.name == name);
     let (from, to) = (find(&edge.from)?, find(&edge.to)?);
     let centre = |rect: &Rect| rect.y + rect.h / 2.0;
     if from.layer < to.layer {
@@ -189,39 +189,39 @@ fn kind(record: &Record, name: &str) -> &'static str {
     if lags.iter().any(|lag| service_of(record, lag.node) == name) { "topic" } else { "database" }
 }
 
-fn service(canvas: &mut Canvas, place: &ServiceBox<'_>, figures: &GraphStats, record: &Record) {
-    let Rect { x, y, w, .. } = place.rect;
-    let own = figures.services.iter().find(|service| service.name == place.name);
-    let share = own.map_or(0.0, |service| service.errors as f64 / (service.requests as f64).max(1.0));
+fn service(canvas: &mut Canvas, node: &ServiceBox<'_>, figures: &GraphStats, record: &Record) {
+    let Rect { x, y, w, .. } = node.rect;
+    let stats = figures.services.iter().find(|service| service.name == node.name);
+    let share = stats.map_or(0.0, |service| service.errors as f64 / (service.requests as f64).max(1.0));
     let (fill, outline) = ERROR_COLORS[error_class(share)];
-    let tip = own.map_or_else(
-        || format!("{}: a {}", place.name, kind(record, place.name)),
-        |own| {
+    let tip = stats.map_or_else(
+        || format!("{}: a {}", node.name, kind(record, node.name)),
+        |stats| {
             format!(
                 "{}: {} requests, {} errors, {} turned away",
-                own.name, own.requests, own.errors, own.turned_away
+                stats.name, stats.requests, stats.errors, stats.turned_away
             )
         },
     );
     canvas.with_tooltip(&tip, |canvas| {
-        canvas.rounded_rect(place.rect, 7.0, &Paint::solid(fill).outlined(outline, 2.0))
+        canvas.rounded_rect(node.rect, 7.0, &Paint::solid(fill).outlined(outline, 2.0))
     });
     let room = w - 10.0;
     let mut line = |y: f64, text: &str, look: Type| {
         let text = fit(text, SMALL.size, false, room);
         canvas.text(x + w / 2.0, y, &text, &look);
     };
-    let name = match own {
-        Some(own) if own.instances > 1 => format!("{} ({})", place.name, own.instances),
-        _ => place.name.to_string(),
+    let name = match stats {
+        Some(stats) if stats.instances > 1 => format!("{} ({})", node.name, stats.instances),
+        _ => node.name.to_string(),
     };
     line(y + 21.0, &name, SMALL.color(INK).bold().middle());
-    match own {
-        Some(own) => {
-            line(y + 40.0, &format!("{}/s", short(own.rate)), SMALL.color(INK).middle());
+    match stats {
+        Some(stats) => {
+            line(y + 40.0, &format!("{}/s", short(stats.rate)), SMALL.color(INK).middle());
             line(y + 58.0, &format!("{} failed", percent(share)), SMALL.color(INK).middle());
         }
-        None => line(y + 40.0, kind(record, place.name), SMALL.color(INK).middle()),
+        None => line(y + 40.0, kind(record, node.name), SMALL.color(INK).middle()),
     }
 }
 

@@ -62,8 +62,8 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
     let unit = unit_suffix(unit);
     canvas.text(MARGIN, top + 16.0, &fit(&name, LABEL.size, true, LABELS + CHART * 0.3), &LABEL.bold());
     let base = metric.policies[input.baseline].mean;
-    let (own, own_unit, own_size) = unit_of(&metric.name, base);
-    assert_eq!(own, name, "the same metric");
+    let (base_name, own_unit, own_size) = unit_of(&metric.name, base);
+    assert_eq!(base_name, name, "the same metric");
     let baseline = format!("baseline {}{}", short(base / own_size), unit_suffix(own_unit));
     canvas.text(WIDTH - MARGIN, top + 16.0, &baseline, &SMALL.color(MUTED).end());
     let rect = Rect::new(MARGIN + LABELS, top + 30.0, CHART, ROW_HEIGHT * others.len() as f64);

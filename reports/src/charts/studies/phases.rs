@@ -69,7 +69,7 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
     canvas.text(rect.x, rect.y + 14.0, &measure.name, &LABEL.bold());
     let (top, bottom) = (rect.y + 46.0, rect.bottom() - 24.0);
     let all = measure.values.iter().flatten().flatten();
-    let greatest = all.map(|own| own.mean + own.ci95).fold(0.0_f64, f64::max);
+    let greatest = all.map(|item| item.mean + item.ci95).fold(0.0_f64, f64::max);
     let greatest = match measure.unit {
         Unit::Share if greatest > 0.5 => 1.0,
         _ => greatest,
@@ -85,7 +85,7 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
         ground.bar(canvas, [(center - half, 0.0), (center + half, 1.0)], Paint::solid(LANE_BG));
         for (s, system) in table.systems.iter().enumerate() {
             let x = center + step * (s as f64 + 0.5 - systems / 2.0);
-            let value = measure.values.get(s).and_then(|own| own.get(p)).copied().flatten();
+            let value = measure.values.get(s).and_then(|item| item.get(p)).copied().flatten();
             let Some(Mean { mean, ci95 }) = value else {
                 canvas.text(chart.at_x(x), bottom - 6.0, "–", &SMALL.color(MUTED).middle());
                 continue;
@@ -113,7 +113,10 @@ fn description(table: &PhaseTable) -> String {
     for measure in &table.measures {
         for (system, values) in table.systems.iter().zip(&measure.values) {
             let each = table.phases.iter().zip(values).map(|(phase, value)| {
-                format!("{phase} {}", value.map_or_else(|| "–".into(), |own| measure.unit.show(own.mean)))
+                format!(
+                    "{phase} {}",
+                    value.map_or_else(|| "–".into(), |estimate| measure.unit.show(estimate.mean))
+                )
             });
             words.push(format!("{} of {system}: {}.", measure.name, each.collect::<Vec<_>>().join(", ")));
         }

@@ -22,7 +22,7 @@ pub fn sensitivity(input: &Sweep) -> Option<String> {
     let shown: Vec<&Sensitivity> = input
         .sensitivity
         .iter()
-        .filter(|own| own.parameters.iter().any(|(line, share)| line.is_some() || share.is_some()))
+        .filter(|entry| entry.parameters.iter().any(|(line, share)| line.is_some() || share.is_some()))
         .collect();
     if shown.is_empty() {
         return None;
@@ -31,27 +31,27 @@ pub fn sensitivity(input: &Sweep) -> Option<String> {
     let subtitle = "bar: share of the variance that the parameter explains alone (first-order effect) · diamond: standardized \
                 regression coefficient, left of zero where the metric falls as the parameter rises";
     let mut top = heading(&mut canvas, "sensitivity", &input.title, subtitle) + 10.0;
-    for own in shown {
-        top = panel(&mut canvas, input, own, top);
+    for entry in shown {
+        top = panel(&mut canvas, input, entry, top);
     }
     Some(canvas.finish(top + 8.0, &format!("Sensitivity of {}", input.title), subtitle))
 }
 
-fn panel(canvas: &mut Canvas, input: &Sweep, own: &Sensitivity, top: f64) -> f64 {
-    canvas.text(MARGIN, top + 16.0, &unit_of(&own.metric, 1.0).0, &LABEL.bold());
+fn panel(canvas: &mut Canvas, input: &Sweep, entry: &Sensitivity, top: f64) -> f64 {
+    canvas.text(MARGIN, top + 16.0, &unit_of(&entry.metric, 1.0).0, &LABEL.bold());
     let share_of = |share: f64| format!("{}%", fixed(100.0 * share, 1));
     let line =
-        own.r_squared.map_or("no regression line".into(), |r| format!("the line explains {}", share_of(r)));
+        entry.r_squared.map_or("no regression line".into(), |r| format!("the line explains {}", share_of(r)));
     canvas.text(WIDTH - MARGIN, top + 16.0, &line, &SMALL.color(MUTED).end());
     let rect = Rect::new(
         MARGIN + LABELS,
         top + 26.0,
         WIDTH - 2.0 * MARGIN - LABELS - NUMBERS,
-        ROW * own.parameters.len() as f64,
+        ROW * entry.parameters.len() as f64,
     );
     let chart = Chart { rect, x: Axis::spanning(-1.0, 1.0, 4, ""), y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
-    for (row, (parameter, (line, share))) in input.parameters.iter().zip(&own.parameters).enumerate() {
+    for (row, (parameter, (line, share))) in input.parameters.iter().zip(&entry.parameters).enumerate() {
         let y = rect.y + ROW * (row as f64 + 0.5);
         canvas.text(MARGIN, y + 5.0, &shorten_path(&parameter.path, LABELS - 12.0), &SMALL);
         if let Some(share) = share {

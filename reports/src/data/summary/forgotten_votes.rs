@@ -19,11 +19,11 @@ pub(super) fn forgotten_vote(record: &Record, recording: &Recording) -> Option<(
     let rivals = elected.filter(|change| change.epoch == epoch);
     let leaders: BTreeSet<String> = rivals.map(|change| record.name_of(change.node)).collect();
     let found = recording.nodes.iter().enumerate().flat_map(|(node, tracks)| {
-        let own = tracks.iter().filter_map(move |track| {
+        let votes = tracks.iter().filter_map(move |track| {
             let (name, _) = recording.fields.get_index(track.field as usize)?;
             recording.headlines.contains(name).then_some((node, name, track))
         });
-        own.collect::<Vec<_>>()
+        votes.collect::<Vec<_>>()
     });
     let changed = found.filter_map(|(node, name, track)| {
         let (event, before, after) = changed_vote(recording, track, &leaders)?;

@@ -85,18 +85,18 @@ fn truncate(text: String) -> String {
 /// it contains `sought`.
 fn describe_reply(record: &Record, entry: &Entry, sought: Option<&Value>) -> String {
     let case = ViolationContext::of_run(record);
-    let mut told = format_entry(entry, &case);
+    let mut text = format_entry(entry, &case);
     if let (Outcome::Ok(Answer::Value(list)), Some(sought)) = (&entry.outcome, sought)
-        && told.len() > TEXT_MAX
+        && text.len() > TEXT_MAX
         && let Some(summary) = list.summary(sought)
     {
-        told = format!("{}: {summary}", case.format_call(&entry.operation));
+        text = format!("{}: {summary}", case.format_call(&entry.operation));
     }
-    let told = format!("{}'s {}", case.process_name(entry.process), truncate(told));
+    let text = format!("{}'s {}", case.process_name(entry.process), truncate(text));
     let verb = if entry.operation.call.is_read_only() { "answers" } else { "acknowledges" };
     match (entry.answered_by, &entry.outcome) {
-        (Some(node), Outcome::Ok(_)) => format!("{} {verb} {told}", record.name_of(node)),
-        _ => told,
+        (Some(node), Outcome::Ok(_)) => format!("{} {verb} {text}", record.name_of(node)),
+        _ => text,
     }
 }
 
@@ -154,7 +154,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
             stepped_down = stepped_down.or(Some((change, office)));
         }
     }
-    let told = |change: &StatusChange, verb: &str| {
+    let describe = |change: &StatusChange, verb: &str| {
         format!("{} {verb}{}", record.name_of(change.node), in_epoch(word, change.epoch))
     };
     if let Some((change, office)) = stepped_down.filter(|_| record.violation.is_none()) {
@@ -163,8 +163,8 @@ fn leaders(record: &Record, all: &mut Candidates) {
             |next: &StatusChange| next.at + HANDOVER_WINDOW >= change.at && next.node != change.node;
         let next = new.iter().find(|next| next.role == office && is_then(next));
         let (at, text) = match next {
-            Some(next) => (next.at, told(next, &format!("becomes {office}"))),
-            None => (change.at, told(change, &format!("is {} again", change.role))),
+            Some(next) => (next.at, describe(next, &format!("becomes {office}"))),
+            None => (change.at, describe(change, &format!("is {} again", change.role))),
         };
         all.add(42, "leader", at, text);
     }
@@ -181,7 +181,7 @@ fn leaders(record: &Record, all: &mut Candidates) {
             1 => 30,
             _ => continue,
         };
-        all.add(weight, "leader", change.at, told(change, &format!("becomes {}", change.role)));
+        all.add(weight, "leader", change.at, describe(change, &format!("becomes {}", change.role)));
     }
 }
 
@@ -254,29 +254,32 @@ fn detection(record: &Record, all: &mut Candidates) {
         if record.lives.iter().any(is_down) {
             return;
         }
-        let first = suspicions(record).into_iter().min_by_key(|own| own.from);
-        if let Some((own, of)) = first.and_then(|own| Some((own, u32::try_from(own.of).ok()?))) {
-            let [by, of] = [own.by, of].map(|node| record.name_of(Peer::node(node)));
-            all.add(55, "answer", own.from, format!("{by} suspects {of}, which is up"));
+        let first = suspicions(record).into_iter().min_by_key(|suspicion| suspicion.from);
+        if let Some((suspicion, of)) =
+            first.and_then(|suspicion| Some((suspicion, u32::try_from(suspicion.of).ok()?)))
+        {
+            let [by, of] = [suspicion.by, of].map(|node| record.name_of(Peer::node(node)));
+            all.add(55, "answer", suspicion.from, format!("{by} suspects {of}, which is up"));
         }
         return;
     };
     let Some(victim) = crash.targets.first() else { return };
     let ended = crash.until.unwrap_or(Time::NEVER);
-    let is_right =
-        |own: &Suspicion| own.of == i64::from(victim.raw()) && own.from >= crash.at && own.from < ended;
+    let is_right = |suspicion: &Suspicion| {
+        suspicion.of == i64::from(victim.raw()) && suspicion.from >= crash.at && suspicion.from < ended
+    };
     let mut right: Vec<Suspicion> = suspicions(record).into_iter().filter(is_right).collect();
-    right.sort_by_key(|own| (own.by, own.from));
-    right.dedup_by_key(|own| own.by);
-    right.sort_by_key(|own| own.from);
+    right.sort_by_key(|suspicion| (suspicion.by, suspicion.from));
+    right.dedup_by_key(|suspicion| suspicion.by);
+    right.sort_by_key(|suspicion| suspicion.from);
     let Some((first, last)) = right.first().zip(right.last()) else { return };
     let name = record.name_of(*victim);
-    let after = |own: &Suspicion| duration(own.from.since(crash.at).0 as f64);
+    let after = |suspicion: &Suspicion| duration(suspicion.from.since(crash.at).0 as f64);
     let by = record.name_of(Peer::node(first.by));
     all.add(68, "answer", first.from, format!("{by} is the first to suspect {name}, after {}", after(first)));
     if right.len() > 1 {
-        let told = format!("{} nodes suspect {name}, after {}", whole(right.len() as u64), after(last));
-        all.add(62, "answer", last.from, told);
+        let message = format!("{} nodes suspect {name}, after {}", whole(right.len() as u64), after(last));
+        all.add(62, "answer", last.from, message);
     }
 }
 
@@ -385,8 +388,8 @@ fn marks(recording: &Recording, all: &mut Candidates) {
     for event in 0..events.len() {
         at.0 += events.at[event];
         if text(events.what[event]) == "mark" {
-            let own = seen.entry(text(events.word[event])).or_insert((at, at, 0));
-            (own.1, own.2) = (at, own.2 + 1);
+            let entry = seen.entry(text(events.word[event])).or_insert((at, at, 0));
+            (entry.1, entry.2) = (at, entry.2 + 1);
         }
     }
     let mut seen: Vec<(&str, (Time, Time, u32))> = seen.into_iter().collect();

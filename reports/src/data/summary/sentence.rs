@@ -51,7 +51,7 @@ pub(super) fn sentence(run: &Run<'_>) -> String {
         return text;
     }
     const OUTAGE: &str = "outage_ms_longest";
-    let metric = |name: &str| run.metrics.iter().find(|(own, _)| own == name).map(|(_, value)| *value);
+    let metric = |name: &str| run.metrics.iter().find(|(other, _)| other == name).map(|(_, value)| *value);
     let Some(ms) = metric(OUTAGE).filter(|ms| *ms > 0.0 && operations > 0) else { return text + "." };
     let resolution = resolution(OUTAGE, metric)
         .map(|(_, ms)| format!(" (resolution at this request rate: {})", duration(ms * 1e6)))
@@ -78,8 +78,10 @@ fn starved_clients(record: &Record) -> Option<String> {
     let longest = waits.iter().copied().max().filter(|longest| *longest >= SimDuration::ms(500))?;
     // Split clients into those that waited at least half of the longest wait, and those that waited less than a
     // quarter.
-    let (many, few) =
-        (waits.iter().filter(|own| own.0 * 2 >= longest.0), waits.iter().filter(|own| own.0 * 4 < longest.0));
+    let (many, few) = (
+        waits.iter().filter(|wait| wait.0 * 2 >= longest.0),
+        waits.iter().filter(|wait| wait.0 * 4 < longest.0),
+    );
     let (cut, served) = (many.count(), few.count());
     (cut + served == waits.len() && served > 0).then(|| {
         let total = count(waits.len() as u64, "client");

@@ -79,8 +79,8 @@ pub(crate) fn outcome_words(entry: &Entry) -> (&'static str, String) {
     match &entry.outcome {
         Outcome::Ok(Answer::Value(value)) => ("ok", humanize_truncated(value, RESULT_MAX)),
         Outcome::Ok(answer) => ("ok", humanize_truncated(answer, RESULT_MAX)),
-        Outcome::Failed(why) => ("failed", humanize_truncated(why, RESULT_MAX)),
-        Outcome::Unknown(why) => ("unknown", humanize_truncated(why, RESULT_MAX)),
+        Outcome::Failed(reason) => ("failed", humanize_truncated(reason, RESULT_MAX)),
+        Outcome::Unknown(reason) => ("unknown", humanize_truncated(reason, RESULT_MAX)),
     }
 }
 

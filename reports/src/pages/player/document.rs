@@ -159,22 +159,22 @@ impl<'a> Document<'a> {
 
 fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
     let cuts = isolated_nodes(record, end_ns(record));
-    let groups = |place: usize| {
-        let parted = record.parted.iter().find(|parted| parted.fault == place);
+    let groups = |index: usize| {
+        let parted = record.parted.iter().find(|parted| parted.fault == index);
         let side = |side: &Vec<Peer>| side.iter().copied().map(code).collect::<Vec<_>>();
         parted.map_or_else(Vec::new, |parted| parted.groups.iter().map(side).collect::<Vec<_>>())
     };
-    let row = |(place, fault): (usize, &'r Injection)| FaultRow {
+    let row = |(index, fault): (usize, &'r Injection)| FaultRow {
         fault: &fault.fault,
         detail: &fault.detail,
         at: fault.at,
         until: fault.until,
         line: lines.get(fault.line).copied(),
         targets: fault.targets.iter().copied().map(code).collect(),
-        groups: groups(place),
+        groups: groups(index),
         cut_off: cuts
             .iter()
-            .filter(|cut| cut.fault == place)
+            .filter(|cut| cut.fault == index)
             .flat_map(|cut| cut.nodes.iter().copied())
             .collect(),
         is_idle: fault.no_effect().is_some(),
@@ -236,9 +236,9 @@ fn checks<'a>(run: &Run<'a>) -> Vec<Check<'a>> {
             check.anomaly = &witness.anomaly;
             check.headline = &witness.headline;
             check.story = &witness.story;
-            check.operations = witness.entries.iter().map(|place| place + 1).collect();
+            check.operations = witness.entries.iter().map(|index| index + 1).collect();
             check.at = violated_at(record, witness);
-            let entries = witness.entries.iter().filter_map(|place| record.history.entries.get(*place));
+            let entries = witness.entries.iter().filter_map(|index| record.history.entries.get(*index));
             check.objects = entries.flat_map(|entry| objects(&entry.operation)).collect();
         }
         check
@@ -261,13 +261,13 @@ fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
     let in_witness: Vec<usize> =
         run.witnesses().flat_map(|(_, witness)| witness.entries.iter().copied()).collect();
     let mut all = Operations::default();
-    for (place, entry) in run.record.history.entries.iter().enumerate() {
+    for (index, entry) in run.record.history.entries.iter().enumerate() {
         let is_recorded = entry.invoked <= recording.until && entry.completed >= recording.from;
-        if !is_recorded && !in_witness.contains(&place) {
+        if !is_recorded && !in_witness.contains(&index) {
             continue;
         }
         let (end, answer) = outcome_words(entry);
-        all.place.push(place + 1);
+        all.place.push(index + 1);
         all.process.push(entry.process);
         all.asked.push(entry.operation.to_string());
         all.answer.push(answer);

@@ -49,18 +49,18 @@ mod tests {
 
     #[test]
     fn imports_come_first_and_nothing_ends_the_script() {
-        let place = |name: &str| MODULES.iter().position(|(own, _)| *own == name);
-        for (own, source) in MODULES {
+        let index_of = |name: &str| MODULES.iter().position(|(module, _)| *module == name);
+        for (module, source) in MODULES {
             for (_, rest) in source.lines().filter_map(|line| line.split_once(" from './")) {
                 let other = rest.trim_end_matches(".js';");
                 assert!(
-                    place(other).expect("a module") < place(own).expect("a module"),
-                    "{own} imports {other}"
+                    index_of(other).expect("a module") < index_of(module).expect("a module"),
+                    "{module} imports {other}"
                 );
             }
             assert!(
                 source.lines().all(|line| !line.starts_with("import ") || line.ends_with(".js';")),
-                "{own}"
+                "{module}"
             );
         }
         assert!(!bundle().contains("</script"));

@@ -47,7 +47,7 @@ impl Facts {
         message.carries(&mut |carried| match carried {
             PayloadItem::Value(value) if self.tracked.is_empty() => values.push(value.clone()),
             PayloadItem::Value(value) => {
-                values.extend(self.tracked.iter().filter(|own| has(value, own)).cloned());
+                values.extend(self.tracked.iter().filter(|tracked| has(value, tracked)).cloned());
             }
             PayloadItem::Stored { log, position } => records.push(PayloadItem::Stored { log, position }),
             PayloadItem::Passed { log, from, until } => {
@@ -87,7 +87,8 @@ impl Facts {
 
     /// Like `carries`, but matches the value by its display text.
     pub(super) fn carries_shown(&self, line: u64, shown: &str) -> bool {
-        self.message_at(line).is_some_and(|message| message.values.iter().any(|own| own.to_string() == shown))
+        self.message_at(line)
+            .is_some_and(|message| message.values.iter().any(|value| value.to_string() == shown))
     }
 
     /// Returns the log and position of a record that the message at `line` reports as stored.
@@ -101,8 +102,8 @@ impl Facts {
     /// Returns whether the message at `line` forwards the given log record or reports it as processed.
     pub(super) fn passes(&self, line: u64, (log, position): (u32, u64)) -> bool {
         let is_it = |record: &PayloadItem<'_>| match record {
-            PayloadItem::Passed { log: own, from, until } => {
-                *own == log && (*from..*until).contains(&position)
+            PayloadItem::Passed { log: other, from, until } => {
+                *other == log && (*from..*until).contains(&position)
             }
             _ => false,
         };
@@ -136,7 +137,7 @@ impl Facts {
 
     /// Returns whether `line` records the measurement `name` with `value`.
     pub(super) fn measures(&self, line: u64, name: &str, value: i64) -> bool {
-        matches!(self.all.get(&line), Some(Fact::Measure(own, measured)) if *own == name && *measured == value)
+        matches!(self.all.get(&line), Some(Fact::Measure(other, measured)) if *other == name && *measured == value)
     }
 }
 

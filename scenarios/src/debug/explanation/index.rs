@@ -108,10 +108,10 @@ impl RunIndex {
 
     /// Returns whether `change` re-commits an entry that the node had already committed, as happens after a restart.
     pub(super) fn is_recommit(&self, change: &StateChange) -> bool {
-        let same = |own: &StateChange| {
-            (&own.node, &own.field, &own.after) == (&change.node, &change.field, &change.after)
+        let same = |other: &StateChange| {
+            (&other.node, &other.field, &other.after) == (&change.node, &change.field, &change.after)
         };
-        let mut earlier = self.changes.iter().take_while(|own| own.line < change.line);
+        let mut earlier = self.changes.iter().take_while(|other| other.line < change.line);
         change.is_committed && earlier.any(same)
     }
 
@@ -176,7 +176,7 @@ impl<L: Fn(&AnyNode) -> StateSnapshot> Observer<AnyNode> for StateTracker<'_, L>
                     self.facts.message(line, message);
                 }
             }
-            SimEvent::Dropped { why, .. } => self.facts.lost(line, *why),
+            SimEvent::Dropped { why: reason, .. } => self.facts.lost(line, *reason),
             _ => {}
         }
         ControlFlow::Continue(())
@@ -192,15 +192,15 @@ impl<L: Fn(&AnyNode) -> StateSnapshot> Observer<AnyNode> for StateTracker<'_, L>
         let snapshot = (self.look)(state);
         // Skip counters that change constantly, such as queue lengths. They do not explain a specific failure.
         let matters = |field: &&Field| (!field.item.is_empty() || field.is_headline) && (self.wanted)(field);
-        let own = snapshot.as_slice().iter().filter(matters);
-        let mut now: Fields = own.map(|field| ((field.name, field.item.clone()), field.clone())).collect();
+        let item = snapshot.as_slice().iter().filter(matters);
+        let mut now: Fields = item.map(|field| ((field.name, field.item.clone()), field.clone())).collect();
         let name = || self.lines.borrow()[line as usize - 1].who.clone();
         let (node, before) = self.shown.entry(step.node.index()).or_insert_with(|| (name(), now.clone()));
         let belief: Vec<String> =
-            snapshot.agreements().iter().map(|(name, own)| format!("{name} {own}")).collect();
+            snapshot.agreements().iter().map(|(name, item)| format!("{name} {item}")).collect();
         let belief = belief.join(", ");
         let last =
-            self.beliefs.iter().rev().find(|(_, own, _)| own == node).map(|(.., belief)| belief.as_str());
+            self.beliefs.iter().rev().find(|(_, item, _)| item == node).map(|(.., belief)| belief.as_str());
         if last.unwrap_or_default() != belief {
             self.beliefs.push((line, node.clone(), belief));
         }

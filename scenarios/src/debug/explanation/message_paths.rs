@@ -34,7 +34,7 @@ impl MessageGroup<'_> {
         } else {
             String::new()
         };
-        let lost = self.lost.as_ref().map_or(String::new(), |why| format!(", and it is lost: {why}"));
+        let lost = self.lost.as_ref().map_or(String::new(), |reason| format!(", and it is lost: {reason}"));
         let s = if self.senders.len() == 1 { "s" } else { "" };
         format!(
             "{} send{s} {text} to {}{times}{lost}",
@@ -53,12 +53,12 @@ pub(super) fn group_messages<'a>(
     for line in sent {
         let delivery = seen.delivery(line.id);
         let lost = delivery.and_then(|delivery| seen.facts.drop_reason(delivery.id));
-        let is_same = |own: &&mut MessageGroup<'_>| {
-            let from_one = own.senders == [line.who.as_str()];
-            let to_one = own.receivers == [line.peer.as_str()];
+        let is_same = |other: &&mut MessageGroup<'_>| {
+            let from_one = other.senders == [line.who.as_str()];
+            let to_one = other.receivers == [line.peer.as_str()];
             (from_one || to_one)
-                && seen.facts.kind(own.first.id) == seen.facts.kind(line.id)
-                && own.lost == lost
+                && seen.facts.kind(other.first.id) == seen.facts.kind(line.id)
+                && other.lost == lost
         };
         let behind = delivery.map(|delivery| delivery.id);
         match ways.iter_mut().rev().find(is_same) {
@@ -92,11 +92,11 @@ pub(super) fn group_messages<'a>(
 /// Returns the lines up to `until` that `line` caused, directly or transitively. Excludes `line` itself.
 pub(super) fn descendants(seen: &RunIndex, line: u64, until: u64) -> Vec<&TraceLine> {
     let mut found = BTreeSet::from([line]);
-    let later = seen.lines.iter().skip(line as usize).take_while(|own| own.id <= until);
-    let own = later.filter(|own| {
+    let later = seen.lines.iter().skip(line as usize).take_while(|item| item.id <= until);
+    let item = later.filter(|item| {
         // Do not follow timers, whose later effects are unrelated.
-        let follows = own.what != "arm" && own.cause.is_some_and(|cause| found.contains(&cause));
-        follows && found.insert(own.id)
+        let follows = item.what != "arm" && item.cause.is_some_and(|cause| found.contains(&cause));
+        follows && found.insert(item.id)
     });
-    own.collect()
+    item.collect()
 }

@@ -109,20 +109,22 @@ impl Explainer<'_> {
                 won += usize::from(is_leading(line));
                 continue;
             }
-            let led = statuses.iter().rev().find(|own| own.id < line.id && own.who == line.who);
+            let led = statuses.iter().rev().find(|earlier| earlier.id < line.id && earlier.who == line.who);
             let reason = line.cause.map_or(String::new(), |cause| seen.reason(cause));
             let text = match class {
                 RoleClass::Candidate => format!("{} stands for election in term {term} {reason}", line.who),
                 _ if is_leading(line) => format!("{} becomes {role} of term {term}", line.who),
-                _ if led.is_some_and(|own| is_leading(own)) => format!("{} steps down {reason}", line.who),
+                _ if led.is_some_and(|earlier| is_leading(earlier)) => {
+                    format!("{} steps down {reason}", line.who)
+                }
                 _ => continue,
             };
             won += usize::from(is_leading(line));
             self.add(Rank::Subject, line.id, text.trim_end().to_string(), line.cause);
         }
         let last = statuses.iter().rev().find(|line| is_leading(line));
-        let most = candidates.iter().max_by_key(|(_, count)| **count);
-        if let (Some(last), Some((node, count))) = (last, most) {
+        let max = candidates.iter().max_by_key(|(_, count)| **count);
+        if let (Some(last), Some((node, count))) = (last, max) {
             let text = format!(
                 "so it goes on: {} more leaders until then. {node} stood for election {count} times",
                 won.saturating_sub(ELECTIONS_MAX)

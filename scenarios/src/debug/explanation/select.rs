@@ -71,12 +71,12 @@ impl<'a> Explainer<'a> {
 
     /// Returns the trace line ids of the steps so far, in order.
     pub(super) fn lines(&self) -> BTreeSet<u64> {
-        self.drafts.iter().map(|told| told.line).collect()
+        self.drafts.iter().map(|draft| draft.line).collect()
     }
 
     /// Returns the nodes involved in the steps so far.
     pub(super) fn nodes(&self) -> BTreeSet<&'a str> {
-        let lines = self.drafts.iter().flat_map(|told| told.evidence.iter().copied().chain([told.line]));
+        let lines = self.drafts.iter().flat_map(|draft| draft.evidence.iter().copied().chain([draft.line]));
         lines
             .map(|line| self.run.line(line))
             .flat_map(|line| [line.who.as_str(), line.peer.as_str()])
@@ -113,26 +113,26 @@ impl<'a> Explainer<'a> {
 
     /// Sorts and merges the steps, and returns an explanation with at most `max_steps` of them.
     pub(super) fn finish(mut self, max_steps: usize) -> Explanation {
-        self.drafts.sort_by_key(|told| (told.line, told.rank));
+        self.drafts.sort_by_key(|draft| (draft.line, draft.rank));
         let mut steps: Vec<DraftStep<'a>> = Vec::new();
-        for told in self.drafts {
-            let is_taken = steps.last_mut().is_some_and(|last| last.try_merge(&told));
+        for draft in self.drafts {
+            let is_taken = steps.last_mut().is_some_and(|last| last.try_merge(&draft));
             match steps.last_mut().filter(|_| is_taken) {
-                Some(last) => last.evidence.extend(told.evidence),
-                None => steps.push(told),
+                Some(last) => last.evidence.extend(draft.evidence),
+                None => steps.push(draft),
             }
         }
         while steps.len() > max_steps {
             // Drop the earliest of the least important steps, since steps near the violation explain it best.
-            let lowest_rank = steps.iter().map(|told| told.rank).max();
-            let Some(index) = steps.iter().position(|told| Some(told.rank) == lowest_rank) else { break };
+            let lowest_rank = steps.iter().map(|draft| draft.rank).max();
+            let Some(index) = steps.iter().position(|draft| Some(draft.rank) == lowest_rank) else { break };
             steps.remove(index);
         }
-        let ids: BTreeSet<u64> = steps.iter().flat_map(|told| told.evidence.iter().copied()).collect();
+        let ids: BTreeSet<u64> = steps.iter().flat_map(|draft| draft.evidence.iter().copied()).collect();
         let lines: Vec<_> = ids.into_iter().map(|id| self.run.line(id).clone()).collect();
-        let step = |told: DraftStep<'a>| {
-            let at = self.run.line(told.line).at;
-            let text = match told.content {
+        let step = |draft: DraftStep<'a>| {
+            let at = self.run.line(draft.line).at;
+            let text = match draft.content {
                 StepContent::Text(text) => text,
                 StepContent::State(change, nodes, items) => {
                     let text = steps::state_change(
@@ -141,11 +141,11 @@ impl<'a> Explainer<'a> {
                         change,
                         &self.run.change_reason(change, nodes.len()),
                     );
-                    let last = told.evidence.iter().max().map_or(at, |line| self.run.line(*line).at);
+                    let last = draft.evidence.iter().max().map_or(at, |line| self.run.line(*line).at);
                     if nodes.len() > 1 && last > at { format!("{text} (the last at {last})") } else { text }
                 }
             };
-            Step { at, line: told.line, text }
+            Step { at, line: draft.line, text }
         };
         Explanation { steps: steps.into_iter().map(step).collect(), lines }
     }
@@ -191,12 +191,12 @@ impl<'a> Explainer<'a> {
         let leading = self.run.line(line);
         let (node, until) = (leading.who.clone(), leading.id);
         let before = self.run.lines[..until as usize - 1].iter().rev();
-        let mut earlier = before.filter(|own| own.who == node && own.what == "status");
-        let since = earlier.next().map_or(0, |own| own.id);
+        let mut earlier = before.filter(|item| item.who == node && item.what == "status");
+        let since = earlier.next().map_or(0, |item| item.id);
         let is_for = |change: &StateChange| {
-            let own = |value: &str| change.is_headline && value == node && change.node != node;
-            own(&change.after) && (since..until).contains(&change.line)
-                || own(&change.before) && change.is_boot && change.line > since
+            let item = |value: &str| change.is_headline && value == node && change.node != node;
+            item(&change.after) && (since..until).contains(&change.line)
+                || item(&change.before) && change.is_boot && change.line > since
         };
         self.add_state_changes(Rank::Cause, is_for);
         self.add_became_leader(Rank::Subject, line);
@@ -207,9 +207,9 @@ impl<'a> Explainer<'a> {
 
     /// Adds a step for a node becoming leader at `line`.
     pub(super) fn add_became_leader(&mut self, rank: Rank, line: u64) {
-        let own = self.run.line(line);
+        let event = self.run.line(line);
         if let Some(Status { role, epoch }) = self.run.facts.status(line) {
-            self.add(rank, line, format!("{} becomes {role} of term {epoch}", own.who), own.cause);
+            self.add(rank, line, format!("{} becomes {role} of term {epoch}", event.who), event.cause);
         }
     }
 
@@ -217,7 +217,7 @@ impl<'a> Explainer<'a> {
     fn explain_divergence(&mut self, subject: &Subject) {
         let changes = &self.run.changes;
         let is_last = |change: &StateChange| {
-            let same = |own: &&StateChange| own.node == change.node && own.field == change.field;
+            let same = |other: &&StateChange| other.node == change.node && other.field == change.field;
             changes.iter().rev().find(same).is_some_and(|last| last.line == change.line)
         };
         self.add_state_changes(Rank::Subject, |change| {
@@ -228,8 +228,8 @@ impl<'a> Explainer<'a> {
     /// Adds the faults that were active during the collected steps. Skips a repeat of the same fault with no step in
     /// between.
     fn add_faults(&mut self, kind: Kind, end: u64) {
-        let told = self.lines();
-        let first = told.first().map_or(Time::ZERO, |line| self.run.line(*line).at);
+        let shown = self.lines();
+        let first = shown.first().map_or(Time::ZERO, |line| self.run.line(*line).at);
         let from = if kind == Kind::Leaders { Time::ZERO } else { first };
         let until = self.run.lines.get(end as usize - 1).map_or(Time::NEVER, |line| line.at);
         let lines: Vec<&TraceLine> = self.run.lines.iter().filter(|line| line.what == "fault").collect();
@@ -240,9 +240,9 @@ impl<'a> Explainer<'a> {
             if fault.no_effect().is_some() || fault.at > until || ended < from {
                 continue;
             }
-            let is_again = before.is_some_and(|(own, since)| {
-                (&own.fault, &own.targets) == (&fault.fault, &fault.targets)
-                    && told.range(since..line.id).next().is_none()
+            let is_again = before.is_some_and(|(earlier, since)| {
+                (&earlier.fault, &earlier.targets) == (&fault.fault, &fault.targets)
+                    && shown.range(since..line.id).next().is_none()
             });
             before = Some((fault, line.id));
             if !is_again {
@@ -258,8 +258,8 @@ impl<'a> Explainer<'a> {
         /// A mark is rare if it occurs at most once per this many events.
         const EVENTS_PER_RARE_MARK: u64 = 20;
         const MARKS_MAX: usize = 4;
-        let (nodes, told) = (self.nodes(), self.lines());
-        let (Some(first), Some(last)) = (told.first(), told.last()) else { return };
+        let (nodes, shown) = (self.nodes(), self.lines());
+        let (Some(first), Some(last)) = (shown.first(), shown.last()) else { return };
         let end = if matches!(kind, Kind::Leaders | Kind::Replicas) { *last } else { end };
         let is_rare = |mark: &str| {
             self.record
@@ -289,16 +289,16 @@ impl<'a> DraftStep<'a> {
     /// whether it merged.
     fn try_merge(&mut self, next: &DraftStep<'a>) -> bool {
         match (&mut self.content, &next.content) {
-            (StepContent::Text(own), StepContent::Text(other)) => own == other,
-            (StepContent::State(own, nodes, items), StepContent::State(other, ..)) => {
+            (StepContent::Text(this), StepContent::Text(other)) => this == other,
+            (StepContent::State(this, nodes, items), StepContent::State(other, ..)) => {
                 let other: &'a StateChange = other;
-                let is_like = own.field.0 == other.field.0
-                    && own.after == other.after
-                    && own.is_boot == other.is_boot
-                    && own.before.is_empty() == other.before.is_empty();
+                let is_like = this.field.0 == other.field.0
+                    && this.after == other.after
+                    && this.is_boot == other.is_boot
+                    && this.before.is_empty() == other.before.is_empty();
                 if is_like
                     && items.len() == 1
-                    && own.field.1 == other.field.1
+                    && this.field.1 == other.field.1
                     && !nodes.contains(&other.node.as_str())
                 {
                     nodes.push(&other.node);

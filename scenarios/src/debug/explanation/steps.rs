@@ -76,8 +76,8 @@ pub(super) fn state_change(nodes: &[&str], items: &[&str], change: &StateChange,
 
 /// Describes a disagreement: each view and the nodes that have it.
 pub(super) fn disagreement(all: &[(String, Vec<String>)]) -> String {
-    let own = all.iter().map(|(belief, nodes)| format!("{belief} for {}", names(nodes)));
-    format!("the nodes differ: {}", own.collect::<Vec<_>>().join("; "))
+    let parts = all.iter().map(|(belief, nodes)| format!("{belief} for {}", names(nodes)));
+    format!("the nodes differ: {}", parts.collect::<Vec<_>>().join("; "))
 }
 
 /// Describes a fault injection, including when it ended.

@@ -163,13 +163,16 @@ impl Subject {
             let beyond = measures(name).iter().find(|measure| measure.value as f64 > max);
             beyond.or_else(|| measures(name).iter().max_by_key(|measure| measure.value))
         };
-        self.measure = found.map(|own| (name.to_string(), own.node.index(), own.value, own.at));
+        self.measure = found.map(|sample| (name.to_string(), sample.node.index(), sample.value, sample.at));
     }
 
     /// Returns the values that the subject's operations wrote or read.
     pub(super) fn values(&self, all: &[Entry]) -> Vec<Value> {
-        let own = self.operations.iter().filter_map(|index| all.get(*index));
-        own.flat_map(|entry| written_value(entry).into_iter().chain(returned_value(entry))).cloned().collect()
+        let entries = self.operations.iter().filter_map(|index| all.get(*index));
+        entries
+            .flat_map(|entry| written_value(entry).into_iter().chain(returned_value(entry)))
+            .cloned()
+            .collect()
     }
 
     /// Returns whether a node's field is relevant to the violation.
@@ -192,11 +195,11 @@ fn first_behind(record: &Record) -> Option<Peer> {
 
 /// Picks representative operations from a large witness: the last few to complete, plus the slowest of the rest if it
 /// took over a second.
-fn representative_ops(all: &[Entry], told: &[usize]) -> Vec<usize> {
-    if told.len() <= OPERATIONS_MAX {
-        return told.to_vec();
+fn representative_ops(all: &[Entry], indexes: &[usize]) -> Vec<usize> {
+    if indexes.len() <= OPERATIONS_MAX {
+        return indexes.to_vec();
     }
-    let mut last: Vec<usize> = told.iter().copied().filter(|index| all[*index].is_ok()).collect();
+    let mut last: Vec<usize> = indexes.iter().copied().filter(|index| all[*index].is_ok()).collect();
     last.sort_by_key(|index| all[*index].completed);
     let took = |index: &usize| all[*index].completed.since(all[*index].invoked);
     let mut picked = last.split_off(last.len().saturating_sub(OPERATIONS_MAX - 1));

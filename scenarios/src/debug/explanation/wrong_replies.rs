@@ -117,11 +117,11 @@ impl Explainer<'_> {
         let Some(brought) = arrived.find(|line| facts.carries(line.id, value)) else { return };
         let is_answer = |line: &&TraceLine| line.who == brought.peer && line.peer == brought.who;
         let Some(position) = arrived.filter(is_answer).find_map(|line| facts.stored(line.id)) else { return };
-        let mut told: Vec<(Option<&str>, &str)> = Vec::new();
+        let mut seen_ways: Vec<(Option<&str>, &str)> = Vec::new();
         for line in lines.iter().filter(|line| line.what == "message" && facts.passes(line.id, position)) {
             let way = (facts.kind(line.id), line.peer.as_str());
-            if !told.contains(&way) {
-                told.push(way);
+            if !seen_ways.contains(&way) {
+                seen_ways.push(way);
                 let text = format!("{} sends {} to {}", line.peer, steps::quoted(&line.text), line.who);
                 self.add(Rank::Cause, line.id, text, [line.id]);
             }
@@ -131,19 +131,19 @@ impl Explainer<'_> {
     /// Adds a step if a value waited over a second at a node that was sending other messages of the same kind.
     fn add_queue_delay(&mut self, before: &MessageGroup<'_>, next: &MessageGroup<'_>) {
         let node = next.first.who.as_str();
-        let Some(came) =
+        let Some(arrival) =
             before.evidence.iter().map(|line| self.run.line(*line)).find(|line| line.who == node)
         else {
             return;
         };
         let facts = &self.run.facts;
         let kind = facts.kind(next.first.id);
-        let lines = &self.run.lines[came.id as usize..next.first.id as usize - 1];
+        let lines = &self.run.lines[arrival.id as usize..next.first.id as usize - 1];
         let others = lines
             .iter()
             .filter(|line| line.what == "send" && line.who == node && facts.kind(line.id) == kind);
         let times: Vec<Time> =
-            [came.at].into_iter().chain(others.map(|line| line.at)).chain([next.first.at]).collect();
+            [arrival.at].into_iter().chain(others.map(|line| line.at)).chain([next.first.at]).collect();
         let longest = times.windows(2).map(|pair| (pair[1].since(pair[0]), pair[0])).max();
         let Some((span, since)) = longest.filter(|(span, _)| times.len() > 2 && *span > SimDuration::secs(1))
         else {
@@ -155,16 +155,16 @@ impl Explainer<'_> {
             steps::at(since),
             steps::at(since + span)
         );
-        self.add(Rank::Cause, came.id, text, []);
+        self.add(Rank::Cause, arrival.id, text, []);
     }
 
     /// Adds the most recent leader change before each existing step.
     fn add_leaders(&mut self, first: u64, last: u64) {
-        let told: Vec<u64> = self.lines().into_iter().collect();
+        let shown: Vec<u64> = self.lines().into_iter().collect();
         let mut leading: Vec<u64> = Vec::new();
         let lines: &[TraceLine] = &self.run.lines[first as usize - 1..last as usize];
         for line in lines.iter().filter(|line| self.run.facts.is_leading(line.id)) {
-            let next = |line: u64| told.partition_point(|own| *own < line);
+            let next = |line: u64| shown.partition_point(|other| *other < line);
             if leading.last().is_some_and(|last| next(*last) == next(line.id)) {
                 leading.pop();
             }

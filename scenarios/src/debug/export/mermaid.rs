@@ -99,7 +99,7 @@ fn causal_past(run: &Run<'_>, last: u64) -> Vec<TraceLine> {
 
 fn diagram(record: &Record, lines: &[TraceLine]) -> String {
     let all: Vec<String> = record.nodes.iter().map(|node| node.name.clone()).collect();
-    let alias = |name: &str| match all.iter().position(|own| own == name) {
+    let alias = |name: &str| match all.iter().position(|other| other == name) {
         Some(index) => format!("n{index}"),
         None => name.to_string(),
     };

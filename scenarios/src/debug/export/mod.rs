@@ -66,7 +66,7 @@ impl FromStr for Format {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Format, String> {
-        let found = Format::ALL.iter().find(|(own, _)| own.eq_ignore_ascii_case(name));
+        let found = Format::ALL.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
         found.map(|(_, format)| *format).ok_or_else(|| {
             let names = Format::ALL.map(|(name, _)| name);
             format!("there is no format \"{name}\"; use one of {}", names.join(", "))

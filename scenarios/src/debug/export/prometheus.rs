@@ -21,7 +21,7 @@ pub(super) fn write(run: &mut Run<'_>, out: &mut dyn Write) -> io::Result<Record
     let name = "squall_operations_total";
     writeln!(out, "# HELP {name} Operations of clients by how they ended.\n# TYPE {name} counter")?;
     for outcome in ["ok", "failed", "unknown"] {
-        let is_it = |own: &Outcome| match own {
+        let is_it = |actual: &Outcome| match actual {
             Outcome::Ok(_) => outcome == "ok",
             Outcome::Failed(_) => outcome == "failed",
             Outcome::Unknown(_) => outcome == "unknown",

@@ -22,8 +22,8 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Record> {
         let host = line.who.replace(char::is_whitespace, "_");
         let clock = clocks.entry(host.clone()).or_default();
         for (other, count) in received.into_iter().flatten() {
-            let own = clock.entry(other).or_default();
-            *own = count.max(*own);
+            let entry = clock.entry(other).or_default();
+            *entry = count.max(*entry);
         }
         *clock.entry(host.clone()).or_default() += 1;
         if matches!(line.what, "send" | "attempt" | "reply") {

@@ -81,9 +81,9 @@ fn candidates<'a>(
 ) -> Vec<PlannedFault> {
     let (Trigger::At(at), Target::Nodes(nodes)) = (&line.when, &line.target) else { return Vec::new() };
     let before = &events[..events.partition_point(|(time, ..)| *time <= Time::ZERO + *at)];
-    let is_target = |node: &Peer| name(node).is_some_and(|name| nodes.iter().any(|own| own == name));
-    let own = before.iter().enumerate().rev().filter(|(_, (_, node, _))| is_target(node));
-    let caused = own.take(CAUSES_MAX).map(|(index, (_, _, event))| {
+    let is_target = |node: &Peer| name(node).is_some_and(|name| nodes.iter().any(|item| item == name));
+    let item = before.iter().enumerate().rev().filter(|(_, (_, node, _))| is_target(node));
+    let caused = item.take(CAUSES_MAX).map(|(index, (_, _, event))| {
         let skip = before[..index].iter().filter(|(.., other)| other == event).count() as u32;
         let when = Trigger::On {
             event: event.clone(),

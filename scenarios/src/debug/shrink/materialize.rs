@@ -62,8 +62,8 @@ fn scripted(operation: &Operation, client: u32, number: u64, at: SimDuration) ->
 pub(super) fn with_script(scenario: &Scenario, operations: &[(usize, Scripted)]) -> Scenario {
     let mut scenario = scenario.clone();
     for (group, clients) in scenario.clients.iter_mut().enumerate() {
-        let own = operations.iter().filter(|(of, _)| *of == group);
-        clients.load = Load::Script(own.map(|(_, step)| step.clone()).collect());
+        let of_group = operations.iter().filter(|(of, _)| *of == group);
+        clients.load = Load::Script(of_group.map(|(_, step)| step.clone()).collect());
         // Start at time zero, so that step times are absolute and easier to read.
         clients.start = Default::default();
     }
@@ -139,7 +139,7 @@ fn only_needed_mix(group: &mut ClientConfig) {
     let Load::Script(steps) = &group.load else { return };
     let mut asks: Vec<(OperationKind, f64)> = Vec::new();
     for ask in steps.iter().filter_map(|step| step.ask) {
-        if !asks.iter().any(|(own, _)| *own == ask) {
+        if !asks.iter().any(|(other, _)| *other == ask) {
             asks.push((ask, 1.0));
         }
     }

@@ -166,14 +166,14 @@ fn try_alternative(
     (scenario, seed): (Scenario, u64),
     on_progress: &dyn Fn(ShrinkProgress<'_>),
 ) {
-    let own = (judge.seed, weight(found, judge.seed));
+    let previous = (judge.seed, weight(found, judge.seed));
     judge.seed = seed;
     judge.size = weight(&scenario, seed).1;
     let scenario = minimize(judge, scenario, on_progress);
-    if weight(&scenario, judge.seed) < own.1 {
+    if weight(&scenario, judge.seed) < previous.1 {
         *found = scenario;
     } else {
-        judge.seed = own.0;
+        judge.seed = previous.0;
     }
     judge.size = weight(found, judge.seed).1;
 }

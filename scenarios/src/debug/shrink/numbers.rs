@@ -19,13 +19,14 @@ pub(super) fn smaller_numbers(judge: &FailureOracle<'_>, scenario: &Scenario) ->
         let Some(number) = at(&root, &path).and_then(number).filter(|number| *number >= MIN_TO_SHRINK) else {
             continue;
         };
-        let candidates = REPLACEMENTS.into_iter().take_while(|own| *own < number).filter_map(|own| {
-            let mut root = root.clone();
-            at_mut(&mut root, &path)?.kind = Kind::Number(own.to_string());
-            Some((read_node::<Scenario>(&root)?, root))
-        });
+        let candidates =
+            REPLACEMENTS.into_iter().take_while(|candidate| *candidate < number).filter_map(|candidate| {
+                let mut root = root.clone();
+                at_mut(&mut root, &path)?.kind = Kind::Number(candidate.to_string());
+                Some((read_node::<Scenario>(&root)?, root))
+            });
         let candidates: Vec<(Scenario, Node)> = candidates.collect();
-        if let Some(found) = par_find_first(candidates, |(own, _)| judge.fails(own)) {
+        if let Some(found) = par_find_first(candidates, |(candidate, _)| judge.fails(candidate)) {
             (smaller, root) = found;
         }
     }

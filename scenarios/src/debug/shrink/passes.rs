@@ -99,8 +99,8 @@ fn shorter(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
 
 /// For a `Share` check, cuts off the run shortly after the time window that it covers.
 fn end_after_window(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
-    let own = scenario.checks.iter().find(|check| check.name() == judge.target.check);
-    let Some(CheckSpec::Share { until, .. }) = own else { return None };
+    let target = scenario.checks.iter().find(|check| check.name() == judge.target.check);
+    let Some(CheckSpec::Share { until, .. }) = target else { return None };
     // Leave time for the window's last operations to complete.
     let end = *until + SimDuration(until.0 / 4);
     let mut smaller = scenario.clone();
@@ -166,9 +166,10 @@ fn witness_subsets(
 ) -> Vec<Vec<(usize, Scripted)>> {
     let named = judge.witness_entries(scenario);
     let named: Vec<&(usize, Scripted)> = named.iter().filter_map(|index| all.get(*index)).collect();
-    let is_like = |own: &&(usize, Scripted)| named.iter().any(|(_, other)| other.key == own.1.key);
+    let is_like =
+        |operation: &&(usize, Scripted)| named.iter().any(|(_, other)| other.key == operation.1.key);
     let alike: Vec<_> = all.iter().filter(is_like).cloned().collect();
-    let lists = [named.iter().map(|own| (*own).clone()).collect::<Vec<_>>(), alike];
+    let lists = [named.iter().map(|operation| (*operation).clone()).collect::<Vec<_>>(), alike];
     lists.into_iter().filter(|few: &Vec<_>| !few.is_empty() && few.len() < all.len()).collect()
 }
 
@@ -231,7 +232,11 @@ fn weaker(scenario: &Scenario, index: usize) -> Vec<Scenario> {
         && nodes.len() > 1
     {
         lines.extend((0..nodes.len()).map(|one| {
-            let rest = nodes.iter().enumerate().filter(|(own, _)| *own != one).map(|(_, name)| name.clone());
+            let rest = nodes
+                .iter()
+                .enumerate()
+                .filter(|(position, _)| *position != one)
+                .map(|(_, name)| name.clone());
             PlannedFault { target: Target::Nodes(rest.collect()), ..line.clone() }
         }));
     }
@@ -290,7 +295,8 @@ fn fewer_settings(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scen
             if is_essential(&root, &path) { Vec::new() } else { vec![without(&root, &path)] };
         candidates.extend(averaged(&root, &path));
         let fitting = candidates.into_iter().filter_map(|tree| Some((read_node(&tree)?, tree)));
-        let found = parallel::par_find_first(fitting.collect::<Vec<_>>(), |(own, _)| judge.fails(own));
+        let found =
+            parallel::par_find_first(fitting.collect::<Vec<_>>(), |(candidate, _)| judge.fails(candidate));
         if let Some((scenario, tree)) = found {
             (smaller, root) = (scenario, tree);
         }
@@ -360,8 +366,8 @@ fn rounder_times(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scena
     for number in 0..if operations.len() > 40 { 0 } else { operations.len() } {
         attempt(&|scenario, step| {
             let mut all = materialize::script(&scenario.clients).unwrap_or_default();
-            if let Some((_, own)) = all.get_mut(number) {
-                own.at = round(own.at, step);
+            if let Some((_, operation)) = all.get_mut(number) {
+                operation.at = round(operation.at, step);
             }
             all.sort_by_key(|(_, step)| step.at);
             *scenario = materialize::with_script(scenario, &all);

@@ -114,7 +114,7 @@ pub(super) fn keep_suffix(judge: &FailureOracle<'_>, scenario: &Scenario) -> Opt
         judge.run_budget(SEEDS_PER_ENTRY * shorter.len() as u64).div_ceil(shorter.len().max(1) as u64);
     let candidates: Vec<(&Scenario, u64)> = shorter
         .iter()
-        .flat_map(|own| (0..tries).map(move |offset| (own, judge.seed.wrapping_add(offset))))
+        .flat_map(|candidate| (0..tries).map(move |offset| (candidate, judge.seed.wrapping_add(offset))))
         .collect();
     let found = par_find_first(candidates, |(shorter, seed)| judge.fails_with(shorter, *seed));
     found.map(|(shorter, seed)| (shorter.clone(), seed))

@@ -404,7 +404,7 @@ impl CheckSpec {
             CheckSpec::Steady(_) => "steady".into(),
             CheckSpec::Reaches(mark) => format!("reaches {mark}"),
             CheckSpec::Sometimes(mark) => format!("{}{mark}", CheckSpec::SOMETIMES),
-            CheckSpec::Own(own) => own.display_name(),
+            CheckSpec::Own(custom) => custom.display_name(),
         }
     }
 

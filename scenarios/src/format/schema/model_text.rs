@@ -25,7 +25,7 @@ impl ModelSpec {
 /// Two models are equal if their names and serialized settings are equal.
 impl PartialEq for ModelSpec {
     fn eq(&self, other: &ModelSpec) -> bool {
-        let text = |own: &ModelSpec| ron::ser::to_string(own).ok();
+        let text = |spec: &ModelSpec| ron::ser::to_string(spec).ok();
         self.name() == other.name() && text(self) == text(other)
     }
 }

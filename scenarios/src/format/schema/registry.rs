@@ -114,7 +114,7 @@ impl<T> Registry<T> {
 
     /// Parses `node` as the settings of the entry `name`. Returns `None` if there is no such entry.
     fn read(&self, name: &str, node: &Node) -> Option<Result<T, ParseError>> {
-        self.names.iter().position(|own| *own == name).map(|index| self.readers[index](node))
+        self.names.iter().position(|other| *other == name).map(|index| self.readers[index](node))
     }
 }
 
@@ -143,8 +143,8 @@ impl<T> GlobalRegistry<T> {
     fn add(&'static self, kind: &str, (entry, reader): (Entry, Reader<T>)) {
         let mut extended = self.extended.write().unwrap_or_else(PoisonError::into_inner);
         let known = extended.unwrap_or(&self.built_in);
-        if let Some(own) = known.find(entry.name) {
-            let (name, theirs, ours) = (entry.name, own.settings, entry.settings);
+        if let Some(existing) = known.find(entry.name) {
+            let (name, theirs, ours) = (entry.name, existing.settings, entry.settings);
             assert!(theirs == ours, "two {kind} are called {name}: {theirs} and {ours}");
             return;
         }
@@ -273,21 +273,21 @@ pub(crate) fn read_model(model: &Node) -> Result<ModelSpec, ParseError> {
             .help(help)
             .at(model.span));
     }
-    let own = "a model of your own crate is known to `cargo run --` in that crate";
-    let name = known_name(model, ENUM, all.names(), own)?;
+    let hint = "a model of your own crate is known to `cargo run --` in that crate";
+    let name = known_name(model, ENUM, all.names(), hint)?;
     all.read(name, model).unwrap_or_else(|| Err(ParseError::unknown("model", name, all.names())))
 }
 
 /// Returns the variant name at `node`, which must be in `known`. For an unknown name with no close match, the error
-/// uses `own` as a hint on registering custom types.
+/// uses `hint` as a hint on registering custom types.
 pub(super) fn known_name<'a>(
     node: &'a Node,
     kind: &str,
     known: &[&str],
-    own: &str,
+    hint: &str,
 ) -> Result<&'a str, ParseError> {
     let is_other = node.name().is_some_and(|name| !known.contains(&name));
-    variant_name(node, kind, known).map_err(|problem| if is_other { problem.or_help(own) } else { problem })
+    variant_name(node, kind, known).map_err(|problem| if is_other { problem.or_help(hint) } else { problem })
 }
 
 /// Parses a custom check from a syntax node. Returns `None` if the node does not name a registered custom check.

@@ -24,7 +24,7 @@ pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
     if parse::document(text, 0).and_then(|mut root| renamer.value(&mut root, shape)).is_err() {
         return text.to_string();
     }
-    splice(text, renamer.renamed.iter().map(|(place, name)| (place.start, place.end, *name)))
+    splice(text, renamer.renamed.iter().map(|(span, name)| (span.start, span.end, *name)))
 }
 
 /// A path with the standard names. With the tree, the path may omit the names of variants, as overrides may.
@@ -169,13 +169,13 @@ impl Renamer {
     }
 
     fn variant(&mut self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
-        let (name, place) = match &mut node.kind {
+        let (name, span) = match &mut node.kind {
             Kind::Word(word) => (word, node.span),
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => (&mut name.text, name.span),
             _ => return Ok(()),
         };
         let Some(variant) = Member::find(variants, name) else { return Ok(()) };
-        self.rename(name, place, &variant);
+        self.rename(name, span, &variant);
         let renamed = match &mut node.kind {
             Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),
             // A struct or a tuple may stand in the variant's own brackets.
@@ -186,10 +186,10 @@ impl Renamer {
         renamed.map_err(|problem| problem.within(variant.name))
     }
 
-    fn rename(&mut self, name: &mut String, place: SourceSpan, member: &Member) {
+    fn rename(&mut self, name: &mut String, span: SourceSpan, member: &Member) {
         if name != member.name {
             *name = member.name.to_string();
-            self.renamed.push((place, member.name));
+            self.renamed.push((span, member.name));
         }
     }
 }

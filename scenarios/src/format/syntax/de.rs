@@ -112,21 +112,21 @@ impl<'a> NodeDeserializer<'a> {
     }
 
     /// Parses the node as an integer that fits `u64` or `i64`.
-    fn to_integer(&self, expected: &dyn Expected) -> Read<Integer> {
+    fn read_integer(&self, expected: &dyn Expected) -> Read<Integer> {
         let number = match &self.node.kind {
             Kind::Number(text) => parse_integer(text),
             _ => None,
         };
-        let own = number.and_then(|n| match (u64::try_from(n), i64::try_from(n)) {
+        let integer = number.and_then(|n| match (u64::try_from(n), i64::try_from(n)) {
             (Ok(n), _) => Some(Integer::Natural(n)),
             (_, Ok(n)) => Some(Integer::Negative(n)),
             _ => None,
         });
-        own.ok_or_else(|| ParseError::mismatch(self.node, expected))
+        integer.ok_or_else(|| ParseError::mismatch(self.node, expected))
     }
 
     fn integer<V: Visitor<'a>>(self, visitor: V) -> Read<V::Value> {
-        let read = match self.to_integer(&visitor)? {
+        let read = match self.read_integer(&visitor)? {
             Integer::Natural(n) => visitor.visit_u64(n),
             Integer::Negative(n) => visitor.visit_i64(n),
         };
@@ -289,15 +289,15 @@ impl<'a> Deserializer<'a> for NodeDeserializer<'a> {
 
     /// Supports quantity types, which accept either a number or a string.
     fn deserialize_any<V: Visitor<'a>>(self, visitor: V) -> Read<V::Value> {
-        let place = self.node.span;
+        let span = self.node.span;
         match &self.node.kind {
             Kind::Word(word) if is_not_finite(word) => Err(self.not_finite(word)),
             Kind::Number(text) => match parse_integer(text) {
                 Some(_) => self.integer(visitor),
-                None => visitor.visit_f64(self.float()?).map_err(|problem: ParseError| problem.at(place)),
+                None => visitor.visit_f64(self.float()?).map_err(|problem: ParseError| problem.at(span)),
             },
             Kind::Quantity(text) | Kind::Text(text) => {
-                visitor.visit_str(text).map_err(|problem: ParseError| problem.at(place))
+                visitor.visit_str(text).map_err(|problem: ParseError| problem.at(span))
             }
             _ => Err(ParseError::mismatch(self.node, &visitor)),
         }
@@ -440,8 +440,8 @@ impl Items<'_> {
 
     /// Attributes an error to the most recently read item.
     fn blame(&self, problem: ParseError) -> ParseError {
-        let place = self.next - 1;
-        problem.at(self.items[place].head()).within(format!("[{place}]"))
+        let index = self.next - 1;
+        problem.at(self.items[index].head()).within(format!("[{index}]"))
     }
 }
 

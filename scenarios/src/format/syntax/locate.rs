@@ -63,11 +63,11 @@ fn find<'a>(root: &'a Node, path: &str) -> (&'a Node, bool) {
 pub(crate) fn step<'a>(node: &'a Node, segment: &Segment) -> Option<&'a Node> {
     match (&segment.step, &node.kind) {
         (Step::Name(name), _) if node.field(name).is_some() => node.field(name),
-        (Step::Name(name), Kind::Tuple(Some(own), items)) if *name == own.text => {
+        (Step::Name(name), Kind::Tuple(Some(actual), items)) if *name == actual.text => {
             Some(if let [only] = items.as_slice() { only } else { node })
         }
-        (Step::Name(name), Kind::Record(Some(own), _)) if *name == own.text => Some(node),
-        (Step::Name(name), Kind::Word(own)) if name == own => Some(node),
+        (Step::Name(name), Kind::Record(Some(actual), _)) if *name == actual.text => Some(node),
+        (Step::Name(name), Kind::Word(actual)) if name == actual => Some(node),
         (Step::Index(index), Kind::List(items)) => items.get(*index),
         (Step::Index(index), Kind::Tuple(_, items)) if items.len() > 1 => items.get(*index),
         (_, Kind::Tuple(Some(_), items)) if items.len() == 1 => step(&items[0], segment),

@@ -103,7 +103,7 @@ impl Document {
             let found = parse::value_from(&text, self.sources.len() as u32, 0);
             self.sources.push(Source { label: "a fault plan".into(), text });
             match found.map_err(|problem| Diagnostic::new(problem, &self.sources))?.kind {
-                Kind::List(own) => expanded.extend(own),
+                Kind::List(inner) => expanded.extend(inner),
                 _ => expanded.push(item),
             }
         }

@@ -31,7 +31,7 @@ fn insert(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), 
     let adds = line[..equals].ends_with('+');
     let end = equals - usize::from(adds);
     let mut segments =
-        path::parse(&line[..end]).map_err(|(at, why)| ParseError::new(why).at(span(at, end)))?;
+        path::parse(&line[..end]).map_err(|(at, reason)| ParseError::new(reason).at(span(at, end)))?;
     standardize_segments(&mut segments, Some(root), shape);
     let value = value(line, source, equals + 1).map_err(|problem| problem.within(line[..end].trim()))?;
     if !adds {
@@ -134,17 +134,17 @@ fn put_field(
     let span = SourceSpan { source, start: segment.start, end: segment.end };
     let refuse = |message: String| ParseError::new(message).at(span).within(line[..segment.end].to_string());
     match &mut node.kind {
-        Kind::Record(own, fields) => {
+        Kind::Record(tag, fields) => {
             if let Some((_, field)) = fields.iter_mut().find(|(field, _)| field.text == name) {
                 return put(field, segments, depth + 1, value, source, line);
             }
-            if own.as_ref().is_some_and(|own| own.text == name) {
+            if tag.as_ref().is_some_and(|tag| tag.text == name) {
                 return put_in_variant(node, segments, depth, value, source, line);
             }
-            if let Some(own) = own
+            if let Some(tag) = tag
                 && name.starts_with(char::is_uppercase)
             {
-                return Err(refuse(format!("here is `{}(…)`, not `{name}`", own.text)));
+                return Err(refuse(format!("here is `{}(…)`, not `{name}`", tag.text)));
             }
             let mut field = Node { span, kind: Kind::Tuple(None, Vec::new()) };
             // The field did not exist, so a misspelled name is the likeliest cause of an error.
@@ -163,8 +163,8 @@ fn put_field(
             entries.push((Node { span, kind: Kind::Text(name.to_string()) }, entry));
             Ok(())
         }
-        Kind::Tuple(Some(own), items) if name == own.text || items.len() == 1 => {
-            let own_name = name == own.text;
+        Kind::Tuple(Some(tag), items) if name == tag.text || items.len() == 1 => {
+            let own_name = name == tag.text;
             match items.as_mut_slice() {
                 [only] => put(only, segments, depth + usize::from(own_name), value, source, line),
                 _ => put_in_variant(node, segments, depth, value, source, line),
@@ -172,18 +172,18 @@ fn put_field(
         }
         Kind::Tuple(None, items) if items.is_empty() && name.starts_with(char::is_uppercase) => {
             // The node is an empty placeholder, and only variant names are capitalized, so create a variant.
-            let own = Name { text: name.to_string(), span };
-            *node = Node { span, kind: Kind::Tuple(Some(own), Vec::new()) };
+            let tag = Name { text: name.to_string(), span };
+            *node = Node { span, kind: Kind::Tuple(Some(tag), Vec::new()) };
             put_in_variant(node, segments, depth, value, source, line)
         }
-        Kind::Tuple(own, items) if items.is_empty() => {
+        Kind::Tuple(tag, items) if items.is_empty() => {
             let mut field = Node { span, kind: Kind::Tuple(None, Vec::new()) };
             put(&mut field, segments, depth + 1, value, source, line)?;
-            node.kind = Kind::Record(own.take(), vec![(Name { text: name.to_string(), span }, field)]);
+            node.kind = Kind::Record(tag.take(), vec![(Name { text: name.to_string(), span }, field)]);
             Ok(())
         }
-        Kind::Word(own) if name == own => {
-            let name = Name { text: own.clone(), span: node.span };
+        Kind::Word(tag) if name == tag => {
+            let name = Name { text: tag.clone(), span: node.span };
             node.kind = Kind::Tuple(Some(name), Vec::new());
             put_in_variant(node, segments, depth, value, source, line)
         }
@@ -197,7 +197,7 @@ fn misnamed(
     fields: &[(Name, Node)],
     refuse: &dyn Fn(String) -> ParseError,
 ) -> Option<ParseError> {
-    let near = nearest(name, fields.iter().map(|(own, _)| own.text.as_str()))?;
+    let near = nearest(name, fields.iter().map(|(field, _)| field.text.as_str()))?;
     Some(refuse(format!("there is no `{name}` here")).help(format!("did you mean `{near}`?")))
 }
 

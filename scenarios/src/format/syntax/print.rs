@@ -127,15 +127,15 @@ fn occurrences(root: &Node, field: &[Step]) -> Vec<(Items, String)> {
 
 /// Returns the text of the field occurrence at the given item indexes.
 fn text_at(root: &Node, field: &[Step], items: &Items) -> Option<String> {
-    occurrences(root, field).into_iter().find(|(own, _)| own == items).map(|(_, text)| text)
+    occurrences(root, field).into_iter().find(|(other, _)| other == items).map(|(_, text)| text)
 }
 
 /// Removes the field occurrence at the given item indexes.
 fn remove(node: &mut Node, field: &[Step], items: &[usize]) {
     match (field, &mut node.kind) {
-        ([Step::Field(_, name)], Kind::Record(_, fields)) => fields.retain(|(own, _)| own.text != *name),
+        ([Step::Field(_, name)], Kind::Record(_, fields)) => fields.retain(|(key, _)| key.text != *name),
         ([Step::Field(_, name), rest @ ..], Kind::Record(_, fields)) => {
-            let named = fields.iter_mut().find(|(own, _)| own.text == *name);
+            let named = fields.iter_mut().find(|(key, _)| key.text == *name);
             named.into_iter().for_each(|(_, value)| remove(value, rest, items));
         }
         ([Step::Item, rest @ ..], _) => {

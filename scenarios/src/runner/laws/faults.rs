@@ -50,7 +50,7 @@ impl Observer<AnyNode> for BehaviourHash {
                 NodeInput::Synced(sync, result) => self.add(at, (node, sync, result)),
                 NodeInput::Faster | NodeInput::Slower { .. } => {}
             },
-            SimEvent::Dropped { from, to, kind, why } => self.add(at, (from, to, kind, why)),
+            SimEvent::Dropped { from, to, kind, why: reason } => self.add(at, (from, to, kind, reason)),
             SimEvent::Invoked(entry) => self.add(at, &entry.operation),
             SimEvent::Completed(entry) => self.add(at, format!("{:?}", entry.outcome)),
             _ => {}
@@ -130,7 +130,7 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
 fn faults(span: SimDuration) -> Vec<Fault> {
     let more = [format!("Slow(extra: \"{}ns\")", span.0), "Unusual(0)".into(), "Loss(\"0.1%\")".into()];
     let texts = samples(Fault::SHAPE, span).into_iter().chain(more);
-    let all = texts.map(|text| ron::from_str(&text).unwrap_or_else(|why| panic!("{text}: {why}")));
+    let all = texts.map(|text| ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}")));
     // A drift this small shifts a short timer by less than a nanosecond.
     all.filter(|fault| !matches!(fault, Fault::ClockDrift { ppm } if *ppm < 1000.0)).collect()
 }
@@ -176,13 +176,17 @@ impl Tally {
                 self.violations.push(format!("{case}: panics"));
                 continue;
             };
-            let Some(injection) = record.faults.iter().find(|own| own.line == others.len()) else { continue };
+            let Some(injection) = record.faults.iter().find(|injected| injected.line == others.len()) else {
+                continue;
+            };
             match (injection.no_effect(), after != before) {
                 (None, true) => *self.effective.entry(fault.name()).or_default() += 1,
                 (Some(_), false) => *self.marked.entry(fault.name()).or_default() += 1,
                 (None, false) if is_clock_fault(&fault) => self.ignored_clocks.push(case),
                 (None, false) => self.violations.push(format!("{case}: changes nothing, but is not marked")),
-                (Some(why), true) => self.violations.push(format!("{case}: changes the run, but \"{why}\"")),
+                (Some(reason), true) => {
+                    self.violations.push(format!("{case}: changes the run, but \"{reason}\""))
+                }
             }
         }
     }
@@ -278,7 +282,7 @@ fn example(model: &str, operations: &str, rest: &str) -> crate::runner::Outcome 
          retry: (timeout: \"1s\", attempts: 3), start: \"1s\", stop: Some(\"4s\"))])"
     );
     run(
-        &ValidScenario::parse("x", &text, &[]).unwrap_or_else(|why| panic!("{why}")),
+        &ValidScenario::parse("x", &text, &[]).unwrap_or_else(|reason| panic!("{reason}")),
         1,
         &RunOptions::default(),
     )

@@ -21,11 +21,13 @@ fn scenarios(per_model: usize) -> Vec<(&'static str, Scenario)> {
         library::names().into_iter().map(|name| (name, load(name, &[]).expect(name).scenario)).collect();
     let clients = |scenario: &Scenario| scenario.clients.iter().map(|group| group.count).sum::<u32>();
     // Most faults need several nodes, and some need clients.
-    all.sort_by_key(|(_, own)| (own.cluster.nodes < 3, clients(own) == 0, own.cluster.nodes + clients(own)));
+    all.sort_by_key(|(_, item)| {
+        (item.cluster.nodes < 3, clients(item) == 0, item.cluster.nodes + clients(item))
+    });
     let mut chosen = Vec::new();
     for model in &registry::models().entries {
-        let own = all.iter().filter(|(_, scenario)| scenario.model.name() == model.name);
-        let short = own.filter_map(|(name, scenario)| Some((*name, shortened(scenario.clone())?)));
+        let item = all.iter().filter(|(_, scenario)| scenario.model.name() == model.name);
+        let short = item.filter_map(|(name, scenario)| Some((*name, shortened(scenario.clone())?)));
         let before = chosen.len();
         chosen.extend(short.take(per_model));
         if chosen.len() == before {
@@ -34,7 +36,8 @@ fn scenarios(per_model: usize) -> Vec<(&'static str, Scenario)> {
                  run: (duration: \"60s\"), checks: [])",
                 model.name
             );
-            let loaded = ValidScenario::parse(model.name, &text, &[]).unwrap_or_else(|why| panic!("{why}"));
+            let loaded =
+                ValidScenario::parse(model.name, &text, &[]).unwrap_or_else(|reason| panic!("{reason}"));
             chosen.push((model.name, shortened(loaded.scenario).expect(model.name)));
         }
     }

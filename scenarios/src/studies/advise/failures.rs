@@ -119,7 +119,8 @@ fn members(design: &Design, location: u32, count: u32) -> Vec<String> {
         Coordinator::Master if count < 3 => Some(0),
         _ => None,
     };
-    let coordinator = design.architecture.coordinator.filter(|own| slot(own).is_some_and(|at| is_there(&at)));
+    let coordinator =
+        design.architecture.coordinator.filter(|site| slot(site).is_some_and(|at| is_there(&at)));
     let with_data = (0..design.nodes).filter(is_there).map(|node| format!("n{node}"));
     with_data.chain(coordinator.map(Coordinator::node)).collect()
 }

@@ -209,8 +209,8 @@ pub(super) fn zone_names(count: u32) -> Vec<String> {
 fn zones<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     let node = tree_of(deserializer)?;
     let names = match node.kind {
-        Kind::Number(_) => read_by(&node, |own| u32::deserialize(own)).map(zone_names),
-        _ => read_by(&node, |own| Vec::deserialize(own)),
+        Kind::Number(_) => read_by(&node, |reader| u32::deserialize(reader)).map(zone_names),
+        _ => read_by(&node, |reader| Vec::deserialize(reader)),
     };
     names.map_err(raise)
 }
@@ -218,8 +218,8 @@ fn zones<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::E
 /// The path of an invalid field, and the reason.
 type Invalid = (String, String);
 
-fn fail(path: &str, why: String) -> Result<(), Invalid> {
-    Err((path.to_string(), why))
+fn fail(path: &str, reason: String) -> Result<(), Invalid> {
+    Err((path.to_string(), reason))
 }
 
 impl Requirements {
@@ -237,7 +237,7 @@ impl Requirements {
     fn validate_in(&self, document: &Document) -> Result<(), ScenarioError> {
         let valid = self.validate_amounts().and_then(|()| self.validate_sites());
         let regions: Vec<String> = self.regions.iter().chain(&self.witness).cloned().collect();
-        Ok(valid.map_err(|(path, why)| document.error_at(&path, &why, &regions))?)
+        Ok(valid.map_err(|(path, reason)| document.error_at(&path, &reason, &regions))?)
     }
 
     fn validate_amounts(&self) -> Result<(), Invalid> {
@@ -259,7 +259,7 @@ impl Requirements {
                 return fail(field, format!("{min} to {max}, found {span}"));
             }
         }
-        self.prices.check().or_else(|(field, why)| fail(&format!("prices.{field}"), why))
+        self.prices.check().or_else(|(field, reason)| fail(&format!("prices.{field}"), reason))
     }
 
     fn validate_sites(&self) -> Result<(), Invalid> {
@@ -272,7 +272,7 @@ impl Requirements {
             }
         }
         for (i, failure) in self.survives.iter().enumerate() {
-            let why = match failure {
+            let reason = match failure {
                 Disaster::Zone if self.zones.len() == 1 && self.regions.len() < 2 => {
                     "Zone needs two zones or more; write `zones: 3`".to_string()
                 }
@@ -281,12 +281,12 @@ impl Requirements {
                 }
                 _ => continue,
             };
-            return fail(&format!("survives[{i}]"), why);
+            return fail(&format!("survives[{i}]"), reason);
         }
         if self.witness.as_ref().is_some_and(|name| self.regions.is_empty() || self.regions.contains(name)) {
-            let why =
+            let reason =
                 "the witness needs a region of its own; `regions` names only those with clients and data";
-            return fail("witness", why.into());
+            return fail("witness", reason.into());
         }
         let is_known = |name: &String| self.regions.contains(name) || self.witness.as_ref() == Some(name);
         for (i, (a, b, _)) in self.rtt.iter().enumerate() {
@@ -295,7 +295,7 @@ impl Requirements {
             }
         }
         match Sites::of(self).topology().map(|topology| topology.validate()) {
-            Some(Err(why)) => fail("rtt", why.strip_prefix("rtt: ").unwrap_or(&why).to_string()),
+            Some(Err(reason)) => fail("rtt", reason.strip_prefix("rtt: ").unwrap_or(&reason).to_string()),
             _ => Ok(()),
         }
     }

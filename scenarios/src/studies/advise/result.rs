@@ -205,7 +205,7 @@ impl Evaluator<'_> {
                 }
                 // Relax the requirement only as far as the other candidate needs.
                 let shown =
-                    other.filter(|_| relaxes).and_then(|own| self.worst_observed(subject, own, seeds));
+                    other.filter(|_| relaxes).and_then(|index| self.worst_observed(subject, index, seeds));
                 let needs = shown.map_or(needs.clone(), |span| with_bound(&needs, subject, span));
                 found.push(Change { subject, value: value(&needs, subject), relaxes, choice: other });
             }

@@ -18,8 +18,8 @@ pub fn format_ms(ms: Option<f64>) -> String {
 
 /// Returns the lower-case name of a consistency level.
 #[must_use]
-pub fn consistency_name(own: Consistency) -> &'static str {
-    match own {
+pub fn consistency_name(level: Consistency) -> &'static str {
+    match level {
         Consistency::Linearizable => "linearizable",
         Consistency::Session => "session",
         Consistency::Eventual => "eventual",
@@ -36,7 +36,7 @@ pub fn format_cost(cost: Option<f64>) -> String {
 fn reason(
     needs: &BasicRequirements,
     architecture: &Architecture,
-    own: &Evidence,
+    evidence: &Evidence,
     subject: Subject,
 ) -> String {
     let slow = |kind: &str, mean: Option<f64>, limit: Option<SimDuration>| match limit.unwrap_or_default() {
@@ -52,20 +52,20 @@ fn reason(
             format!("its reads are not always {wanted}{what}")
         }
         Subject::Load => "cannot keep up with the load".into(),
-        Subject::Reads => slow("reads", own.latency_ms[0], needs.read_p99),
-        Subject::Writes => slow("writes", own.latency_ms[1], needs.write_p99),
-        Subject::Downtime if own.outage_ms.is_some_and(|ms| ms <= needs.downtime.as_ms_f64()) => {
+        Subject::Reads => slow("reads", evidence.latency_ms[0], needs.read_p99),
+        Subject::Writes => slow("writes", evidence.latency_ms[1], needs.write_p99),
+        Subject::Downtime if evidence.outage_ms.is_some_and(|ms| ms <= needs.downtime.as_ms_f64()) => {
             "a planned failure was not injected".into()
         }
         Subject::Downtime => {
-            format!("{} without service (limit: {})", format_ms(own.outage_ms), needs.downtime)
+            format!("{} without service (limit: {})", format_ms(evidence.outage_ms), needs.downtime)
         }
-        Subject::Loss => match own.lost {
+        Subject::Loss => match evidence.lost {
             None => "its replicas do not agree in the end".into(),
             Some(0.0) => "some keys cannot be read in the end".into(),
             Some(_) if !architecture.is_replicated() => "loses all data with its disk".into(),
             Some(lost) => {
-                let stretch = own.stretch_ms.filter(|ms| *ms > 0.0);
+                let stretch = evidence.stretch_ms.filter(|ms| *ms > 0.0);
                 let stretch =
                     stretch.map_or(String::new(), |ms| format!(" of the last {}", format_ms(Some(ms))));
                 format!("loses up to {lost:.0} acknowledged writes{stretch} (limit: {})", needs.data_loss)
@@ -78,12 +78,12 @@ impl Advice {
     /// Returns the reasons why a candidate is rejected. Empty if it qualifies.
     #[must_use]
     pub fn reasons(&self, study: &Study, candidate: usize) -> Vec<String> {
-        let (own, all) = (&self.evidence[candidate], self.comparison.seeds.len() as u64);
+        let (evidence, all) = (&self.evidence[candidate], self.comparison.seeds.len() as u64);
         let words = |(subject, count, seed): &(Subject, u64, u64)| {
-            let reason = reason(&study.needs, &study.designs[candidate].0, own, *subject);
+            let reason = reason(&study.needs, &study.designs[candidate].0, evidence, *subject);
             if *count == all { reason } else { format!("{reason}, in {count} of {all} runs (seed {seed})") }
         };
-        own.misses.iter().map(words).collect()
+        evidence.misses.iter().map(words).collect()
     }
 
     /// Returns one line per rejected candidate, with the reasons. Sizes of one architecture that miss the same
@@ -119,12 +119,12 @@ impl Advice {
         let Some(other) = choice else {
             return format!("{asked}: no candidate meets all requirements");
         };
-        let own = &self.evidence[*other];
-        let [reads, writes] = own.latency_ms.map(format_ms);
+        let evidence = &self.evidence[*other];
+        let [reads, writes] = evidence.latency_ms.map(format_ms);
         format!(
             "{asked}: choose {} (reads {reads}, writes {writes}, cost {})",
             self.labels[*other],
-            format_cost(own.cost)
+            format_cost(evidence.cost)
         )
     }
 
@@ -132,30 +132,30 @@ impl Advice {
     #[must_use]
     pub fn to_json(&self, study: &Study) -> Value {
         let candidate = |index: usize| {
-            let (own, (architecture, nodes)) = (&self.evidence[index], &study.designs[index]);
+            let (item, (architecture, nodes)) = (&self.evidence[index], &study.designs[index]);
             json!({
                 "label": self.labels[index],
                 "architecture": architecture.name,
                 "about": architecture.about,
                 "products": architecture.products,
                 "nodes": nodes,
-                "read_ms_p99": own.latency_ms[0],
-                "write_ms_p99": own.latency_ms[1],
-                "outage_ms_longest": own.outage_ms,
-                "lost_writes": own.lost,
-                "recovery_point_ms": own.stretch_ms,
-                "consistency": consistency_name(own.consistency),
-                "cost_per_hour": own.cost,
-                "fits": own.misses.is_empty(),
+                "read_ms_p99": item.latency_ms[0],
+                "write_ms_p99": item.latency_ms[1],
+                "outage_ms_longest": item.outage_ms,
+                "lost_writes": item.lost,
+                "recovery_point_ms": item.stretch_ms,
+                "consistency": consistency_name(item.consistency),
+                "cost_per_hour": item.cost,
+                "fits": item.misses.is_empty(),
                 "reasons": self.reasons(study, index),
             })
         };
-        let change = |own: &Change| {
+        let change = |item: &Change| {
             json!({
-                "field": own.subject.field(),
-                "value": own.value,
-                "relaxes": own.relaxes,
-                "recommended": own.choice.map(|index| self.labels[index].clone()),
+                "field": item.subject.field(),
+                "value": item.value,
+                "relaxes": item.relaxes,
+                "recommended": item.choice.map(|index| self.labels[index].clone()),
             })
         };
         json!({

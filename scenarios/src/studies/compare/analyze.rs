@@ -29,7 +29,7 @@ pub(super) fn judge(plan: &Plan, runs: &RunTable, until: u64, stopped: bool) -> 
     };
     let bad: Vec<Vec<u64>> = (0..count).map(|c| those(c, |world| !world.as_expected)).collect();
     let failed: Vec<u64> = (0..count).map(|c| those(c, RunSummary::has_failed).len() as u64).collect();
-    let unexpected: Vec<u64> = bad.iter().map(|own| own.len() as u64).collect();
+    let unexpected: Vec<u64> = bad.iter().map(|item| item.len() as u64).collect();
     let mut metrics = IndexMap::new();
     for wanted in selected_metrics(plan, runs, &seeds) {
         if let Some(comparison) = metric(plan, runs, &seeds, &wanted) {
@@ -54,9 +54,9 @@ pub(super) fn judge(plan: &Plan, runs: &RunTable, until: u64, stopped: bool) -> 
             .collect(),
         labels,
         baseline: plan.baseline,
-        larger: dominance::larger(&plan.candidates.iter().map(|own| &own.loaded).collect::<Vec<_>>()),
+        larger: dominance::larger(&plan.candidates.iter().map(|item| &item.loaded).collect::<Vec<_>>()),
         seeds,
-        unexpected_first: bad.iter().map(|own| own.first().copied()).collect(),
+        unexpected_first: bad.iter().map(|item| item.first().copied()).collect(),
         unexpected,
         failed,
         outages,
@@ -80,9 +80,12 @@ fn bound(
 ) -> Bound {
     let kept = |candidate: usize| {
         // A confidence interval needs at least two runs.
-        let own =
-            metrics.get(&requirement.metric).map(|m| m.candidates[candidate]).filter(|own| own.runs > 1)?;
-        let ends = [own.mean - own.ci95, own.mean + own.ci95].map(|end| requirement.holds(end));
+        let summary = metrics
+            .get(&requirement.metric)
+            .map(|m| m.candidates[candidate])
+            .filter(|summary| summary.runs > 1)?;
+        let ends =
+            [summary.mean - summary.ci95, summary.mean + summary.ci95].map(|end| requirement.holds(end));
         (ends[0] == ends[1]).then_some(ends[0])
     };
     let broken = |candidate: usize| {
@@ -123,12 +126,12 @@ fn metric(plan: &Plan, runs: &RunTable, seeds: &[u64], wanted: &Metric) -> Optio
     let values: Vec<Vec<f64>> = (0..count).filter_map(|c| runs.values(&seeds, c, &wanted.name)).collect();
     // With a data-dependent stopping rule, the confidence interval must use only the first stage's variance.
     let first = plan.precision.map(|_| seeds.iter().filter(|seed| **seed < plan.seeds.end).count());
-    let difference = |own: &Vec<f64>, other: &Vec<f64>| difference(own, other, first);
+    let difference = |samples: &Vec<f64>, other: &Vec<f64>| difference(samples, other, first);
     let base = &values[plan.baseline];
     Some(MetricComparison {
         missing,
-        candidates: values.iter().filter_map(|own| Summary::of(own.clone())).collect(),
-        differences: values.iter().map(|own| difference(own, base)).collect(),
+        candidates: values.iter().filter_map(|samples| Summary::of(samples.clone())).collect(),
+        differences: values.iter().map(|samples| difference(samples, base)).collect(),
         p_adjusted: vec![1.0; count],
         values,
         better: wanted.better,
@@ -137,10 +140,10 @@ fn metric(plan: &Plan, runs: &RunTable, seeds: &[u64], wanted: &Metric) -> Optio
     })
 }
 
-fn difference(own: &[f64], other: &[f64], first_stage: Option<usize>) -> Difference {
-    let plain = Difference::of(own, other);
+fn difference(samples: &[f64], other: &[f64], first_stage: Option<usize>) -> Difference {
+    let plain = Difference::of(samples, other);
     let Some(first) = first_stage else { return plain };
-    let each: Vec<f64> = own.iter().zip(other).map(|(a, b)| a - b).collect();
+    let each: Vec<f64> = samples.iter().zip(other).map(|(a, b)| a - b).collect();
     plain.stopped(&each, first)
 }
 

@@ -166,8 +166,8 @@ impl Comparison {
 
     fn bound_json(&self, bound: &Bound) -> Value {
         let of = |wanted: Option<bool>| {
-            let own = self.labels.iter().zip(&bound.kept).filter(|(_, kept)| **kept == wanted);
-            own.map(|(label, _)| label.clone()).collect::<Vec<_>>()
+            let matching = self.labels.iter().zip(&bound.kept).filter(|(_, kept)| **kept == wanted);
+            matching.map(|(label, _)| label.clone()).collect::<Vec<_>>()
         };
         json!({ "bound": bound.text, "kept": of(Some(true)), "broken": of(Some(false)), "unclear": of(None),
                 "broken_worlds": bound.broken_worlds })
@@ -196,17 +196,17 @@ impl Comparison {
                 })
             })
             .collect();
-        let own: serde_json::Map<String, Value> = self
+        let by_label: serde_json::Map<String, Value> = self
             .labels
             .iter()
             .zip(&metric.candidates)
             .map(|(label, summary)| (label.clone(), summary_json(summary)))
             .collect();
-        let label = |place: &usize| self.labels[*place].clone();
+        let label = |index: &usize| self.labels[*index].clone();
         json!({
             "better": direction_name(metric.better),
             "worlds": metric.candidates[self.baseline].runs,
-            "candidates": own,
+            "candidates": by_label,
             "pairs": pairs,
             "best": metric.best.as_ref().map(label),
             "not_told_from_best": metric.alike.iter().map(label).collect::<Vec<_>>(),
@@ -234,8 +234,8 @@ pub(super) fn pairs(candidates: usize, metrics: usize) -> usize {
 /// The candidate must have the fewest unexpected verdicts. If it has failures, no candidate tied with it may be free of
 /// failures. This matters when a scenario expects a violation that only some candidates have.
 pub(crate) fn is_sound(all: &[(u64, u64)], (surprised, failed): (u64, u64)) -> bool {
-    let least = all.iter().map(|(surprised, _)| *surprised).min().unwrap_or(0);
-    surprised <= least && (failed == 0 || !all.contains(&(least, 0)))
+    let min = all.iter().map(|(surprised, _)| *surprised).min().unwrap_or(0);
+    surprised <= min && (failed == 0 || !all.contains(&(min, 0)))
 }
 
 /// Returns each candidate's `(unexpected, failed)` counts for [`is_sound`].
@@ -248,10 +248,10 @@ pub(super) fn failure_counts(
     failed: &[u64],
     outages: &[Vec<u64>],
 ) -> Vec<(u64, u64)> {
-    let own = |((unexpected, failed), outages): ((&u64, &u64), &Vec<u64>)| {
+    let count = |((unexpected, failed), outages): ((&u64, &u64), &Vec<u64>)| {
         let outages = outages.len() as u64;
         let is_mostly_out = outages * 2 > runs;
         (unexpected + if is_mostly_out { runs } else { 0 }, (*failed).max(outages))
     };
-    unexpected.iter().zip(failed).zip(outages).map(own).collect()
+    unexpected.iter().zip(failed).zip(outages).map(count).collect()
 }

@@ -34,8 +34,8 @@ pub(crate) fn is_within_margin(better: Better, mean: f64, best: f64, margin: f64
 }
 
 /// Serializes a candidate's scenario without `about` and `shows`, which do not affect the system.
-fn settings(own: &ValidScenario) -> Value {
-    let plain = Scenario { about: String::new(), shows: Vec::new(), ..own.scenario.clone() };
+fn settings(loaded: &ValidScenario) -> Value {
+    let plain = Scenario { about: String::new(), shows: Vec::new(), ..loaded.scenario.clone() };
     serde_json::to_value(plain).unwrap_or_default()
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn smaller<'l>(
     let than = settings(than);
     candidates
         .enumerate()
-        .filter(|(_, own)| only_larger(&settings(own), &than, implied))
+        .filter(|(_, candidate)| only_larger(&settings(candidate), &than, implied))
         .map(|(index, _)| index)
         .collect()
 }
@@ -58,10 +58,10 @@ pub(super) fn larger(candidates: &[&ValidScenario]) -> Vec<Vec<usize>> {
     if candidates.windows(2).all(|pair| pair[0].hash == pair[1].hash) {
         return vec![Vec::new(); candidates.len()];
     }
-    let all: Vec<Value> = candidates.iter().map(|own| settings(own)).collect();
-    let larger_than = |(candidate, own): (&&ValidScenario, &Value)| {
+    let all: Vec<Value> = candidates.iter().map(|item| settings(item)).collect();
+    let larger_than = |(candidate, item): (&&ValidScenario, &Value)| {
         let implied = implied_sizes(&candidate.scenario.model);
-        (0..all.len()).filter(|other| only_larger(own, &all[*other], implied)).collect()
+        (0..all.len()).filter(|other| only_larger(item, &all[*other], implied)).collect()
     };
     candidates.iter().zip(&all).map(larger_than).collect()
 }
@@ -154,8 +154,8 @@ impl Comparison {
     /// Returns a sentence that names the smallest candidate that passes its scenario's checks in every run. Returns
     /// `None` unless candidates differ in size or cost and all have threshold checks.
     pub(super) fn smallest_passing(&self, candidates: &[&ValidScenario]) -> Option<String> {
-        let bounds = |own: &&ValidScenario| {
-            own.scenario.all_checks().any(|check| {
+        let bounds = |loaded: &&ValidScenario| {
+            loaded.scenario.all_checks().any(|check| {
                 matches!(
                     check,
                     CheckSpec::Available(_)
@@ -195,7 +195,7 @@ mod tests {
     fn sizes(name: &str, sets: &[&[&str]]) -> Vec<Vec<usize>> {
         let load = |set: &&[&str]| {
             let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-            load(name, &set).unwrap_or_else(|why| panic!("{why}"))
+            load(name, &set).unwrap_or_else(|reason| panic!("{reason}"))
         };
         let all: Vec<_> = sets.iter().map(load).collect();
         larger(&all.iter().collect::<Vec<_>>())

@@ -121,8 +121,8 @@ fn comparison_text(name: &str) -> Result<Option<String>, ScenarioError> {
     }
     match files::read(Path::new(name)) {
         Ok(text) => Ok(compared_scenarios(&text, name).is_some().then_some(text)),
-        Err(why) if why.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(why) => Err(ScenarioError::Unreadable { path: name.to_string(), why }),
+        Err(reason) if reason.kind() == std::io::ErrorKind::NotFound => Ok(None),
+        Err(reason) => Err(ScenarioError::Unreadable { path: name.to_string(), why: reason }),
     }
 }
 
@@ -132,12 +132,12 @@ fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError
     let mut vary = Vec::new();
     for (i, field) in file.vary.iter().enumerate() {
         let parsed = field.parse::<Vary>();
-        vary.push(parsed.map_err(|why| document.error_at(&format!("vary[{i}]"), &why, &[]))?);
+        vary.push(parsed.map_err(|reason| document.error_at(&format!("vary[{i}]"), &reason, &[]))?);
     }
     let mut bounds = Vec::new();
     for (i, bound) in file.require.iter().enumerate() {
         let parsed = bound.parse::<Requirement>();
-        bounds.push(parsed.map_err(|why| document.error_at(&format!("require[{i}]"), &why, &[]))?);
+        bounds.push(parsed.map_err(|reason| document.error_at(&format!("require[{i}]"), &reason, &[]))?);
     }
     if !bounds.is_empty() && file.metrics.is_empty() {
         return Err(document
@@ -217,8 +217,8 @@ mod tests {
             (format!("(about: \"x\", {two}, vary: [\"a=1,1\"])"), "given twice"),
             ("(about: \"x\", candidates: [(scenario: \"solo/restrat\")])".into(), "solo/restart"),
         ] {
-            let why = read("mine", &text).expect_err(part).to_string();
-            assert!(why.contains(part), "{part}: {why}");
+            let reason = read("mine", &text).expect_err(part).to_string();
+            assert!(reason.contains(part), "{part}: {reason}");
         }
     }
 }

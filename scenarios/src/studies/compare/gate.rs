@@ -153,7 +153,7 @@ mod tests {
     use super::Gate;
 
     fn read(text: &str) -> (bool, f64, bool) {
-        let gate: Gate = text.parse().unwrap_or_else(|why| panic!("{text}: {why}"));
+        let gate: Gate = text.parse().unwrap_or_else(|reason| panic!("{text}: {reason}"));
         (gate.is_upper_bound, gate.bound, gate.relative)
     }
 
@@ -179,8 +179,8 @@ mod tests {
             ("throughput_per_s<=+5%", "write throughput_per_s>=-5%"),
             ("<=+5%", "expected how much worse"),
         ] {
-            let why = text.parse::<Gate>().expect_err(text);
-            assert!(why.contains(says), "{text}: {why}");
+            let reason = text.parse::<Gate>().expect_err(text);
+            assert!(reason.contains(says), "{text}: {reason}");
         }
     }
 }

@@ -57,15 +57,15 @@ impl GateResult {
     /// Encodes the result as JSON.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let told = (self.difference.worlds > 0).then_some(self.difference);
+        let measured = (self.difference.worlds > 0).then_some(self.difference);
         json!({
             "gate": self.gate,
             "candidate": self.candidate,
             "passes": self.passes,
             "sure": self.is_sure,
-            "difference": told.map(|diff| diff.mean),
-            "relative": told.filter(|_| self.baseline != 0.0).map(|diff| diff.mean / self.baseline),
-            "ci95": told.filter(|diff| diff.worlds > 1).map(|diff| diff.ci95),
+            "difference": measured.map(|diff| diff.mean),
+            "relative": measured.filter(|_| self.baseline != 0.0).map(|diff| diff.mean / self.baseline),
+            "ci95": measured.filter(|diff| diff.worlds > 1).map(|diff| diff.ci95),
             "worlds": self.difference.worlds,
             "lacks": self.lacks,
             "gains": self.gains,

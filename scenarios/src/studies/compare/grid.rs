@@ -95,7 +95,7 @@ fn suggested(
         let Action::Set(set) = change.action else { continue };
         let all: Vec<String> = source.overrides.iter().chain(overrides).chain(&set).cloned().collect();
         let loaded = load(&source.scenario, &all)?;
-        let is_known = |own: &Candidate| own.loaded.hash == loaded.hash;
+        let is_known = |other: &Candidate| other.loaded.hash == loaded.hash;
         if is_known(written) || list.iter().any(is_known) {
             continue;
         }
@@ -104,7 +104,7 @@ fn suggested(
             None => set.clone(),
         };
         let label = set.iter().map(named).collect::<Vec<_>>().join(" ");
-        let is_taken = list.iter().any(|own| own.label == label);
+        let is_taken = list.iter().any(|other| other.label == label);
         list.push(Candidate { label: if is_taken { set.join(" ") } else { label }, loaded });
     }
     Ok(list)
@@ -180,9 +180,9 @@ mod tests {
         let list = candidates(&sources, &[], &[]).expect("candidates");
         assert!(list.len() > 1 && list[0].label == "raft/local-reads");
         assert!(
-            list.iter().any(|own| own.label == "reads=ReadIndex"),
+            list.iter().any(|candidate| candidate.label == "reads=ReadIndex"),
             "{:?}",
-            list.iter().map(|own| &own.label).collect::<Vec<_>>()
+            list.iter().map(|candidate| &candidate.label).collect::<Vec<_>>()
         );
     }
 

@@ -129,7 +129,7 @@ impl Plan {
         let mut needed = first.len() as u64;
         for metric in &self.metrics {
             let has = |seed: &u64| {
-                (0..self.candidates.len()).all(|own| runs.values(&[*seed], own, &metric.name).is_some())
+                (0..self.candidates.len()).all(|index| runs.values(&[*seed], index, &metric.name).is_some())
             };
             // If some runs lack the metric, scale up the number of seeds in proportion.
             let with_metric: Vec<u64> = first.iter().copied().filter(has).collect();
@@ -153,5 +153,5 @@ const PRECISION_FACTOR: f64 = 0.95;
 
 /// Pairs each candidate's scenario with its index, the form that a campaign takes.
 pub(crate) fn variants(candidates: &[Candidate]) -> Vec<(usize, &ValidScenario)> {
-    candidates.iter().enumerate().map(|(index, own)| (index, &own.loaded)).collect()
+    candidates.iter().enumerate().map(|(index, candidate)| (index, &candidate.loaded)).collect()
 }

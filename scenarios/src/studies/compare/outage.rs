@@ -22,7 +22,7 @@ impl Comparison {
     /// Returns whether every candidate has an outage in most runs, so that none can be recommended.
     #[must_use]
     pub fn is_outage(&self) -> bool {
-        !self.seeds.is_empty() && self.outages.iter().all(|own| own.len() * 2 > self.seeds.len())
+        !self.seeds.is_empty() && self.outages.iter().all(|outages| outages.len() * 2 > self.seeds.len())
     }
 
     /// Returns the `metastable` command that searches for a load and fault that bring down the best candidate. Returns
@@ -32,7 +32,8 @@ impl Comparison {
         let bests = || self.metrics.values().filter_map(|metric| Some((metric.best?, &metric.alike)));
         let is_good = |c: &usize| bests().all(|(best, alike)| best == *c || alike.contains(c));
         let best = bests().map(|(best, _)| best).find(is_good)?;
-        let is_saved = self.outages[best].is_empty() && self.outages.iter().any(|own| !own.is_empty());
+        let is_saved =
+            self.outages[best].is_empty() && self.outages.iter().any(|outages| !outages.is_empty());
         let (scenario, overrides, _) = &self.scenarios[best];
         is_saved.then(|| crate::runner::replay::command("metastable", scenario, overrides, None))
     }
@@ -40,8 +41,8 @@ impl Comparison {
     /// Returns a sentence that counts a candidate's outages, if any. It includes a command to replay the first, unless
     /// the report of unexpected verdicts already gives a command.
     pub(super) fn outage_summary(&self, candidate: usize) -> Option<String> {
-        let (own, (scenario, overrides, _)) = (&self.outages[candidate], &self.scenarios[candidate]);
-        let first = own.first()?;
+        let (outages, (scenario, overrides, _)) = (&self.outages[candidate], &self.scenarios[candidate]);
+        let first = outages.first()?;
         let but = if self.is_sound(candidate) { "" } else { "; not recommended" };
         let command = match self.unexpected[candidate] {
             0 => {
@@ -52,7 +53,7 @@ impl Comparison {
         Some(format!(
             "{}: an outage in {} of {} runs, in which less than half of the operations succeed{but}{command}",
             self.labels[candidate],
-            own.len(),
+            outages.len(),
             self.seeds.len(),
         ))
     }
@@ -92,7 +93,7 @@ mod tests {
     fn compared_of(shop: &str, instances: &[u32]) -> Comparison {
         let candidate = |count: &u32| {
             let set = [format!("model.Service.services.shop.instances={count}")];
-            let loaded = ValidScenario::parse("shop", shop, &set).unwrap_or_else(|why| panic!("{why}"));
+            let loaded = ValidScenario::parse("shop", shop, &set).unwrap_or_else(|reason| panic!("{reason}"));
             Candidate { label: format!("{count}"), loaded }
         };
         let plan = Plan {
@@ -113,16 +114,16 @@ mod tests {
     #[test]
     fn where_every_candidate_is_an_outage_none_is_recommended() {
         let found = compared(&[1, 2]);
-        let said = found.conclusions.join("\n");
-        assert!(found.is_outage() && said.contains("Every candidate has an outage"), "{said}");
-        assert!(!said.contains("choose") && said.contains("an outage in 12 of 12 runs"), "{said}");
+        let text = found.conclusions.join("\n");
+        assert!(found.is_outage() && text.contains("Every candidate has an outage"), "{text}");
+        assert!(!text.contains("choose") && text.contains("an outage in 12 of 12 runs"), "{text}");
     }
 
     #[test]
     fn an_outage_is_told_and_the_cheapest_of_those_that_work_is_chosen() {
         let found = compared(&[1, 5, 6]);
-        let said = found.conclusions.join("\n");
-        assert!(said.contains("1: an outage in 12 of 12 runs") && said.contains("choose 5"), "{said}");
+        let text = found.conclusions.join("\n");
+        assert!(text.contains("1: an outage in 12 of 12 runs") && text.contains("choose 5"), "{text}");
         let beyond = found.metastable_command().expect("the best one has its limits too");
         assert!(beyond.contains(" metastable shop --set ") && beyond.contains("instances="), "{beyond}");
         assert_eq!(compared(&[5, 6]).metastable_command(), None);
@@ -137,13 +138,13 @@ mod tests {
     fn neither_an_outage_nor_a_candidate_that_fails_is_recommended_without_a_word() {
         let checked = SHOP.replace("checks: []", "checks: [Available(\"99.9%\")]");
         let found = compared_of(&checked, &[1, 3, 2]);
-        let said = found.conclusions.join("\n");
-        assert!(!found.is_sound(0) && found.is_sound(1), "{said}");
-        assert!(said.contains("choose 3") && !said.contains("or 1"), "{said}");
+        let text = found.conclusions.join("\n");
+        assert!(!found.is_sound(0) && found.is_sound(1), "{text}");
+        assert!(text.contains("choose 3") && !text.contains("or 1"), "{text}");
         let doubt = "every candidate had an unexpected result in most runs";
-        assert!(!said.contains(doubt), "{said}");
+        assert!(!text.contains(doubt), "{text}");
         let too_slow = SHOP.replace("checks: []", "checks: [Latency(share: \"50%\", below: \"1ms\")]");
-        let said = compared_of(&too_slow, &[3, 4]).conclusions.join("\n");
-        assert!(said.ends_with(doubt), "{said}");
+        let text = compared_of(&too_slow, &[3, 4]).conclusions.join("\n");
+        assert!(text.ends_with(doubt), "{text}");
     }
 }

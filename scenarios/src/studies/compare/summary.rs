@@ -12,7 +12,7 @@ use super::comparison::{Bound, Comparison, MetricComparison, pairs};
 /// chance, given the number of pairs tested.
 fn min_seeds(found: &Comparison) -> u64 {
     let pairs = found.metrics.values().flat_map(|metric| &metric.differences);
-    seeds_for_pairs(pairs.filter(|own| own.smaller + own.greater > 0).count())
+    seeds_for_pairs(pairs.filter(|diff| diff.smaller + diff.greater > 0).count())
 }
 
 /// Returns the number of seeds that a sign test needs across `pairs` tests, assuming one side always wins.
@@ -56,7 +56,9 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
     }
     // Name the smallest candidate that passes its checks first, then the recommendations.
     sentences
-        .extend(found.smallest_passing(&plan.candidates.iter().map(|own| &own.loaded).collect::<Vec<_>>()));
+        .extend(found.smallest_passing(
+            &plan.candidates.iter().map(|candidate| &candidate.loaded).collect::<Vec<_>>(),
+        ));
     sentences.extend(found.metrics.iter().map(|(name, metric)| conclude(found, name, metric)));
     sentences.extend(found.bounds.iter().map(|bound| bound_summary(found, bound)));
     sentences.extend(if found.bounds.is_empty() { overall(found) } else { best_within_bounds(plan, found) });
@@ -171,17 +173,17 @@ fn precision_note(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<
 /// Formats a candidate's difference from the baseline, with its confidence interval and as a percentage of the
 /// baseline's mean.
 fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -> String {
-    let own = &metric.differences[candidate];
+    let diff = &metric.differences[candidate];
     let base = metric.candidates[found.baseline].mean;
-    let sign = if own.mean > 0.0 { "+" } else { "" };
-    let share = if base == 0.0 { String::new() } else { format!(", {:+.1}%", 100.0 * own.mean / base) };
+    let sign = if diff.mean > 0.0 { "+" } else { "" };
+    let share = if base == 0.0 { String::new() } else { format!(", {:+.1}%", 100.0 * diff.mean / base) };
     // The sign test can establish a winner even when the interval of the mean includes zero.
-    let always = match (own.smaller, own.greater) {
-        _ if own.mean.abs() > own.ci95 || !metric.is_different(candidate) => String::new(),
+    let always = match (diff.smaller, diff.greater) {
+        _ if diff.mean.abs() > diff.ci95 || !metric.is_different(candidate) => String::new(),
         (0, greater) => format!(", greater for all {greater} seeds that differ, by widely varying amounts"),
         (smaller, _) => format!(", less for all {smaller} seeds that differ, by widely varying amounts"),
     };
-    format!("{sign}{}{share}{always}", mean_with_interval(own.mean, own.ci95, own.worlds, ungrouped))
+    format!("{sign}{}{share}{always}", mean_with_interval(diff.mean, diff.ci95, diff.worlds, ungrouped))
 }
 
 /// Returns the recommendation for one metric, or says that the data is inconclusive.
@@ -250,14 +252,14 @@ fn differences(found: &Comparison, name: &str, metric: &MetricComparison) -> Opt
 /// Reports that no difference is significant, and how large a difference the data still allows.
 fn no_difference(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
     let (base, seed_count) = (&found.labels[found.baseline], metric.candidates[found.baseline].runs);
-    if !metric.differences.iter().any(|own| own.smaller + own.greater > 0) {
+    if !metric.differences.iter().any(|diff| diff.smaller + diff.greater > 0) {
         // Rule of three: n runs all miss an event of probability p with probability (1 − p)ⁿ, which is 5% at p = 3/n.
         return format!(
             "{name}: no difference in {seed_count} seeds; up to {:.1}% of all seeds may still differ",
             300.0 / seed_count as f64
         );
     }
-    let widest = metric.differences.iter().map(|own| own.ci95).fold(0.0, f64::max);
+    let widest = metric.differences.iter().map(|diff| diff.ci95).fold(0.0, f64::max);
     let mostly = (0..found.labels.len()).find_map(|c| sign_test_note(found, metric, c));
     let but = mostly.or_else(|| multiple_tests_note(found, metric)).unwrap_or_default();
     format!(
@@ -269,7 +271,8 @@ fn no_difference(found: &Comparison, name: &str, metric: &MetricComparison) -> S
 /// Explains that a confidence interval that excludes 0 is not evidence when many pairs are tested.
 fn multiple_tests_note(found: &Comparison, metric: &MetricComparison) -> Option<String> {
     let compared = metric.differences.len().saturating_sub(1) * found.metrics.len();
-    let candidate = metric.differences.iter().position(|own| own.worlds > 1 && own.mean.abs() > own.ci95)?;
+    let candidate =
+        metric.differences.iter().position(|diff| diff.worlds > 1 && diff.mean.abs() > diff.ci95)?;
     Some(format!(
         "; the interval of {} excludes 0, but 1 in 20 does so by chance, and this comparison has {compared}: add seeds, or \
          select fewer metrics",
@@ -279,21 +282,21 @@ fn multiple_tests_note(found: &Comparison, metric: &MetricComparison) -> Option<
 
 /// Reports a candidate that wins on most seeds (sign test) but whose few large losses cancel the gain in the mean.
 fn sign_test_note(found: &Comparison, metric: &MetricComparison, candidate: usize) -> Option<String> {
-    let own = &metric.differences[candidate];
+    let diff = &metric.differences[candidate];
     let pairs = metric.differences.len().saturating_sub(1) * found.metrics.len();
-    let (often, way, other) = match own.greater > own.smaller {
-        true => (own.greater, "greater", "less"),
-        false => (own.smaller, "less", "greater"),
+    let (often, way, other) = match diff.greater > diff.smaller {
+        true => (diff.greater, "greater", "less"),
+        false => (diff.smaller, "less", "greater"),
     };
-    let rare = own.smaller + own.greater - often;
-    if sign_test(own.greater, own.smaller) * pairs as f64 >= LEVEL {
+    let rare = diff.smaller + diff.greater - often;
+    if sign_test(diff.greater, diff.smaller) * pairs as f64 >= LEVEL {
         return None;
     }
     let change = |(a, b): (&f64, &f64)| if way == "less" { a - b } else { b - a };
     let values = metric.values[candidate].iter().zip(&metric.values[found.baseline]).map(change);
     let worst = values.enumerate().max_by(|a, b| a.1.total_cmp(&b.1)).map(|(index, _)| index);
     // If some runs lack the metric, value indexes do not match seed indexes.
-    let seed = worst.filter(|_| own.worlds == found.seeds.len() as u64).map(|index| found.seeds[index]);
+    let seed = worst.filter(|_| diff.worlds == found.seeds.len() as u64).map(|index| found.seeds[index]);
     let seed = seed.map_or(String::new(), |seed| format!(", most with seed {seed}"));
     Some(format!(
         "; {} is {way} for {often} seeds (sign test), but {other} for {rare} that offset them in the mean{seed}",
@@ -395,14 +398,14 @@ fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
     };
     let smallest = found.smallest(&among);
     if smallest.len() < among.len() && plan.bounds.iter().any(|bound| bound.metric == *name) {
-        let own =
+        let summary =
             |c: &usize| format!("{} ({name} {})", found.labels[*c], ungrouped(metric.candidates[*c].mean));
-        let smallest: Vec<String> = smallest.iter().map(own).collect();
+        let smallest: Vec<String> = smallest.iter().map(summary).collect();
         return Some(format!(
             "Overall: choose {}, the {} candidate that meets the bounds; the best in {name} is {}",
             smallest.join(" or "),
             found.smallest_word(),
-            own(&best)
+            summary(&best)
         ));
     }
     if let Some(sentence) = too_few_seeds(found, metric).filter(|_| among.len() > 1) {
@@ -417,7 +420,7 @@ fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
         none if none.is_empty() => String::new(),
         alike => format!("; no significant difference from {alike}"),
     };
-    let own = &metric.candidates[best];
+    let summary = &metric.candidates[best];
     let against = if best == found.baseline {
         String::new()
     } else {
@@ -426,6 +429,6 @@ fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
     Some(format!(
         "Overall: choose {}, which meets the bounds: {name} {}{against}{but}",
         found.labels[best],
-        mean_with_interval(own.mean, own.ci95, own.runs, ungrouped)
+        mean_with_interval(summary.mean, summary.ci95, summary.runs, ungrouped)
     ))
 }

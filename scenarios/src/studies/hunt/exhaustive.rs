@@ -57,9 +57,9 @@ pub fn search(
     let mut search = Search { found: Hunt { seed, ..Hunt::default() }, ..Search::default() };
     let mut seen = BTreeSet::new();
     let trial = |lines: &[Perturbation]| Trial { scenario: perturbed(&base, lines), seed };
-    let own = trial(&[]);
-    let outcome = own.run()?;
-    search.found.record_run(loaded, &own, Ok(&outcome));
+    let baseline = trial(&[]);
+    let outcome = baseline.run()?;
+    search.found.record_run(loaded, &baseline, Ok(&outcome));
     let mut level: Vec<Vec<Perturbation>> = vec![Vec::new()];
     for depth in 1..=lines {
         let mut next = Vec::new();
@@ -184,9 +184,9 @@ fn event_order_hash(run: &Recording) -> u64 {
         // A message's content is recorded on its send event.
         let text =
             event.cause.filter(|_| event.what == "message").map_or(event.text, |cause| events[cause].text);
-        let own = nodes.get_mut(event.who.unsigned_abs() as usize - 1);
-        own.into_iter()
-            .for_each(|own| *own = content_hash(&(*own, event.what, event.peer, event.word, text)));
+        let hash = nodes.get_mut(event.who.unsigned_abs() as usize - 1);
+        hash.into_iter()
+            .for_each(|hash| *hash = content_hash(&(*hash, event.what, event.peer, event.word, text)));
     }
     content_hash(&nodes)
 }

@@ -236,7 +236,7 @@ fn with_safety_checks(loaded: &ValidScenario) -> Result<Scenario, String> {
 /// faults.
 #[must_use]
 pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
-    let is_safety = |own: &CheckSpec| own.name() == check && holds_under_any_faults(own);
+    let is_safety = |spec: &CheckSpec| spec.name() == check && holds_under_any_faults(spec);
     check == panics::CHECK || loaded.scenario.checks.iter().any(is_safety)
 }
 
@@ -373,8 +373,8 @@ impl Hunt {
 /// Returns whether a check is a safety property, which must hold under any faults. Availability and latency checks are
 /// not.
 pub(crate) fn holds_under_any_faults(check: &CheckSpec) -> bool {
-    if let CheckSpec::Own(own) = check {
-        return own.is_safety();
+    if let CheckSpec::Own(custom) = check {
+        return custom.is_safety();
     }
     let is_of_marks = matches!(
         check,

@@ -33,11 +33,11 @@ impl Hunt {
             for (setting, runs) in part.changed {
                 *merged.changed.entry(setting).or_default() += runs;
             }
-            for (cause, own) in part.unjudged {
-                let own = Unjudged { first: own.first + offset, ..own };
+            for (cause, added) in part.unjudged {
+                let added = Unjudged { first: added.first + offset, ..added };
                 let known = merged.unjudged.remove(&cause);
-                let runs = own.runs + known.as_ref().map_or(0, |known| known.runs);
-                let earlier = known.filter(|known| known.first < own.first).unwrap_or(own);
+                let runs = added.runs + known.as_ref().map_or(0, |known| known.runs);
+                let earlier = known.filter(|known| known.first < added.first).unwrap_or(added);
                 merged.unjudged.insert(cause, Unjudged { runs, ..earlier });
             }
             merged.runs += part.runs;
@@ -50,7 +50,8 @@ impl Hunt {
 
     /// Adds a failure, or merges it with a known failure of the same kind, keeping the run with the fewest events.
     pub(super) fn add(&mut self, bug: Bug) {
-        let known = self.bugs.iter_mut().find(|own| (&own.check, &own.anomaly) == (&bug.check, &bug.anomaly));
+        let known =
+            self.bugs.iter_mut().find(|other| (&other.check, &other.anomaly) == (&bug.check, &bug.anomaly));
         let Some(known) = known else { return self.bugs.push(bug) };
         let (count, first) = (known.count + bug.count, known.first.min(bug.first));
         if bug.events < known.events {
@@ -104,9 +105,9 @@ mod tests {
         };
         let parts = [round(1), round(1 + ROUND)];
         let counts: u64 = parts.iter().flat_map(|part| &part.bugs).map(|bug| bug.count).sum();
-        let least = parts.iter().flat_map(|part| &part.bugs).map(|bug| bug.events).min();
+        let min = parts.iter().flat_map(|part| &part.bugs).map(|bug| bug.events).min();
         let merged = Hunt::of_parts(1, parts);
         assert_eq!((merged.runs, merged.bugs.len()), (2 * ROUND, 1), "{:?}", merged.bugs);
-        assert_eq!((merged.bugs[0].count, Some(merged.bugs[0].events)), (counts, least));
+        assert_eq!((merged.bugs[0].count, Some(merged.bugs[0].events)), (counts, min));
     }
 }

@@ -223,8 +223,8 @@ impl<'a, 'b> Search<'a, 'b> {
         let mut shares = Vec::new();
         for ((i, _), loaded) in wanted.iter().zip(&scenarios) {
             let (hash, seeds) = (&loaded.hash, self.setup.seeds.clone());
-            let own = self.cache.range((hash.clone(), seeds.start)..(hash.clone(), seeds.end));
-            let worlds: Vec<&RunSummary> = own.map(|(_, world)| world).collect();
+            let cached = self.cache.range((hash.clone(), seeds.start)..(hash.clone(), seeds.end));
+            let worlds: Vec<&RunSummary> = cached.map(|(_, world)| world).collect();
             if (worlds.len() as u64) < seeds.end - seeds.start {
                 break;
             }

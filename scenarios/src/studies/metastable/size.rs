@@ -36,7 +36,7 @@ impl Search<'_, '_> {
             let midpoints: Vec<(usize, Value)> = found
                 .iter()
                 .enumerate()
-                .filter_map(|(i, own)| Some((i, own.middle(range, setup.tolerance)?)))
+                .filter_map(|(i, search)| Some((i, search.middle(range, setup.tolerance)?)))
                 .collect();
             if midpoints.is_empty() {
                 break;
@@ -77,7 +77,7 @@ fn initial_brackets(brackets: &[Bracket]) -> Vec<(SizeThreshold, f64)> {
         let same = |other: &&&Bracket| other.site.load == bracket.site.load;
         let below = sorted[..i].iter().rev().find(same);
         let (Some(below), Some(stuck)) = (below, &bracket.site.size) else { continue };
-        let known = found.iter().any(|(own, _)| own.load == bracket.site.load);
+        let known = found.iter().any(|(threshold, _)| threshold.load == bracket.site.load);
         if bracket.stuck.is_some()
             && below.stuck.is_none()
             && !known
@@ -88,7 +88,9 @@ fn initial_brackets(brackets: &[Bracket]) -> Vec<(SizeThreshold, f64)> {
         }
     }
     found.sort_by(|a, b| {
-        let number = |(own, _): &(SizeThreshold, f64)| own.load.as_ref().map_or(0.0, |(number, _)| *number);
+        let number = |(threshold, _): &(SizeThreshold, f64)| {
+            threshold.load.as_ref().map_or(0.0, |(number, _)| *number)
+        };
         number(a).total_cmp(&number(b))
     });
     found

@@ -90,13 +90,13 @@ impl Threshold {
 
 /// Returns the empty result of a search that was interrupted before every load had run with all seeds.
 pub(super) fn stopped() -> StabilityMap {
-    let why =
+    let reason =
         "stopped before every load was tried: no result. With --out DIR, rerun the same command to resume";
     StabilityMap {
         columns: Vec::new(),
         regions: Vec::new(),
         least_sizes: Vec::new(),
-        conclusions: vec![why.to_string()],
+        conclusions: vec![reason.to_string()],
         stopped: true,
     }
 }
@@ -159,7 +159,7 @@ pub(super) fn format_runs(setup: &Setup, share: f64) -> String {
 /// Returns a sentence for each load at which a minority of runs is unhealthy without any trigger.
 fn overload_notes(setup: &Setup, columns: &[Column]) -> Vec<String> {
     let mut sentences: Vec<String> = Vec::new();
-    for column in columns.iter().filter(|own| own.unwell_share > 0.0 && own.unwell_share < MAJORITY) {
+    for column in columns.iter().filter(|item| item.unwell_share > 0.0 && item.unwell_share < MAJORITY) {
         let load = column.load.as_ref().map_or("the scenario's own load", |(_, text)| text);
         let words = format!(
             "at {load}: {} are overloaded without a trigger",
@@ -173,12 +173,12 @@ fn overload_notes(setup: &Setup, columns: &[Column]) -> Vec<String> {
 }
 
 /// Formats the smallest trigger size for one load as a sentence.
-fn size_summary(setup: &Setup, own: &SizeThreshold) -> String {
-    let load = own.load.as_ref().map_or("the scenario's own load", |(_, text)| text);
+fn size_summary(setup: &Setup, threshold: &SizeThreshold) -> String {
+    let load = threshold.load.as_ref().map_or("the scenario's own load", |(_, text)| text);
     let longest = setup.duration.text(setup.duration.high);
     format!(
         "at {load}: a trigger of size {} is enough if it lasts {longest}; one of size {} is not",
-        own.stuck.1, own.recovers.1
+        threshold.stuck.1, threshold.recovers.1
     )
 }
 
@@ -203,8 +203,8 @@ fn conclude(setup: &Setup, columns: &[Column], regions: &[(Option<Value>, Region
         }
     }
     for (load, _) in of(Region::Vulnerable) {
-        let own = columns.iter().filter(|column| column.load == *load);
-        let smallest = own.filter_map(|column| Some((column.threshold.stuck_ns()?, column)));
+        let at_load = columns.iter().filter(|column| column.load == *load);
+        let smallest = at_load.filter_map(|column| Some((column.threshold.stuck_ns()?, column)));
         for (stuck, column) in smallest {
             let size = column.size.as_ref().map_or(String::new(), |(_, text)| format!(" of size {text}"));
             let few = |share: f64| match share {

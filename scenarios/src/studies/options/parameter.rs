@@ -65,7 +65,7 @@ impl FromStr for Parameter {
         })?;
         let is_range = rest.contains("..") && !rest.contains(['"', ',', '(', '[']);
         let values = if is_range {
-            Values::Range(range(rest).map_err(|why| format!("{path}: {why}"))?)
+            Values::Range(range(rest).map_err(|reason| format!("{path}: {reason}"))?)
         } else {
             Values::List(text.parse::<Vary>()?.values)
         };

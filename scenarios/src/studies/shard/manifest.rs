@@ -75,9 +75,9 @@ pub struct ComparisonJob {
 impl Job {
     /// Describes the varied fields and the first candidates' hashes, for messages.
     pub(super) fn varied(&self) -> String {
-        let of_comparison = self.comparison.iter().flat_map(|own| &own.vary);
+        let of_comparison = self.comparison.iter().flat_map(|study| &study.vary);
         let compared = of_comparison.map(|(path, values)| format!("{path}={}", values.join(",")));
-        let swept = self.sweep.iter().flat_map(|own| own.parameters.clone());
+        let swept = self.sweep.iter().flat_map(|study| study.parameters.clone());
         let words: Vec<String> = compared.chain(swept).collect();
         let hashes = self.hashes.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
         if words.is_empty() { hashes } else { format!("{} ({hashes}, …)", words.join(" ")) }
@@ -88,7 +88,8 @@ impl Job {
         if let [only] = self.scenarios.as_slice() {
             return only.clone();
         }
-        let mut names: Vec<&str> = plan.candidates.iter().map(|own| own.loaded.name.as_str()).collect();
+        let mut names: Vec<&str> =
+            plan.candidates.iter().map(|candidate| candidate.loaded.name.as_str()).collect();
         names.dedup();
         names.join(" and ")
     }
@@ -96,7 +97,7 @@ impl Job {
     /// Returns the command line that reruns the comparison on one machine. Omits options that the comparison file
     /// already sets.
     fn command(&self, comparison: &ComparisonJob, plan: &Plan) -> String {
-        let own = sources(&self.scenarios).map(|(_, settings)| settings).unwrap_or_default();
+        let defaults = sources(&self.scenarios).map(|(_, settings)| settings).unwrap_or_default();
         let files = self.scenarios.iter().map(|name| format!(" {}", file_argument(name)));
         let mut words: Vec<String> = Vec::new();
         let mut option = |name: &str, value: String| words.extend([name.to_string(), value]);
@@ -106,23 +107,24 @@ impl Job {
         for (path, values) in &comparison.vary {
             option("--vary", format!("{path}={}", values.join(",")));
         }
-        if comparison.metrics != own.metrics.iter().map(|metric| metric.text.clone()).collect::<Vec<_>>() {
+        if comparison.metrics != defaults.metrics.iter().map(|metric| metric.text.clone()).collect::<Vec<_>>()
+        {
             option("--metric", comparison.metrics.join(","));
         }
-        if comparison.bounds != own.bounds.iter().map(|bound| bound.text.clone()).collect::<Vec<_>>() {
+        if comparison.bounds != defaults.bounds.iter().map(|bound| bound.text.clone()).collect::<Vec<_>>() {
             comparison.bounds.iter().for_each(|bound| option("--require", bound.clone()));
         }
         let label = |index: usize| plan.candidates[index].label.clone();
-        if own.baseline.unwrap_or_else(|| label(0)) != label(comparison.baseline) {
+        if defaults.baseline.unwrap_or_else(|| label(0)) != label(comparison.baseline) {
             option("--baseline", label(comparison.baseline));
         }
-        if comparison.precision != own.precision {
+        if comparison.precision != defaults.precision {
             option("--precision", format!("{}%", 100.0 * comparison.precision.unwrap_or(0.0)));
         }
-        if comparison.margin.unwrap_or(MARGIN) != own.margin.unwrap_or(MARGIN) {
+        if comparison.margin.unwrap_or(MARGIN) != defaults.margin.unwrap_or(MARGIN) {
             option("--margin", format!("{}%", 100.0 * comparison.margin.unwrap_or(MARGIN)));
         }
-        if self.seeds != (1..own.seeds.unwrap_or(100) + 1) {
+        if self.seeds != (1..defaults.seeds.unwrap_or(100) + 1) {
             option("--seeds", format!("{}..{}", self.seeds.start, self.seeds.end));
         }
         let options = words.iter().map(|word| format!(" {}", quoted(word)));
@@ -134,7 +136,7 @@ impl Manifest {
     /// Fills in a finished comparison's title and the command line that reproduces it.
     #[must_use]
     pub fn named(&self, plan: &Plan, found: Comparison) -> Comparison {
-        let command = self.job.comparison.as_ref().map(|own| self.job.command(own, plan));
+        let command = self.job.comparison.as_ref().map(|job| self.job.command(job, plan));
         Comparison { title: self.job.title(plan), command: command.unwrap_or_default(), ..found }
     }
 

@@ -149,8 +149,8 @@ fn manifest(dir: &Path, folder: &Folder) -> Result<Manifest, ScenarioError> {
             dir.display()
         ));
     };
-    serde_json::from_slice(&text).map_err(|why| {
-        ScenarioError::Comparison(format!("{}: not a shard's manifest: {why}", path.display()))
+    serde_json::from_slice(&text).map_err(|reason| {
+        ScenarioError::Comparison(format!("{}: not a shard's manifest: {reason}", path.display()))
     })
 }
 

@@ -73,7 +73,7 @@ pub struct Sensitivity {
 }
 
 fn summaries<S: Serializer>(metrics: &IndexMap<String, Summary>, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_map(metrics.iter().map(|(name, own)| (name, summary_json(own))))
+    serializer.collect_map(metrics.iter().map(|(name, summary)| (name, summary_json(summary))))
 }
 
 /// Maximum number of bins for a many-valued parameter when estimating its first-order effect.
@@ -107,8 +107,8 @@ pub(super) fn ranked(plan: &Plan, known: &RunTable, which: &[usize], seeds: Rang
         let excess = |r: &Requirement| {
             mean(known, &seeds, candidate, &r.metric).map_or(f64::INFINITY, |mean| r.excess(mean))
         };
-        let own = failure_counts(known, &seeds, candidate);
-        let broken = if is_sound(&kept, own) { own.0 } else { own.0 + own.1 };
+        let counts = failure_counts(known, &seeds, candidate);
+        let broken = if is_sound(&kept, counts) { counts.0 } else { counts.0 + counts.1 };
         let share = broken as f64 / (seeds.end - seeds.start).max(1) as f64;
         plan.requirements.iter().map(excess).sum::<f64>() + share
     };
@@ -142,10 +142,10 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
     let kept: Vec<(u64, u64)> = last.iter().map(|c| (points[*c].unexpected, points[*c].failed)).collect();
     let panicked = |c: usize| known.panics().any(|(key, _)| key.candidate == c);
     let keeps = |c: &usize| {
-        let own = &points[*c];
-        own.breaks.is_empty()
-            && own.worlds > 0
-            && is_sound(&kept, (own.unexpected, own.failed))
+        let current = &points[*c];
+        current.breaks.is_empty()
+            && current.worlds > 0
+            && is_sound(&kept, (current.unexpected, current.failed))
             && !panicked(*c)
     };
     let wanted = plan.spec.objective.as_ref().filter(|_| !stopped);
@@ -153,9 +153,10 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
     let all = ranked(plan, known, &plan.all_indexes(), plan.seeds.start..until);
     let confirmed = best.zip(plan.spec.objective.as_ref()).and_then(|(best, objective)| {
         let other = *all.iter().take(2).find(|c| **c != best)?;
-        let own = values(known, &fresh, best, &objective.metric);
+        let current = values(known, &fresh, best, &objective.metric);
         let others = values(known, &fresh, other, &objective.metric);
-        (own.len() > 1 && own.len() == others.len()).then(|| (other, Difference::of(&own, &others)))
+        (current.len() > 1 && current.len() == others.len())
+            .then(|| (other, Difference::of(&current, &others)))
     });
     let front = plan
         .pareto
@@ -183,7 +184,7 @@ fn point(
 ) -> PointResult {
     let summary = |name: &String| Some((name.clone(), Summary::of(values(known, &seeds, candidate, name))?));
     let metrics: IndexMap<String, Summary> = metrics.iter().filter_map(summary).collect();
-    let broken = |r: &&Requirement| metrics.get(&r.metric).is_none_or(|own| !r.holds(own.mean));
+    let broken = |r: &&Requirement| metrics.get(&r.metric).is_none_or(|stats| !r.holds(stats.mean));
     let (unexpected, failed) = failure_counts(known, &seeds, candidate);
     PointResult {
         label: plan.candidates[candidate].label.clone(),
@@ -213,7 +214,7 @@ fn pareto_front(points: &[PointResult], a: &Objective, b: &Objective) -> Vec<usi
         points.iter().enumerate().filter_map(|(index, point)| Some((index, costs(point)?))).collect();
     let beats = |(ax, ay): (f64, f64), (bx, by): (f64, f64)| ax <= bx && ay <= by && (ax < bx || ay < by);
     let mut front: Vec<&(usize, (f64, f64))> =
-        all.iter().filter(|(_, own)| !all.iter().any(|(_, other)| beats(*other, *own))).collect();
+        all.iter().filter(|(_, this)| !all.iter().any(|(_, other)| beats(*other, *this))).collect();
     front.sort_by(|(_, x), (_, y)| x.0.total_cmp(&y.0));
     front.into_iter().map(|(index, _)| *index).collect()
 }
@@ -303,8 +304,8 @@ fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
             )
         });
     }
-    for (metric, own) in &sweep.sensitivity {
-        let greatest = own.first_order.iter().enumerate().filter_map(|(i, share)| share.map(|s| (i, s)));
+    for (metric, effects) in &sweep.sensitivity {
+        let greatest = effects.first_order.iter().enumerate().filter_map(|(i, share)| share.map(|s| (i, s)));
         if let Some((i, share)) =
             greatest.max_by(|a, b| a.1.total_cmp(&b.1)).filter(|(_, share)| *share > 0.0)
         {
@@ -327,7 +328,7 @@ fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
 
 /// Warns if some of a point's runs lack the metric, because the mean of the remaining runs may be optimistic.
 fn missing_metric_note(sweep: &Sweep, metric: &str) -> Option<String> {
-    let runs = |point: &PointResult| point.metrics.get(metric).map_or(0, |own| own.runs);
+    let runs = |point: &PointResult| point.metrics.get(metric).map_or(0, |summary| summary.runs);
     let lacking: Vec<&PointResult> = sweep.points.iter().filter(|point| runs(point) < point.worlds).collect();
     let worst = lacking.iter().min_by_key(|point| runs(point))?;
     Some(format!(
@@ -343,22 +344,22 @@ fn missing_metric_note(sweep: &Sweep, metric: &str) -> Option<String> {
 
 /// Points out a smaller, and therefore cheaper, version of the best point that is nearly as good.
 fn smaller_point_note(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Option<String> {
-    let mean = |index: usize| sweep.points[index].metrics.get(&objective.metric).map(|own| own.mean);
+    let mean = |index: usize| sweep.points[index].metrics.get(&objective.metric).map(|item| item.mean);
     let goal = mean(best)?;
-    let own = &sweep.points[best];
+    let item = &sweep.points[best];
     let near = |index: &usize| {
         let point = &sweep.points[*index];
         let sound = point.breaks.is_empty()
-            && point.unexpected <= own.unexpected
-            && point.failed <= own.failed
-            && point.worlds == own.worlds;
+            && point.unexpected <= item.unexpected
+            && point.failed <= item.failed
+            && point.worlds == item.worlds;
         let better = if objective.minimize { Better::Less } else { Better::More };
         sound
             && mean(*index)
                 .is_some_and(|mean| dominance::is_within_margin(better, mean, goal, dominance::MARGIN))
     };
     let all =
-        dominance::smaller(plan.candidates.iter().map(|own| &own.loaded), &plan.candidates[best].loaded);
+        dominance::smaller(plan.candidates.iter().map(|item| &item.loaded), &plan.candidates[best].loaded);
     // Points are ordered by value, so the first match is the smallest.
     let index = all.into_iter().find(near)?;
     Some(format!("{} is smaller and nearly as good: {:.4}", sweep.points[index].label, mean(index)?))
@@ -366,11 +367,11 @@ fn smaller_point_note(plan: &Plan, sweep: &Sweep, objective: &Objective, best: u
 
 fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> String {
     let point = &sweep.points[best];
-    let own = point.metrics.get(&objective.metric).map_or((0.0, 0.0), |own| (own.mean, own.ci95));
+    let stats = point.metrics.get(&objective.metric).map_or((0.0, 0.0), |stats| (stats.mean, stats.ci95));
     let kept: Vec<&str> = plan.requirements.iter().map(|r| r.text.as_str()).collect();
     let under = if kept.is_empty() { String::new() } else { format!(" under {}", kept.join(", ")) };
     let unclear = |r: &&Requirement| {
-        let ends = |own: &Summary| r.holds(own.mean - own.ci95) != r.holds(own.mean + own.ci95);
+        let ends = |stats: &Summary| r.holds(stats.mean - stats.ci95) != r.holds(stats.mean + stats.ci95);
         point.metrics.get(&r.metric).is_some_and(ends)
     };
     let unclear: Vec<&str> = plan.requirements.iter().filter(unclear).map(|r| r.text.as_str()).collect();
@@ -381,7 +382,7 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
     };
     // Find the bounds that the mean meets but individual runs violate.
     let rare = |r: &&Requirement| {
-        let breaks = |own: &Summary| r.holds(own.mean) && !(r.holds(own.min) && r.holds(own.max));
+        let breaks = |stats: &Summary| r.holds(stats.mean) && !(r.holds(stats.min) && r.holds(stats.max));
         point.metrics.get(&r.metric).is_some_and(breaks)
     };
     let rare: Vec<&str> = plan.requirements.iter().filter(rare).map(|r| r.text.as_str()).collect();
@@ -398,8 +399,8 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
         "{}{under}: {} ({:.4} ± {:.4}, {} runs{perhaps}{rare}{chosen})",
         objective.words(),
         point.label,
-        own.0,
-        own.1,
+        stats.0,
+        stats.1,
         point.worlds
     )
 }

@@ -207,8 +207,8 @@ impl<N: EngineNode> World<N> {
                     observer,
                 )
             }
-            Reply::Failed(why) => {
-                let received = Received::Failure(why, from);
+            Reply::Failed(reason) => {
+                let received = Received::Failure(reason, from);
                 self.report_to_layers(
                     client,
                     process,
@@ -295,16 +295,16 @@ impl<N: EngineNode> World<N> {
             let end = Outcome::Ok(answer.clone());
             return self.end_operation(client, process, serial, end, Some(*from), observer);
         }
-        if let (policy::Outcome::Fatal, Received::Failure(why, from)) = (outcome, received) {
-            let end = Outcome::Failed(*why);
+        if let (policy::Outcome::Fatal, Received::Failure(reason, from)) = (outcome, received) {
+            let end = Outcome::Failed(*reason);
             return self.end_operation(client, process, serial, end, Some(*from), observer);
         }
-        let why = match outcome {
+        let reason = match outcome {
             policy::Outcome::Timeout => Reason::Timeout,
             policy::Outcome::Refused | policy::Outcome::NoInstance => Reason::Unreachable,
             _ => Reason::Rejected,
         };
-        let end = if op.may_have_applied() { Outcome::Unknown(why) } else { Outcome::Failed(why) };
+        let end = if op.may_have_applied() { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
         if outcome.is_local() {
             *self.counts.marks.entry("held back by client").or_insert(0) += 1;
         }

@@ -195,8 +195,8 @@ impl<N: EngineNode> World<N> {
         let (in_flight, guards) = (state.in_flight, &mut state.guards);
         if !guards.is_empty() && !guards.admit(first, in_flight, now, &mut rng) {
             *self.counts.marks.entry("held back by client").or_insert(0) += 1;
-            let why = Reason::Rejected;
-            let outcome = if maybe_applied { Outcome::Unknown(why) } else { Outcome::Failed(why) };
+            let reason = Reason::Rejected;
+            let outcome = if maybe_applied { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
             return self.end_operation(client, process, serial, outcome, None, observer);
         }
         // Route after admission, so a rejected attempt does not advance the round-robin.
@@ -279,9 +279,9 @@ impl<N: EngineNode> World<N> {
                 self.schedule_request(at, (id.client, seq), to, slot);
                 self.link(observer, CausalLink::SetsOut(self.tie_key(id.client, seq)));
             }
-            MessageDelivery::Drop(why) => {
-                let (from, kind, why) = (id.client, "request", Some(why));
-                self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why })?;
+            MessageDelivery::Drop(reason) => {
+                let (from, kind, reason) = (id.client, "request", Some(reason));
+                self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: reason })?;
             }
         }
         ControlFlow::Continue(id.attempt)
@@ -295,7 +295,7 @@ impl<N: EngineNode> World<N> {
         client: usize,
         process: u32,
         serial: u32,
-        why: Reason,
+        reason: Reason,
         observer: &mut O,
     ) -> Flow {
         self.report_to_guards(client, process, serial, false);
@@ -306,7 +306,7 @@ impl<N: EngineNode> World<N> {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         op.between_attempts = true;
         let (number, attempt, tries, previous) = (op.number, op.attempt, op.tries, op.wait);
-        let outcome = if op.may_have_applied() { Outcome::Unknown(why) } else { Outcome::Failed(why) };
+        let outcome = if op.may_have_applied() { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
         if tries >= attempts {
             return self.end_operation(client, process, serial, outcome, None, observer);
         }

@@ -23,13 +23,13 @@ impl<N: EngineNode> World<N> {
         }
         let group = self.clients.group_of(client);
         // With randomized tie-breaking, every timeout needs its own queue entry to take part in the ordering.
-        let place = if self.tie_break.is_some() {
+        let position = if self.tie_break.is_some() {
             TimeoutSlot::OutOfOrder
         } else {
             self.clients.timeouts(group).add(PendingTimeout { at, client: client as u32, seq, attempt })
         };
         let Attempt { process, serial, number } = attempt;
-        let due = match place {
+        let due = match position {
             TimeoutSlot::Appended => return,
             TimeoutSlot::Head => ClientAction::FirstTimeout { group: group as u32 },
             TimeoutSlot::OutOfOrder => ClientAction::Timeout { process, serial, attempt: number },

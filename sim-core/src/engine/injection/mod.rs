@@ -144,9 +144,9 @@ impl<N: EngineNode> World<N> {
         }
         self.plan.ids += 1;
         self.plan.lines[index].injected += 1;
-        let strike = PendingInjection { id: self.plan.ids, line: index, targets, rng };
+        let injection = PendingInjection { id: self.plan.ids, line: index, targets, rng };
         let lasts = spec.duration.as_ref().map(|lasts| lasts.sample(&mut Rng::from_key(length)));
-        self.inject(strike, &spec, lasts, observer)
+        self.inject(injection, &spec, lasts, observer)
     }
 
     /// Chooses an injection's targets, excluding the nodes that `keep_up` must spare.
@@ -174,12 +174,12 @@ impl<N: EngineNode> World<N> {
 
     fn inject<O: Observer<N>>(
         &mut self,
-        strike: PendingInjection,
+        pending: PendingInjection,
         spec: &FaultSpec,
         lasts: Option<SimDuration>,
         observer: &mut O,
     ) -> Flow {
-        let PendingInjection { id, line, targets, mut rng } = strike;
+        let PendingInjection { id, line, targets, mut rng } = pending;
         let position = self.record.faults.len();
         let momentary = spec.fault.is_momentary();
         let ring = matches!(&spec.fault, Fault::Partition { shape: PartitionShape::MajoritiesRing, .. });

@@ -20,10 +20,10 @@ pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     let times = bucket.iter().map(|entry| entry.at.0);
     let (earliest, latest) = times.fold((u64::MAX, 0), |(a, b), at| (a.min(at), b.max(at)));
     let shift = (u64::BITS - (latest - earliest).leading_zeros()).saturating_sub(BIN_BITS);
-    let place = |entry: &Entry| ((entry.at.0 - earliest) >> shift) as usize % BINS;
+    let bin_of = |entry: &Entry| ((entry.at.0 - earliest) >> shift) as usize % BINS;
     let mut starts = [0u32; BINS];
     for entry in &*bucket {
-        starts[place(entry)] += 1;
+        starts[bin_of(entry)] += 1;
     }
     let (mut sum, mut fullest_bin) = (0, 0);
     for start in &mut starts {
@@ -34,7 +34,7 @@ pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     run.extend_from_slice(bucket);
     let moved = &mut run[from..];
     for entry in bucket.drain(..) {
-        let start = &mut starts[place(&entry)];
+        let start = &mut starts[bin_of(&entry)];
         moved[*start as usize] = entry;
         *start += 1;
     }
@@ -67,12 +67,12 @@ fn rank_sort(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
 fn insertion_sort(entries: &mut [Entry]) {
     for next in 1..entries.len() {
         let entry = entries[next];
-        let mut place = next;
-        while place > 0 && entries[place - 1].key() > entry.key() {
-            entries[place] = entries[place - 1];
-            place -= 1;
+        let mut hole = next;
+        while hole > 0 && entries[hole - 1].key() > entry.key() {
+            entries[hole] = entries[hole - 1];
+            hole -= 1;
         }
-        entries[place] = entry;
+        entries[hole] = entry;
     }
 }
 

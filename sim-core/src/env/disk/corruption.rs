@@ -30,8 +30,8 @@ impl Disk {
     pub(crate) fn flip_bits(&mut self, bits: u32, rng: &mut Rng) {
         let total: u64 = self.files.iter().map(|file| file.durable_len() as u64).sum();
         for _ in 0..bits {
-            let (place, bit) = (rng.below(total.max(1)), rng.below(8));
-            let mut remaining = place as usize;
+            let (offset, bit) = (rng.below(total.max(1)), rng.below(8));
+            let mut remaining = offset as usize;
             for file in &mut self.files {
                 let len = file.durable_len();
                 if remaining < len {
@@ -56,11 +56,11 @@ impl Disk {
     pub(crate) fn misdirect(&mut self, sectors: u32, rng: &mut Rng) {
         let sectors_of = |file: &File| file.durable_len().div_ceil(SECTOR);
         let total: usize = self.files.iter().map(sectors_of).sum();
-        let place = |mut sector: usize, files: &[File]| {
+        let locate = |mut sector: usize, files: &[File]| {
             let at = files.iter().position(|file| {
-                let own = sectors_of(file);
-                let is_here = sector < own;
-                sector -= if is_here { 0 } else { own };
+                let count = sectors_of(file);
+                let is_here = sector < count;
+                sector -= if is_here { 0 } else { count };
                 is_here
             });
             at.map(|file| (file, sector * SECTOR))
@@ -69,7 +69,7 @@ impl Disk {
             let (from, to) =
                 (rng.below(total.max(1) as u64) as usize, rng.below(total.max(1) as u64) as usize);
             let (Some((source, begin)), Some((file, at))) =
-                (place(from, &self.files), place(to, &self.files))
+                (locate(from, &self.files), locate(to, &self.files))
             else {
                 return;
             };
@@ -92,8 +92,8 @@ impl Disk {
 
     /// Reverts a fraction `share` of the durable sectors to the snapshot taken when the fault began.
     pub(crate) fn restore_stale(&mut self, fault: u32, share: f64) {
-        let Some(place) = self.snapshots.iter().position(|own| own.fault == fault) else { return };
-        let DiskSnapshot { files, mut rng, .. } = self.snapshots.remove(place);
+        let Some(index) = self.snapshots.iter().position(|snapshot| snapshot.fault == fault) else { return };
+        let DiskSnapshot { files, mut rng, .. } = self.snapshots.remove(index);
         for file in &mut self.files {
             let before = files.iter().find(|(id, _)| *id == file.id).map_or(&[][..], |(_, bytes)| bytes);
             file.change_durable(|durable| {

@@ -112,8 +112,8 @@ impl Disk {
     /// Estimates the memory that this disk uses, in bytes.
     pub(crate) fn memory_bytes(&self) -> u64 {
         let file = |file: &File| {
-            let own = if matches!(file.durable, Durable::Separate(_)) { file.durable_len() } else { 0 };
-            (file.visible.len() + own) as u64
+            let separate = if matches!(file.durable, Durable::Separate(_)) { file.durable_len() } else { 0 };
+            (file.visible.len() + separate) as u64
         };
         let unsynced = self.saved_writes.len() + self.unsynced.len() * size_of::<Unsynced>();
         self.files.iter().map(file).sum::<u64>() + unsynced as u64

@@ -163,8 +163,8 @@ impl Twin {
     }
     fn flip(&mut self, rng: &mut Rng) {
         let total: u64 = self.durable.iter().map(|(_, bytes)| bytes.len() as u64).sum();
-        let (place, bit) = (rng.below(total.max(1)), rng.below(8));
-        if let Some(byte) = self.durable.iter_mut().flat_map(|(_, bytes)| bytes).nth(place as usize) {
+        let (offset, bit) = (rng.below(total.max(1)), rng.below(8));
+        if let Some(byte) = self.durable.iter_mut().flat_map(|(_, bytes)| bytes).nth(offset as usize) {
             *byte ^= 1 << bit;
         }
     }
@@ -239,8 +239,8 @@ impl LazyBytes for Moved {
     fn pay(&self, file: &mut Vec<u8>) {
         let owed = self.owed.swap(0, Relaxed);
         file.resize(file.len() + owed, 7);
-        let place = file.as_ptr().addr();
-        if self.last.swap(place, Relaxed) != place {
+        let address = file.as_ptr().addr();
+        if self.last.swap(address, Relaxed) != address {
             self.times.fetch_add(1, Relaxed);
         }
     }

@@ -80,12 +80,12 @@ impl Network {
                 LinkChange::Loss(p) => keep *= 1.0 - p,
                 LinkChange::Delay(delay) => {
                     // Each fault has a separate key, so adding another fault on this link does not change the draw.
-                    let mut own = Rng::from_key(rng.peek(lane::FAULTS) ^ overlay.rng_key);
-                    extra = extra.max(delay.sample(&mut own));
+                    let mut local = Rng::from_key(rng.peek(lane::FAULTS) ^ overlay.rng_key);
+                    extra = extra.max(delay.sample(&mut local));
                 }
                 LinkChange::Duplicate(p) => single *= 1.0 - p,
                 LinkChange::Corrupt(p) => corrupt = 1.0 - (1.0 - corrupt) * (1.0 - p),
-                LinkChange::Mtu(most) => mtu = Some(mtu.map_or(*most, |own: Bytes| own.min(*most))),
+                LinkChange::Mtu(max) => mtu = Some(mtu.map_or(*max, |local: Bytes| local.min(*max))),
                 // Burst loss is stateful, so `burst_survival` handles it.
                 LinkChange::BurstLoss(_) => {}
                 LinkChange::Reorder { chance, by } => {
@@ -159,9 +159,11 @@ impl Network {
                 LinkChange::Reorder { .. } => {
                     (arrives || config.in_order) && draw(lane::REORDER) < 1.0 - in_order
                 }
-                LinkChange::Bandwidth(limit) => bytes > 0 && config.bandwidth.is_none_or(|own| *limit < own),
+                LinkChange::Bandwidth(limit) => {
+                    bytes > 0 && config.bandwidth.is_none_or(|base| *limit < base)
+                }
                 LinkChange::Mtu(max) => {
-                    u64::from(bytes) > max.0 && config.mtu.is_none_or(|own| u64::from(bytes) <= own.0)
+                    u64::from(bytes) > max.0 && config.mtu.is_none_or(|base| u64::from(bytes) <= base.0)
                 }
             };
         }

@@ -116,9 +116,9 @@ impl LinkConfig {
     /// # Errors
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
-        self.latency.validate().map_err(|why| format!("latency: {why}"))?;
+        self.latency.validate().map_err(|reason| format!("latency: {reason}"))?;
         for (i, (kind, latency)) in self.kinds.iter().enumerate() {
-            latency.validate().map_err(|why| format!("latency_by_kind: {kind}: {why}"))?;
+            latency.validate().map_err(|reason| format!("latency_by_kind: {kind}: {reason}"))?;
             if self.kinds[..i].iter().any(|(other, _)| other == kind) {
                 return Err(format!("latency_by_kind: {kind} is given twice"));
             }

@@ -87,8 +87,8 @@ impl Topology {
     #[must_use]
     pub fn find_zone(&self, name: &str) -> Option<ZoneId> {
         let zone_list = self.zone_names();
-        let exact = zone_list.iter().position(|place| place == name);
-        let first = || zone_list.iter().position(|place| place.split('/').next() == Some(name));
+        let exact = zone_list.iter().position(|zone| zone == name);
+        let first = || zone_list.iter().position(|zone| zone.split('/').next() == Some(name));
         exact.or_else(first).map(|index| index as ZoneId)
     }
 
@@ -224,8 +224,8 @@ impl Placement {
 
     /// Returns the index of a zone's region.
     #[must_use]
-    pub fn region(&self, place: ZoneId) -> usize {
-        self.regions.get(usize::from(place)).map_or(0, |region| usize::from(*region))
+    pub fn region(&self, zone: ZoneId) -> usize {
+        self.regions.get(usize::from(zone)).map_or(0, |region| usize::from(*region))
     }
 
     /// Returns true if two peers are in different regions.

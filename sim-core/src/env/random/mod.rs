@@ -78,15 +78,16 @@ impl Streams {
     pub(crate) fn replace(&mut self, purposes: &[Purpose], entity: u64, other: &Streams) {
         let replaced = self.replaced.get_or_insert_default();
         for &purpose in purposes {
-            replaced.retain(|(own, of, _)| (*own, *of) != (purpose, entity));
+            replaced.retain(|(existing, of, _)| (*existing, *of) != (purpose, entity));
             replaced.push((purpose, entity, other.keys[purpose as usize]));
         }
     }
 
     #[cold]
     fn replaced_key(&self, purpose: Purpose, entity: u64) -> [u64; 2] {
-        let own = self.replaced.iter().flat_map(|replaced| replaced.iter());
-        let mut other = own.filter(|(other, of, _)| (*other, *of) == (purpose, entity)).map(|(.., key)| *key);
+        let entries = self.replaced.iter().flat_map(|replaced| replaced.iter());
+        let mut other =
+            entries.filter(|(other, of, _)| (*other, *of) == (purpose, entity)).map(|(.., key)| *key);
         other.next().unwrap_or(self.keys[purpose as usize])
     }
 

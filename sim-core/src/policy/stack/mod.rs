@@ -333,8 +333,8 @@ impl Stack {
                     return None;
                 }
                 hedge.took(took);
-                let why = if hedge.tied() { CancelReason::Tied } else { CancelReason::Lost };
-                self.cancel_children(frame, why, actions);
+                let reason = if hedge.tied() { CancelReason::Tied } else { CancelReason::Lost };
+                self.cancel_children(frame, reason, actions);
                 if outcome == Outcome::TakenBack {
                     // The tied request that cancelled this attempt has since failed.
                     return Some(Outcome::Failed);
@@ -414,26 +414,26 @@ impl Stack {
     }
 
     /// Cancels a call and releases the resources of its first layer.
-    fn cancel_call(&mut self, root: u32, why: CancelReason, actions: &mut PolicyActions) {
-        self.cancel_children(root, why, actions);
+    fn cancel_call(&mut self, root: u32, reason: CancelReason, actions: &mut PolicyActions) {
+        self.cancel_children(root, reason, actions);
         let state = *self.frames.get(root);
         if (state.layer as usize) < self.layers.len() {
             self.release(root, &state);
         } else {
-            actions.push(PolicyAction::Cancel { attempt: self.frames.token(root), why });
+            actions.push(PolicyAction::Cancel { attempt: self.frames.token(root), why: reason });
         }
         self.frames.remove(root);
     }
 
     /// Cancels all descendants of `frame`.
-    fn cancel_children(&mut self, frame: u32, why: CancelReason, actions: &mut PolicyActions) {
+    fn cancel_children(&mut self, frame: u32, reason: CancelReason, actions: &mut PolicyActions) {
         let mut cancelled: Vec<(Token, u32, Frame)> = Vec::new();
         self.frames.prune(frame, |token, index, frame| {
             cancelled.push((token, index, *frame));
         });
         for (token, index, state) in cancelled {
             if state.layer as usize == self.layers.len() {
-                actions.push(PolicyAction::Cancel { attempt: token, why });
+                actions.push(PolicyAction::Cancel { attempt: token, why: reason });
             } else {
                 self.release(index, &state);
             }

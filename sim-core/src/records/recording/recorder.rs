@@ -231,8 +231,8 @@ impl<L> Recorder<L> {
                     NodeInput::Slower { .. } => Row { what: "slower", who, ..Row::default() },
                 }
             }
-            SimEvent::Dropped { from, to, kind, why } => {
-                let text = why.map_or_else(|| "receiver down".to_string(), |why| describe(&why));
+            SimEvent::Dropped { from, to, kind, why: reason } => {
+                let text = reason.map_or_else(|| "receiver down".to_string(), |reason| describe(&reason));
                 Row { what: "drop", who: Some(*to), peer: Some(*from), word: kind, text, number: 0 }
             }
             SimEvent::Invoked(entry) => {
@@ -289,7 +289,7 @@ impl<L> Recorder<L> {
                     Reply::Done(answer) | Reply::Told(answer, _) => ("done", describe(answer)),
                     Reply::Redirect(_) => ("redirect", describe(reply)),
                     Reply::Rejected => ("rejected", String::new()),
-                    Reply::Failed(why) => ("failed", describe(why)),
+                    Reply::Failed(reason) => ("failed", describe(reason)),
                     Reply::Reset => ("reset", String::new()),
                 };
                 Row { what: "reply", who, peer: Some(id.client), word, text, number: self.operation_of(*id) }

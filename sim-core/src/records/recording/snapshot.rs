@@ -226,10 +226,10 @@ mod tests {
 
     #[test]
     fn a_log_entry_is_committed_whatever_its_text() {
-        let mut glance = StateSnapshot::default();
-        glance.log_entry("log", LogEntry::new(7, false), "t9 done ✓");
-        glance.log_entry("log", LogEntry::new(8, true).term(2).named("2/8"), "é".repeat(VALUE_MAX));
-        let [open, committed] = glance.as_slice() else { panic!("two fields") };
+        let mut snapshot = StateSnapshot::default();
+        snapshot.log_entry("log", LogEntry::new(7, false), "t9 done ✓");
+        snapshot.log_entry("log", LogEntry::new(8, true).term(2).named("2/8"), "é".repeat(VALUE_MAX));
+        let [open, committed] = snapshot.as_slice() else { panic!("two fields") };
         assert_eq!((open.is_committed, open.term, open.content()), (false, None, "t9 done ✓"));
         assert_eq!((committed.is_committed, committed.index, committed.term), (true, Some(8), Some(2)));
         assert_eq!(committed.value, format!("{} ✓", committed.content()));
@@ -245,11 +245,11 @@ mod tests {
 
     #[test]
     fn long_values_are_cut_at_a_character() {
-        let mut glance = StateSnapshot::default();
-        glance.put("text", "é".repeat(VALUE_MAX));
-        glance.put("short", "é");
-        let value = &glance.fields[0].value;
+        let mut snapshot = StateSnapshot::default();
+        snapshot.put("text", "é".repeat(VALUE_MAX));
+        snapshot.put("short", "é");
+        let value = &snapshot.fields[0].value;
         assert!(value.ends_with("é…") && value.len() <= VALUE_MAX + "…".len(), "{value}");
-        assert_eq!(glance.fields[1].value, "é");
+        assert_eq!(snapshot.fields[1].value, "é");
     }
 }

@@ -156,8 +156,8 @@ impl<F: FnMut(TraceLine)> Trace<F> {
     fn completed(&mut self, at: Time, entry: &Entry) {
         let text = match &entry.outcome {
             Outcome::Ok(answer) => format!("{}: ok {}", entry.operation, humanize(answer)),
-            Outcome::Failed(why) => format!("{}: failed, {}", entry.operation, humanize(why)),
-            Outcome::Unknown(why) => format!("{}: unknown, {}", entry.operation, humanize(why)),
+            Outcome::Failed(reason) => format!("{}: failed, {}", entry.operation, humanize(reason)),
+            Outcome::Unknown(reason) => format!("{}: unknown, {}", entry.operation, humanize(reason)),
         };
         self.line(at, None, "complete", entry.answered_by, format!("process {}: {text}", entry.process));
     }
@@ -187,9 +187,9 @@ impl<N: EngineNode, F: FnMut(TraceLine)> Observer<N> for Trace<F> {
         }
         match event {
             SimEvent::Work { node, work } => self.work(at, *node, work),
-            SimEvent::Dropped { from, to, kind, why } => {
-                let why = why.map_or_else(|| "receiver down".to_string(), |why| humanize(&why));
-                self.line(at, Some(*to), "drop", Some(*from), format!("{kind}: {why}"));
+            SimEvent::Dropped { from, to, kind, why: reason } => {
+                let reason = reason.map_or_else(|| "receiver down".to_string(), |reason| humanize(&reason));
+                self.line(at, Some(*to), "drop", Some(*from), format!("{kind}: {reason}"));
             }
             SimEvent::Invoked(entry) => {
                 self.line(

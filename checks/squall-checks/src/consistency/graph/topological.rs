@@ -57,8 +57,8 @@ mod tests {
             let acyclic = components(&Graph::new(7, &edges), 1).cyclic.is_empty();
             prop_assert_eq!(found.is_some(), acyclic);
             for edge in edges.iter().filter(|_| acyclic) {
-                let place = |node| found.iter().flatten().position(|&other| other == node);
-                prop_assert!(place(edge.from) < place(edge.to));
+                let rank_of = |node| found.iter().flatten().position(|&other| other == node);
+                prop_assert!(rank_of(edge.from) < rank_of(edge.to));
             }
         }
     }

@@ -254,10 +254,10 @@ impl Explainer<'_> {
 
     /// Returns the witness's edges: real-time order and reads-from.
     fn edges(&self, realtime: &[(usize, usize)]) -> Vec<WitnessEdge> {
-        let edge = |from: usize, to: usize, why: &str| WitnessEdge {
+        let edge = |from: usize, to: usize, reason: &str| WitnessEdge {
             from: self.deeds[from].entry,
             to: self.deeds[to].entry,
-            why: why.to_owned(),
+            why: reason.to_owned(),
         };
         let mut edges: Vec<WitnessEdge> =
             realtime.iter().map(|&(from, to)| edge(from, to, "realtime")).collect();

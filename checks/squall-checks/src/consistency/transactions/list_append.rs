@@ -197,12 +197,12 @@ impl<'l> Lists<'l> {
             *times > self.elements.get(key, value).map_or(1, |element| element.appends.max(1))
         });
         let name = self.log.key_label(key);
-        let single = |anomaly: &str, headline: String, why: String| Witness {
+        let single = |anomaly: &str, headline: String, reason: String| Witness {
             anomaly: anomaly.to_string(),
             headline,
             story: vec![
                 format!("T1 is {}.", self.log.describe(txn)),
-                format!("Its step {} {why}", shorten(&self.log.step(step))),
+                format!("Its step {} {reason}", shorten(&self.log.step(step))),
             ],
             entries: vec![self.log.entry(txn)],
             edges: Vec::new(),

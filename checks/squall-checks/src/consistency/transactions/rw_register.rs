@@ -127,20 +127,27 @@ impl<'l> Registers<'l> {
                 let Some(version) = self.versions.get(&(key, value)) else { continue };
                 if version.aborted != NONE {
                     findings.add("G1a", || {
-                        let why = "but T1 was aborted";
-                        self.dirty("G1a", version.aborted, i, step, "a transaction saw an aborted write", why)
+                        let reason = "but T1 was aborted";
+                        self.dirty(
+                            "G1a",
+                            version.aborted,
+                            i,
+                            step,
+                            "a transaction saw an aborted write",
+                            reason,
+                        )
                     });
                 }
                 if version.intermediate != NONE && version.intermediate != i {
                     findings.add("G1b", || {
-                        let why = "yet T1 wrote the key again afterwards";
+                        let reason = "yet T1 wrote the key again afterwards";
                         self.dirty(
                             "G1b",
                             version.intermediate,
                             i,
                             step,
                             "a transaction saw another's intermediate write",
-                            why,
+                            reason,
                         )
                     });
                 }
@@ -155,7 +162,7 @@ impl<'l> Registers<'l> {
         reader: u32,
         step: &MicroOp,
         headline: &str,
-        why: &str,
+        reason: &str,
     ) -> Witness {
         let (from, to) = (self.log.entry(writer), self.log.entry(reader));
         Witness {
@@ -164,7 +171,7 @@ impl<'l> Registers<'l> {
             story: vec![
                 format!("T1 is {}.", self.log.describe(writer)),
                 format!("T2 is {}.", self.log.describe(reader)),
-                format!("T2's step {} saw what T1 wrote, {why}.", shorten(&self.log.step(step))),
+                format!("T2's step {} saw what T1 wrote, {reason}.", shorten(&self.log.step(step))),
             ],
             entries: vec![from, to],
             edges: vec![WitnessEdge { from, to, why: "wr".to_string() }],

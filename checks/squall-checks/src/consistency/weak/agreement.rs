@@ -138,7 +138,7 @@ mod tests {
         let mut empty = record(&[0, 0, 0, 0, 0]);
         empty.agreed[0].values.clear();
         assert!(
-            matches!(check(&empty, SimDuration::ms(300)), Verdict::Unknown(why) if why.contains("nothing to check"))
+            matches!(check(&empty, SimDuration::ms(300)), Verdict::Unknown(reason) if reason.contains("nothing to check"))
         );
     }
 }

@@ -311,8 +311,8 @@ impl Writers {
 
     /// Returns the group's last writer among the first `count` transactions of its session.
     fn last(&self, group: &Group, count: u32) -> Option<u32> {
-        let places = &self.positions[group.begin as usize..group.end as usize];
-        let below = places.partition_point(|place| *place < count);
+        let positions = &self.positions[group.begin as usize..group.end as usize];
+        let below = positions.partition_point(|position| *position < count);
         (below > 0).then(|| self.txns[group.begin as usize + below - 1])
     }
 }
@@ -346,7 +346,7 @@ fn explain_cycle(
         let to = cycle[next];
         let labels = graph.labels(*from, to);
         let (a, b) = (format!("T{}", i + 1), format!("T{}", next + 1));
-        let (word, why) = if labels & SESSION != 0 {
+        let (word, reason) = if labels & SESSION != 0 {
             ("so", "it came first in their session".to_string())
         } else if labels & READ != 0 {
             ("wr", format!("{b} read what {a} wrote"))
@@ -364,7 +364,7 @@ fn explain_cycle(
             )
         };
         let lead = if next == 0 { "However, " } else { "" };
-        witness.story.push(format!("{lead}{a} commits before {b}: {why}."));
+        witness.story.push(format!("{lead}{a} commits before {b}: {reason}."));
         if let (Some(from), Some(to)) = (seen.entry(*from), seen.entry(to)) {
             witness.edges.push(WitnessEdge { from, to, why: word.to_string() });
         }

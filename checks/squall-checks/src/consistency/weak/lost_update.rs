@@ -33,17 +33,17 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Ver
         Err(verdict) => return verdict,
     };
     if !known.writes.iter().any(|write| late[write.key as usize].last.is_some()) {
-        let why = nothing_to_check("no key was read after its writes had settled");
-        return Verdict::Unknown(why);
+        let reason = nothing_to_check("no key was read after its writes had settled");
+        return Verdict::Unknown(reason);
     }
     let covered = known.closure(late.iter().flat_map(|reads| reads.saw.iter().copied()));
     let lost: Vec<usize> = known
         .writes
         .iter()
         .enumerate()
-        .filter(|(write, own)| {
-            let ok = log.txns[own.txn as usize].end == TxnOutcome::Ok;
-            ok && late[own.key as usize].last.is_some() && !covered[*write]
+        .filter(|(write, written)| {
+            let ok = log.txns[written.txn as usize].end == TxnOutcome::Ok;
+            ok && late[written.key as usize].last.is_some() && !covered[*write]
         })
         .map(|(write, _)| write)
         .collect();
@@ -108,14 +108,14 @@ impl<'l> CausalGraph<'l> {
         let mut write = 0;
         for (i, txn) in log.numbered() {
             for (key, step) in log.steps(i) {
-                let own = touched.entry((txn.process, key)).or_default();
+                let frontier = touched.entry((txn.process, key)).or_default();
                 match step {
                     MicroOp::Write(..) => {
-                        known.predecessors[write] = std::mem::replace(own, vec![write]);
+                        known.predecessors[write] = std::mem::replace(frontier, vec![write]);
                         write += 1;
                     }
                     MicroOp::Read(..) if txn.end == TxnOutcome::Ok || txn.is_cas => {
-                        own.extend(known.sources(log, i, (key, step), initial)?);
+                        frontier.extend(known.sources(log, i, (key, step), initial)?);
                     }
                     MicroOp::Read(..) | MicroOp::Append(..) => {}
                 }
@@ -158,17 +158,17 @@ impl<'l> CausalGraph<'l> {
         for write in &self.writes {
             let ended = entry(write.txn).completed;
             if ended != Time::NEVER {
-                let own = &mut quiet[write.key as usize];
-                *own = (*own).max(ended + settle);
+                let slot = &mut quiet[write.key as usize];
+                *slot = (*slot).max(ended + settle);
             }
         }
         let mut late = vec![SettledReads::default(); log.keys.len()];
         for (i, _) in log.numbered().filter(|(_, txn)| txn.end == TxnOutcome::Ok) {
             for (key, step) in log.steps(i) {
                 if matches!(step, MicroOp::Read(..)) && entry(i).invoked >= quiet[key as usize] {
-                    let own = &mut late[key as usize];
-                    own.saw.extend(self.sources(log, i, (key, step), initial)?);
-                    own.last = Some(i);
+                    let slot = &mut late[key as usize];
+                    slot.saw.extend(self.sources(log, i, (key, step), initial)?);
+                    slot.last = Some(i);
                 }
             }
         }
@@ -335,7 +335,7 @@ mod tests {
                 let session = sessions.entry(process).or_default();
                 if what < 2 {
                     let knew = session.clone();
-                    held.retain(|own, _| what == blind && !knew.contains(own));
+                    held.retain(|sibling, _| what == blind && !knew.contains(sibling));
                     session.insert(name);
                     held.insert(name, session.clone());
                     written.insert(name);

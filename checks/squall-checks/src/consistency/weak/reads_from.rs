@@ -102,9 +102,9 @@ impl<'h> ReadsFrom<'h> {
             seen.place.push(seen.sessions[session as usize].len() as u32);
             seen.sessions[session as usize].push(number);
         }
-        let mut own = vec![NONE; log.keys.len()];
+        let mut own_writes = vec![NONE; log.keys.len()];
         for number in 1..seen.txns.len() {
-            seen.add_steps(&log, seen.txns[number], &numbers, (&writers, &found), &mut own)?;
+            seen.add_steps(&log, seen.txns[number], &numbers, (&writers, &found), &mut own_writes)?;
         }
         drop(writers);
         seen.log = log;
@@ -119,24 +119,24 @@ impl<'h> ReadsFrom<'h> {
         txn: u32,
         numbers: &[u32],
         (writers, found): (&Writers<'_>, &[u32]),
-        own: &mut [u32],
+        own_writes: &mut [u32],
     ) -> Result<(), Verdict> {
         let it = &log.txns[txn as usize];
-        let told = it.end == TxnOutcome::Ok || it.is_cas;
+        let has_reads = it.end == TxnOutcome::Ok || it.is_cas;
         let mut write = writers.starts[txn as usize];
         let begin = self.writes.len();
         for (at, (key, step)) in (it.first as usize..).zip(log.steps(txn)) {
-            let mine = own[key as usize];
+            let mine = own_writes[key as usize];
             let is_mine = mine != NONE && writers.txns[mine as usize] == txn;
             match step {
                 MicroOp::Write(..) => {
-                    own[key as usize] = write;
+                    own_writes[key as usize] = write;
                     write += 1;
                     if !is_mine {
                         self.writes.push(key);
                     }
                 }
-                MicroOp::Read(_, Some(_)) if told => {
+                MicroOp::Read(_, Some(_)) if has_reads => {
                     let from = found[at];
                     if is_mine {
                         if from != mine {
@@ -205,7 +205,7 @@ impl<'h> ReadsFrom<'h> {
         let session = self.sessions.get(self.session[number as usize] as usize)?;
         match self.place[number as usize] {
             0 => Some(self.after[number as usize]).filter(|after| *after != NONE),
-            place => Some(session[place as usize - 1]),
+            position => Some(session[position as usize - 1]),
         }
     }
 
@@ -364,7 +364,7 @@ impl<'l> Writers<'l> {
     /// sibling was never written.
     fn newest_sibling(&self, log: &Log<'_>, key: u32, value: &Value) -> u32 {
         let Value::List(siblings) = value else { return NONE };
-        let writes: Vec<u32> = siblings.iter().map(|own| self.get(key, own)).collect();
+        let writes: Vec<u32> = siblings.iter().map(|sibling| self.get(key, sibling)).collect();
         if writes.contains(&NONE) {
             return NONE;
         }
@@ -407,21 +407,21 @@ impl<'l> Writers<'l> {
     /// Fails on an aborted read (G1a), an intermediate read (G1b), or a read of the reader's later write.
     fn check(&self, log: &Log<'_>, reader: u32, step: &MicroOp, write: u32) -> Result<(), Verdict> {
         let writer = self.txns[write as usize];
-        let (anomaly, why) = match log.txns[writer as usize].end {
+        let (anomaly, reason) = match log.txns[writer as usize].end {
             _ if writer == reader => ("future-read", "that the same transaction writes only later"),
             TxnOutcome::Failed => ("G1a", "that an aborted transaction wrote"),
             _ if !self.last[write as usize] => ("G1b", "that its writer overwrote in the same transaction"),
             _ => return Ok(()),
         };
         let (from, to) = (log.entry(writer), log.entry(reader));
-        let told = log.step(step);
+        let step_text = log.step(step);
         Err(Verdict::Fail(Box::new(Witness {
             anomaly: anomaly.to_string(),
-            headline: format!("{told} read a value {why}"),
+            headline: format!("{step_text} read a value {reason}"),
             story: vec![
                 format!("T1 is {}.", log.describe(writer)),
                 format!("T2 is {}.", log.describe(reader)),
-                format!("T2's step {told} read T1's write, a value {why}."),
+                format!("T2's step {step_text} read T1's write, a value {reason}."),
             ],
             entries: vec![from, to],
             edges: vec![WitnessEdge { from, to, why: "wr".to_string() }],

@@ -327,7 +327,7 @@ fn explain_cycle(seen: &ReadsFrom<'_>, cycle: &VersionCycle, guarantee: Guarante
     let key = seen.log.key_label(cycle.key);
     for step in cycle.steps.iter().filter(|step| step.because != NONE) {
         let (from, to, because) = (seen.writer(step.from), seen.writer(step.to), step.because);
-        let why = match guarantee {
+        let reason = match guarantee {
             Guarantee::ReadYourWrites => "whose session had written the first version earlier",
             Guarantee::MonotonicReads => "whose session had read the first version earlier",
             _ if because == to => "which came later in the writer's session",
@@ -339,7 +339,7 @@ fn explain_cycle(seen: &ReadsFrom<'_>, cycle: &VersionCycle, guarantee: Guarante
             }
         };
         witness.story.push(format!(
-            "The version of key {key} by {} is older than the one by {}: shown by {}, {why}.",
+            "The version of key {key} by {} is older than the one by {}: shown by {}, {reason}.",
             seen.describe(from),
             seen.describe(to),
             seen.describe(because)

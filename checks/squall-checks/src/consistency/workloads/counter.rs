@@ -81,7 +81,7 @@ fn outside(i: usize, entry: &Entry, min: i128, max: i128) -> Option<Witness> {
     {
         return None;
     }
-    let (anomaly, why) = match value {
+    let (anomaly, reason) = match value {
         Value::Int(n) if i128::from(*n) < min => {
             (LOST_INCREMENT, "less than what had been acknowledged before")
         }
@@ -90,7 +90,7 @@ fn outside(i: usize, entry: &Entry, min: i128, max: i128) -> Option<Witness> {
     };
     Some(Witness {
         anomaly: anomaly.to_string(),
-        headline: format!("a counter was read as {value}, which is {why}"),
+        headline: format!("a counter was read as {value}, which is {reason}"),
         story: vec![
             format!("Operation {i} (process {}) read {value}.", entry.process),
             format!("With all that was certain when it began, the counter held at least {min};"),

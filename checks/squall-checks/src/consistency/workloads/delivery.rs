@@ -58,7 +58,7 @@ fn judge_named(named: NamedHistory<'_>, settle: SimDuration, clients: Option<u32
     let history = named.history;
     let logs = match logs(history) {
         Ok(logs) => logs,
-        Err(why) => return Verdict::Unknown(why),
+        Err(reason) => return Verdict::Unknown(reason),
     };
     let lost =
         logs.values().filter_map(|log| log.missing(history, settle)).map(|missing| missing.len()).sum();
@@ -85,8 +85,8 @@ pub(super) fn logs(history: &History) -> Result<Logs<'_>, String> {
         match &entry.operation.call {
             Call::Append(value) => {
                 if let Some(other) = log.appends.insert(value, i) {
-                    let why = "this check requires unique values";
-                    return Err(format!("{value} was appended by operations {other} and {i}; {why}"));
+                    let reason = "this check requires unique values";
+                    return Err(format!("{value} was appended by operations {other} and {i}; {reason}"));
                 }
             }
             Call::Read if entry.is_ok() => log.reads.push(i),
@@ -232,10 +232,10 @@ impl<'h> Log<'h> {
         clients: Option<u32>,
     ) -> Result<(), LogAnomaly> {
         let entries = &history.entries;
-        let wrong = |before: usize, behind: usize, why| {
+        let wrong = |before: usize, behind: usize, reason| {
             let Call::Append(value) = &entries[behind].operation.call else { return Ok(()) };
             let story =
-                vec![(behind, why), (before, "began after that"), (read, "read the later record first")];
+                vec![(behind, reason), (before, "began after that"), (read, "read the later record first")];
             Err(LogAnomaly(
                 "reordered records",
                 format!("{value} is in the log behind a record that was sent later"),

@@ -131,8 +131,8 @@ fn judge(
     for (i, entry) in entries.iter().enumerate() {
         if let Some(value) = call_value(&entry.operation.call) {
             if let Some(other) = orders.insert(value, i) {
-                let why = "this check requires unique values";
-                return Verdict::Unknown(format!("operations {other} and {i} both carry {value}; {why}"));
+                let reason = "this check requires unique values";
+                return Verdict::Unknown(format!("operations {other} and {i} both carry {value}; {reason}"));
             }
             quiet = quiet.max(if entry.completed == Time::NEVER { entry.invoked } else { entry.completed });
         } else if entry.operation.call == Call::Read && entry.is_ok() {
@@ -146,44 +146,44 @@ fn judge(
         return Verdict::Unknown(nothing_to_check("nobody read the effects"));
     }
     if let Some((key, _)) = reads.iter().find(|(_, read)| entries[**read].invoked < quiet + settle) {
-        let place = store_label(&named, *key);
+        let store = store_label(&named, *key);
         return Verdict::Unknown(nothing_to_check(&format!(
-            "{place} was not read {settle} after the last operation and the last fault"
+            "{store} was not read {settle} after the last operation and the last fault"
         )));
     }
-    let places: Vec<Store<'_>> =
+    let stores: Vec<Store<'_>> =
         reads.iter().map(|(key, read)| Store::of(named.history, *key, *read)).collect();
-    let stray = places.iter().find_map(|place| {
-        place.values.keys().find(|value| !orders.contains_key(*value)).map(|value| (place, *value))
+    let stray = stores.iter().find_map(|store| {
+        store.values.keys().find(|value| !orders.contains_key(*value)).map(|value| (store, *value))
     });
-    if let Some((place, value)) = stray {
+    if let Some((store, value)) = stray {
         let headline =
-            format!("{value} is in {}, and no operation carried it", store_label(&named, place.key));
+            format!("{value} is in {}, and no operation carried it", store_label(&named, store.key));
         return Verdict::Fail(Box::new(witness(
             named.history,
             "phantom effect",
             headline,
-            vec![(place.read, "read it")],
+            vec![(store.read, "read it")],
         )));
     }
     let anomalies: Vec<(Anomaly, usize)> = orders
         .iter()
-        .filter_map(|(value, order)| Some((anomaly(&entries[*order], value, &places, repeats)?, *order)))
+        .filter_map(|(value, order)| Some((anomaly(&entries[*order], value, &stores, repeats)?, *order)))
         .collect();
-    conclude(&named, anomalies, &places, progress, settle)
+    conclude(&named, anomalies, &stores, progress, settle)
 }
 
 /// Returns the verdict for the most severe anomaly. If operations are merely late, the verdict is unknown.
 fn conclude(
     named: &NamedHistory<'_>,
     anomalies: Vec<(Anomaly, usize)>,
-    places: &[Store<'_>],
+    stores: &[Store<'_>],
     progress: &Progress,
     settle: SimDuration,
 ) -> Verdict {
     let entries = &named.history.entries;
     let value = |order: usize| call_value(&entries[order].operation.call).unwrap_or(&Value::Nil);
-    let read = places.iter().map(|place| entries[place.read].invoked).min().unwrap_or(Time::NEVER);
+    let read = stores.iter().map(|store| entries[store.read].invoked).min().unwrap_or(Time::NEVER);
     let (late, anomalies): (Vec<_>, Vec<_>) = anomalies
         .into_iter()
         .partition(|(kind, order)| *kind != Anomaly::Repeated && progress.is_late(value(*order), read));
@@ -192,7 +192,7 @@ fn conclude(
         Some(kind) => {
             let found: Vec<_> =
                 anomalies.iter().filter(|(other, _)| *other == kind).map(|(_, order)| *order).collect();
-            Verdict::Fail(Box::new(explain(named, kind, found, places)))
+            Verdict::Fail(Box::new(explain(named, kind, found, stores)))
         }
         None if late.is_empty() => Verdict::Pass,
         None => {
@@ -211,12 +211,12 @@ fn conclude(
 }
 
 /// Returns the anomaly of one operation, if any.
-fn anomaly(entry: &Entry, value: &Value, places: &[Store<'_>], repeats: bool) -> Option<Anomaly> {
-    let found = places.iter().filter(|place| place.values.contains_key(value)).count();
-    let max_count = places.iter().filter_map(|place| place.values.get(value)).max().copied().unwrap_or(0);
+fn anomaly(entry: &Entry, value: &Value, stores: &[Store<'_>], repeats: bool) -> Option<Anomaly> {
+    let found = stores.iter().filter(|store| store.values.contains_key(value)).count();
+    let max_count = stores.iter().filter_map(|store| store.values.get(value)).max().copied().unwrap_or(0);
     if found == 0 {
         entry.is_ok().then_some(Anomaly::Lost)
-    } else if found < places.len() {
+    } else if found < stores.len() {
         Some(Anomaly::Partial)
     } else if entry.is_failed() {
         Some(Anomaly::FailedButApplied)
@@ -240,7 +240,7 @@ fn store_label(named: &NamedHistory<'_>, key: Option<Key>) -> String {
 }
 
 /// Builds the witness for an anomaly from its first operation and the reads that show it.
-fn explain(named: &NamedHistory<'_>, kind: Anomaly, orders: Vec<usize>, places: &[Store<'_>]) -> Witness {
+fn explain(named: &NamedHistory<'_>, kind: Anomaly, orders: Vec<usize>, stores: &[Store<'_>]) -> Witness {
     let first = orders[0];
     let entry = &named.history.entries[first];
     let value = call_value(&entry.operation.call).cloned().unwrap_or_default();
@@ -255,7 +255,7 @@ fn explain(named: &NamedHistory<'_>, kind: Anomaly, orders: Vec<usize>, places: 
     };
     let mut story = vec![(first, format!("carried {value} and {end}"))];
     let (there, absent): (Vec<&Store<'_>>, Vec<&Store<'_>>) =
-        places.iter().partition(|place| place.values.contains_key(&value));
+        stores.iter().partition(|store| store.values.contains_key(&value));
     if let (Some(there), Some(absent)) = (there.first(), absent.first()) {
         headline += &format!(
             ", which is in {} and not in {}",
@@ -263,15 +263,15 @@ fn explain(named: &NamedHistory<'_>, kind: Anomaly, orders: Vec<usize>, places: 
             store_label(named, absent.key)
         );
     }
-    let times = |place: &Store<'_>| place.values.get(&value).copied().unwrap_or(0);
-    let shown = there.iter().max_by_key(|place| times(place)).into_iter().chain(absent.first());
-    story.extend(shown.map(|place| {
-        let what = match times(place) {
+    let times = |store: &Store<'_>| store.values.get(&value).copied().unwrap_or(0);
+    let shown = there.iter().max_by_key(|store| times(store)).into_iter().chain(absent.first());
+    story.extend(shown.map(|store| {
+        let what = match times(store) {
             0 => "is the last read of its place and lacks it".to_string(),
             1 => "is the last read of its place and has it".to_string(),
             times => format!("is the last read of its place and has it {times} times"),
         };
-        (place.read, what)
+        (store.read, what)
     }));
     let steps: Vec<_> = story.iter().map(|(i, what)| (*i, what.as_str())).collect();
     witness(named.history, kind.name(), headline, steps)

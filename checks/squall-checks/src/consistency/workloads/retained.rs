@@ -50,17 +50,17 @@ fn judge_named(
     let history = named.history;
     let logs = match logs(history) {
         Ok(logs) => logs,
-        Err(why) => return Verdict::Unknown(why),
+        Err(reason) => return Verdict::Unknown(reason),
     };
     let all = Followers::of(history, logs.values().flat_map(|log| log.appends.values().copied()));
     let mut is_judged = false;
     for (key, log) in &logs {
-        let own = Followers::of(history, log.appends.values().copied());
+        let same_key = Followers::of(history, log.appends.values().copied());
         let gone = |append: usize| {
             let times = keeps.iter().map(|keeps| match keeps {
                 Retention::For(time) => history.entries[append].invoked + *time,
                 Retention::Newest(count) => all.nth(history, append, *count),
-                Retention::Latest => own.nth(history, append, 1),
+                Retention::Latest => same_key.nth(history, append, 1),
             });
             times.min().unwrap_or(Time::NEVER)
         };
@@ -148,12 +148,12 @@ impl Followers {
 
     /// Returns the earliest time at which `count` other appends may follow `append` in the log.
     fn nth(&self, history: &History, append: usize, count: usize) -> Time {
-        let own = &history.entries[append];
-        let before = self.invoked.partition_point(|(index, _)| *index < own.invoked_index);
-        let done = self.completed.partition_point(|index| *index < own.invoked_index);
+        let entry = &history.entries[append];
+        let before = self.invoked.partition_point(|(index, _)| *index < entry.invoked_index);
+        let done = self.completed.partition_point(|index| *index < entry.invoked_index);
         // Appends that were in flight at this append's invocation may also follow it.
         match count.checked_sub(before - done) {
-            None | Some(0) => own.invoked,
+            None | Some(0) => entry.invoked,
             Some(more) => self
                 .invoked
                 .get(before + more)

@@ -43,8 +43,8 @@ impl HistoryBuilder {
             ..pending_entry(event.process, Operation { key: None, call })
         });
         self.position += 1;
-        if let Some((places, _)) = &mut self.offsets {
-            places.push(event.at);
+        if let Some((offsets, _)) = &mut self.offsets {
+            offsets.push(event.at);
         }
         true
     }

@@ -166,10 +166,10 @@ impl HistoryBuilder {
             }
         }
         if event.is_final
-            && let Some((places, _)) = &self.offsets
+            && let Some((offsets, _)) = &self.offsets
         {
             let invocation = self.clients.of(process).first().filter(|_| kind != Kind::Invoke);
-            self.finals.push(invocation.map_or(event.at, |index| places[index]));
+            self.finals.push(invocation.map_or(event.at, |index| offsets[index]));
         }
         if kind == Kind::Invoke {
             let is_txn = event.function == Some(Function::Txn) || matches!(event.payload, Payload::Steps(_));
@@ -232,7 +232,7 @@ impl HistoryBuilder {
             ));
         }
         match (operation.key, key) {
-            (Some(asked), Some(told)) if asked != told => Err(format!(
+            (Some(asked), Some(answered)) if asked != answered => Err(format!(
                 "this completion has a different key than the operation that process {process} has open"
             )),
             (None, Some(_)) if matches!(self.tuples, Tuples::Yes) => {
@@ -323,8 +323,8 @@ impl HistoryBuilder {
             invoked_index: position,
             ..pending_entry(process, Operation { key, call })
         });
-        if let Some((places, _)) = &mut self.offsets {
-            places.push(event.at);
+        if let Some((offsets, _)) = &mut self.offsets {
+            offsets.push(event.at);
         }
         Ok(())
     }
@@ -342,9 +342,9 @@ impl HistoryBuilder {
     fn take_invocation(&mut self, process: u32, event: &Event) -> Option<usize> {
         let open = self.clients.of(process);
         let mut index = open.first()?;
-        if let (Payload::Steps(told), true) = (&event.payload, open.is_several()) {
+        if let (Payload::Steps(answered), true) = (&event.payload, open.is_several()) {
             let fits = |index: &usize| match &self.entries[*index].operation.call {
-                Call::Txn(asked) => same_steps(asked, told),
+                Call::Txn(asked) => same_steps(asked, answered),
                 _ => false,
             };
             index = open.all().find(fits).unwrap_or(index);
@@ -407,10 +407,10 @@ fn as_invoked(step: &MicroOp) -> MicroOp {
 }
 
 /// Returns whether a completion's steps match an invocation's: the same keys and the same written values.
-fn same_steps(asked: &[MicroOp], told: &[MicroOp]) -> bool {
-    asked.len() == told.len()
-        && asked.iter().zip(told).all(|(asked, told)| match (asked, told) {
+fn same_steps(asked: &[MicroOp], answered: &[MicroOp]) -> bool {
+    asked.len() == answered.len()
+        && asked.iter().zip(answered).all(|(asked, answered)| match (asked, answered) {
             (MicroOp::Read(key, _), MicroOp::Read(other, _)) => key == other,
-            (asked, told) => asked == told,
+            (asked, answered) => asked == answered,
         })
 }

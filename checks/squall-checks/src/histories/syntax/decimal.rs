@@ -85,7 +85,7 @@ impl fmt::Display for Decimal {
 
 impl Ord for Decimal {
     fn cmp(&self, other: &Decimal) -> Ordering {
-        let sign = |own: &Decimal| match (own.digits.is_empty(), own.is_negative) {
+        let sign = |number: &Decimal| match (number.digits.is_empty(), number.is_negative) {
             (true, _) => 0,
             (false, true) => -1,
             (false, false) => 1,

@@ -289,13 +289,17 @@ mod tests {
         Time::ZERO + SimDuration::secs(s)
     }
 
-    /// Checks the metrics of a 100 s run with three nodes. `told` lists (measure, second, observer, subject); `lives`
+    /// Checks the metrics of a 100 s run with three nodes. `measured` lists (measure, second, observer, subject); `lives`
     /// lists (second, node, is up).
-    fn check(told: &[(&str, u64, u32, i64)], lives: &[(u64, u32, bool)], expected: &[(&str, Option<f64>)]) {
+    fn check(
+        measured: &[(&str, u64, u32, i64)],
+        lives: &[(u64, u32, bool)],
+        expected: &[(&str, Option<f64>)],
+    ) {
         let mut record = Record { ended: at(100), node_count: 3, ..Record::default() };
-        for &(name, s, who, value) in told {
-            let told = Measure { at: at(s), node: Peer::node(who), value };
-            record.measures.entry(name.into()).or_default().push(told);
+        for &(name, s, who, value) in measured {
+            let measured = Measure { at: at(s), node: Peer::node(who), value };
+            record.measures.entry(name.into()).or_default().push(measured);
         }
         for &(s, who, up) in lives {
             let life = if up { ProcessEvent::Up } else { ProcessEvent::Crashed };
@@ -322,10 +326,10 @@ mod tests {
             &[("accuracy", Some(1.0)), ("mistakes", Some(0.0)), ("mistake_recurrence_ms", None)],
         );
         // One of two pairs has a 4 s false suspicion, in 200 s of monitoring in total.
-        let told =
+        let measures =
             [("watches", 0, 0, 1), ("watches", 0, 1, 2), ("suspected", 10, 0, 1), ("trusted", 14, 0, 1)];
         check(
-            &told,
+            &measures,
             &[],
             &[
                 ("mistake_recurrence_ms", Some(200_000.0)),
@@ -337,18 +341,18 @@ mod tests {
 
     #[test]
     fn what_the_end_cuts_counts_with_what_was_seen_of_it() {
-        let told = [("watches", 0, 0, 1), ("suspected", 90, 0, 1)];
-        check(&told, &[], &[("mistake_duration_ms", Some(10_000.0)), ("accuracy", Some(0.9))]);
+        let measures = [("watches", 0, 0, 1), ("suspected", 90, 0, 1)];
+        check(&measures, &[], &[("mistake_duration_ms", Some(10_000.0)), ("accuracy", Some(0.9))]);
         // A crash of the observer ends its monitoring and its false suspicions. A crash of the subject makes the
         // suspicion correct.
-        let told = [("watches", 0, 0, 1), ("suspected", 20, 0, 1)];
-        check(&told, &[(40, 0, false)], &[("watched_ms", Some(40_000.0)), ("accuracy", Some(0.5))]);
-        check(&told, &[(30, 1, false)], &[("watched_ms", Some(30_000.0)), ("mistakes", Some(1.0))]);
+        let measures = [("watches", 0, 0, 1), ("suspected", 20, 0, 1)];
+        check(&measures, &[(40, 0, false)], &[("watched_ms", Some(40_000.0)), ("accuracy", Some(0.5))]);
+        check(&measures, &[(30, 1, false)], &[("watched_ms", Some(30_000.0)), ("mistakes", Some(1.0))]);
     }
 
     #[test]
     fn a_suspicion_of_the_dead_is_no_mistake_but_keeping_it_is_wrong() {
-        let told = [("watches", 0, 0, -1), ("suspected", 25, 0, 1), ("trusted", 60, 0, 1)];
+        let measures = [("watches", 0, 0, -1), ("suspected", 25, 0, 1), ("trusted", 60, 0, 1)];
         let lives = [(20, 1, false), (50, 1, true)];
         // Node 1 was up for 70 s, node 2 for 100; from 50 to 60 s a live node was suspected.
         let expected = [
@@ -356,13 +360,13 @@ mod tests {
             ("mistakes", Some(0.0)),
             ("accuracy", Some(1.0 - 10.0 / 170.0)),
         ];
-        check(&told, &lives, &expected);
+        check(&measures, &lives, &expected);
     }
 
     #[test]
     fn a_probe_measured_by_a_fast_clock_began_no_earlier_than_the_run() {
-        let told =
+        let measures =
             [("watches", 0, 0, -1), ("unanswered", 2, 0, 1), ("unanswered_for_ns", 2, 0, 3_000_000_000)];
-        check(&told, &[(0, 1, false)], &[("first_probe_ms", Some(0.0))]);
+        check(&measures, &[(0, 1, false)], &[("first_probe_ms", Some(0.0))]);
     }
 }

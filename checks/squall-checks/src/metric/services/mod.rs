@@ -169,14 +169,14 @@ fn services(record: &Record) -> Vec<ServiceStats> {
     let last_invoked = record.history.entries.iter().map(|entry| entry.invoked).max();
     let last_invoked = last_invoked.unwrap_or(record.ended).min(record.ended);
     let one = |name: &str| {
-        let told = by_service.get(name)?;
-        let list = |what: &str| told.get(what).map_or(&[][..], Vec::as_slice);
+        let by_name = by_service.get(name)?;
+        let list = |what: &str| by_name.get(what).map_or(&[][..], Vec::as_slice);
         let sum = |what: &str| list(what).iter().map(|measure| measure.value).sum::<i64>();
         let requests = sum("requests");
         Some(ServiceStats {
             name: name.to_string(),
             // Instances that the autoscaler never started record nothing, and are not counted.
-            instances: list("requests").iter().map(|own| own.node).collect::<BTreeSet<Peer>>().len(),
+            instances: list("requests").iter().map(|sample| sample.node).collect::<BTreeSet<Peer>>().len(),
             requests,
             rate: requests as f64 / last_invoked.max(served_until(list("requests"))).as_secs_f64().max(1e-9),
             errors: sum("errors"),
@@ -232,21 +232,21 @@ pub(crate) mod tests {
         for name in ["users0", "db0", "db1"] {
             record.nodes.push(NodeInfo { name: name.into(), place: String::new() });
         }
-        let mut tell = |name: &str, second: u64, node: u32, value: i64| {
+        let mut emit = |name: &str, second: u64, node: u32, value: i64| {
             let measure = Measure { at: Time(second * 1_000_000_000), node: Peer::node(node), value };
             record.measures.entry(name.to_string()).or_default().push(measure);
         };
         for second in [1, 2] {
-            tell("requests", second, 0, 100);
-            tell("errors", second, 0, 10 * second as i64);
-            tell("calls users→db", second, 0, 100);
-            tell("attempts users→db", second, 0, 150);
-            tell("failures users→db", second, 0, 15);
-            tell("breaker users→db", second, 0, if second == 1 { 0 } else { 2 });
+            emit("requests", second, 0, 100);
+            emit("errors", second, 0, 10 * second as i64);
+            emit("calls users→db", second, 0, 100);
+            emit("attempts users→db", second, 0, 150);
+            emit("failures users→db", second, 0, 15);
+            emit("breaker users→db", second, 0, if second == 1 { 0 } else { 2 });
             for db in [1, 2] {
-                tell("requests", second, db, 75);
-                tell("utilisation %", second, db, 40 * i64::from(db));
-                tell("queue", second, db, second as i64);
+                emit("requests", second, db, 75);
+                emit("utilisation %", second, db, 40 * i64::from(db));
+                emit("queue", second, db, second as i64);
             }
         }
         record
@@ -268,17 +268,17 @@ pub(crate) mod tests {
 
     #[test]
     fn a_rate_is_over_the_time_in_which_a_service_worked() {
-        let tell = |list: &[(u64, i64)]| -> Vec<Measure> {
+        let measures = |list: &[(u64, i64)]| -> Vec<Measure> {
             let one = |(s, value): &(u64, i64)| Measure { at: Time(*s), node: Peer::node(0), value: *value };
             list.iter().map(one).collect()
         };
         assert_eq!(
-            served_until(&tell(&[(10, 500), (20, 500), (30, 5)])),
+            served_until(&measures(&[(10, 500), (20, 500), (30, 5)])),
             Time(10),
             "a late few do not count"
         );
-        assert_eq!(served_until(&tell(&[(10, 500), (10, 500)])), Time::ZERO, "two instances, one window");
-        assert_eq!(served_until(&tell(&[(10, 5), (20, 5), (30, 5), (40, 0)])), Time(20));
+        assert_eq!(served_until(&measures(&[(10, 500), (10, 500)])), Time::ZERO, "two instances, one window");
+        assert_eq!(served_until(&measures(&[(10, 5), (20, 5), (30, 5), (40, 0)])), Time(20));
         assert_eq!(served_until(&[]), Time::ZERO);
     }
 

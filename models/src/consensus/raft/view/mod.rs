@@ -127,29 +127,29 @@ impl RaftNode {
     }
 
     /// Fills in the per-step state snapshot: role, term, vote, log tail, membership and the tracked objects.
-    pub fn glance(&self, glance: &mut StateSnapshot) {
+    pub fn glance(&self, snapshot: &mut StateSnapshot) {
         let name = |peer: Option<Peer>| {
             peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
         };
-        glance.put("role", self.role.name());
-        glance.put("term", self.term);
-        glance.headline("voted for", name(self.vote));
-        glance.put("follows", name(self.leader));
-        glance.put("committed", self.commit);
+        snapshot.put("role", self.role.name());
+        snapshot.put("term", self.term);
+        snapshot.headline("voted for", name(self.vote));
+        snapshot.put("follows", name(self.leader));
+        snapshot.put("committed", self.commit);
         let last = self.log.last().index;
         let from = (self.log.base().index + 1).max((last + 1).saturating_sub(ENTRIES_PER_STEP));
-        let old: Vec<u64> = glance.entries().iter().copied().filter(|index| *index < from).collect();
+        let old: Vec<u64> = snapshot.entries().iter().copied().filter(|index| *index < from).collect();
         for entry in old.into_iter().chain(from..=last).filter_map(|index| self.log.get(index)) {
             let shown = LogEntry::new(entry.index, entry.index <= self.commit).term(entry.term);
             match &entry.payload {
-                Payload::Noop => glance.log_entry("log", shown, format_args!("t{} empty", entry.term)),
-                payload => glance.log_entry("log", shown, format_args!("t{} {payload}", entry.term)),
+                Payload::Noop => snapshot.log_entry("log", shown, format_args!("t{} empty", entry.term)),
+                payload => snapshot.log_entry("log", shown, format_args!("t{} {payload}", entry.term)),
             }
         }
-        glance.agreement("membership", self.membership());
+        snapshot.agreement("membership", self.membership());
         let machine = self.machine();
-        for key in glance.keys().to_vec() {
-            glance.object(key, machine.get(key));
+        for key in snapshot.keys().to_vec() {
+            snapshot.object(key, machine.get(key));
         }
     }
 

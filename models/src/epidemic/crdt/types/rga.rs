@@ -40,11 +40,11 @@ impl Rga {
     pub fn visible(&self) -> Vec<(Id, &Value)> {
         // Positions start at 1. Position 0 is the list head, and also terminates a sibling chain.
         let all: Vec<(&Id, &(Option<Id>, Value))> = self.elements.iter().collect();
-        let place = |id: &Id| all.binary_search_by_key(&id, |(own, _)| own).ok().map(|at| at + 1);
+        let slot_of = |id: &Id| all.binary_search_by_key(&id, |(other, _)| other).ok().map(|at| at + 1);
         // Build the insertion tree: `latest` holds each element's newest child, and `older` its next older sibling.
         let (mut latest, mut older) = (vec![0; all.len() + 1], vec![0; all.len() + 1]);
         for (at, (_, (previous, _))) in all.iter().enumerate() {
-            if let Some(previous) = previous.as_ref().map_or(Some(0), place) {
+            if let Some(previous) = previous.as_ref().map_or(Some(0), slot_of) {
                 older[at + 1] = std::mem::replace(&mut latest[previous], at + 1);
             }
         }
@@ -95,19 +95,19 @@ impl Replicated for Rga {
                 Some(self.insert(last, value, author.node))
             }
             Call::Push(value) => Some(self.insert(None, value, author.node)),
-            Call::InsertAt { place, value } => {
+            Call::InsertAt { place: position, value } => {
                 let visible = self.visible();
-                let at = ((visible.len() + 1) * usize::from(*place)) >> 16;
+                let at = ((visible.len() + 1) * usize::from(*position)) >> 16;
                 let previous = at.checked_sub(1).map(|before| visible[before].0);
                 Some(self.insert(previous, value, author.node))
             }
-            Call::RemoveAt { place } => {
+            Call::RemoveAt { place: position } => {
                 let visible = self.visible();
-                let at = (visible.len() * usize::from(*place)) >> 16;
+                let at = (visible.len() * usize::from(*position)) >> 16;
                 Some(visible.get(at).map_or_else(Rga::default, |(id, _)| self.remove(*id)))
             }
             Call::Remove(value) => {
-                let first = self.visible().into_iter().find(|(_, own)| *own == value);
+                let first = self.visible().into_iter().find(|(_, element)| *element == value);
                 Some(first.map_or_else(Rga::default, |(id, _)| self.remove(id)))
             }
             _ => None,

@@ -73,11 +73,11 @@ impl Node for PlumtreeNode {
 
 impl PlumtreeNode {
     /// Adds the number of payloads and each neighbour's link type (eager or lazy) to the snapshot.
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
-        glance.put("payloads", self.received.len());
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
+        snapshot.put("payloads", self.received.len());
         for peer in &self.views.active {
             let link = if self.lazy.contains(peer) { "announcements" } else { "payloads" };
-            glance.item("neighbours", Peer::node(*peer), link);
+            snapshot.item("neighbours", Peer::node(*peer), link);
         }
     }
 

@@ -200,13 +200,13 @@ impl Node for RumorNode {
 
 impl RumorNode {
     /// Adds the node's state to the snapshot: uninformed, informed, or spreading.
-    pub(super) fn glance(&self, glance: &mut StateSnapshot) {
+    pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
         let rumor = match (self.heard, self.flags & HOT) {
             (NEVER, _) => "not heard",
             (_, 0) => "known",
             _ => "told on",
         };
-        glance.put("rumor", rumor);
+        snapshot.put("rumor", rumor);
     }
 
     #[must_use]

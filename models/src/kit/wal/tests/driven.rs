@@ -32,8 +32,8 @@ impl Driven {
     fn write(&mut self, rng: &mut Rng) {
         const LONG: &str = include_str!("mod.rs");
         let from = rng.below(1_000) as usize * 2;
-        let most = if rng.chance(0.5) { 700 } else { 80 };
-        let text = LONG.get(from..from + rng.below(most) as usize).unwrap_or("plain");
+        let max = if rng.chance(0.5) { 700 } else { 80 };
+        let text = LONG.get(from..from + rng.below(max) as usize).unwrap_or("plain");
         let text = text.trim_start_matches(['!', '=']);
         let (anew, later) = (rng.chance(0.2), rng.chance(0.5));
         let sign = if anew {

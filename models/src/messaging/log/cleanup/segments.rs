@@ -123,8 +123,8 @@ mod tests {
         let value = |value: &Value| if let Value::Int(value) = value { *value } else { 0 };
         let records = log.entries().iter().flat_map(|entry| (entry.offset..).zip(&entry.batch.records));
         records
-            .filter(|(_, own)| !own.is_removed())
-            .map(|(offset, own)| (offset, value(&own.value)))
+            .filter(|(_, record)| !record.is_removed())
+            .map(|(offset, record)| (offset, value(&record.value)))
             .collect()
     }
 

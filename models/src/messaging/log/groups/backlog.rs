@@ -13,7 +13,7 @@ use crate::messaging::log::replica::Log;
 pub(in crate::messaging::log) fn unprocessed(nodes: &[(Peer, &Member)]) -> Option<Vec<(Peer, i64)>> {
     let controller = nodes
         .iter()
-        .find_map(|(_, node)| if let Member::Controller(own) = node { Some(own) } else { None })?;
+        .find_map(|(_, node)| if let Member::Controller(item) = node { Some(item) } else { None })?;
     let settings = &controller.shared.settings;
     let of_group = |group: usize| {
         let (members, first) = (members(nodes, group), settings.groups[group].topic * settings.partitions);
@@ -21,7 +21,7 @@ pub(in crate::messaging::log) fn unprocessed(nodes: &[(Peer, &Member)]) -> Optio
         for partition in first..first + settings.partitions {
             // Start at the earliest position of any member, or else at the group's committed offset.
             let positions = members.iter().flat_map(|(_, member)| member.fetcher.positions());
-            let positions = positions.filter(|(own, _)| *own == partition).map(|(_, position)| position);
+            let positions = positions.filter(|(item, _)| *item == partition).map(|(_, position)| position);
             let committed = controller.groups[group].offsets.get(&partition).copied();
             let from = positions.min().or(committed).unwrap_or(0);
             let entries = log(nodes, partition).into_iter().flat_map(Log::entries);

@@ -169,17 +169,17 @@ impl Node for Consumer {
     }
 
     fn on_faster(&mut self, ctx: &mut Ctx<'_>) {
-        if let Stage::Working(_, own) = &mut self.stage
-            && ctx.speed_up_work(own)
+        if let Stage::Working(_, work) = &mut self.stage
+            && ctx.speed_up_work(work)
         {
-            ctx.arm(Timer::Work, own.done().since(ctx.now()));
+            ctx.arm(Timer::Work, work.done().since(ctx.now()));
         }
     }
 
-    fn on_slower(&mut self, stood: SimDuration, ctx: &mut Ctx<'_>) {
-        if let Stage::Working(_, own) = &mut self.stage {
-            ctx.delay_work(own, stood);
-            ctx.arm(Timer::Work, own.done().since(ctx.now()));
+    fn on_slower(&mut self, paused_for: SimDuration, ctx: &mut Ctx<'_>) {
+        if let Stage::Working(_, work) = &mut self.stage {
+            ctx.delay_work(work, paused_for);
+            ctx.arm(Timer::Work, work.done().since(ctx.now()));
         }
     }
 }
@@ -272,7 +272,7 @@ impl Consumer {
     /// Returns whether the pending assignment omits a partition that this consumer owns.
     fn must_revoke(&self) -> bool {
         let Some(assigned) = &self.assigned else { return false };
-        let is_lost = |partition: u32| assigned.iter().all(|(own, _)| *own != partition);
+        let is_lost = |partition: u32| assigned.iter().all(|(other, _)| *other != partition);
         self.fetcher.partitions().into_iter().any(is_lost)
     }
 
@@ -281,7 +281,7 @@ impl Consumer {
         // After revoking partitions, rejoin so that a second rebalance can assign them.
         self.must_join |= self.must_revoke();
         let Some(assigned) = self.assigned.take() else { return };
-        self.fetcher.retain(|partition| assigned.iter().any(|(own, _)| *own == partition));
+        self.fetcher.retain(|partition| assigned.iter().any(|(other, _)| *other == partition));
         assigned.into_iter().for_each(|(partition, offset)| self.fetcher.add(partition, offset, ctx));
         ctx.status("consumer", self.generation);
     }
@@ -347,9 +347,9 @@ impl Consumer {
     }
 
     fn start_processing(&mut self, value: Option<i64>, cost: SimDuration, ctx: &mut Ctx<'_>) {
-        let own = ctx.begin(cost);
-        ctx.arm(Timer::Work, own.done().since(ctx.now()));
-        self.stage = Stage::Working(value, own);
+        let work = ctx.begin(cost);
+        ctx.arm(Timer::Work, work.done().since(ctx.now()));
+        self.stage = Stage::Working(value, work);
     }
 
     /// Records the effect of a processed record, and continues with the next.

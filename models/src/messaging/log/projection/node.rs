@@ -151,9 +151,9 @@ impl Node for ProjectionNode {
         }
     }
 
-    fn on_slower(&mut self, stood: SimDuration, ctx: &mut Ctx<'_>) {
+    fn on_slower(&mut self, paused_for: SimDuration, ctx: &mut Ctx<'_>) {
         if let Some((.., work)) = &mut self.event {
-            ctx.delay_work(work, stood);
+            ctx.delay_work(work, paused_for);
             ctx.arm(Timer::Work, work.done().since(ctx.now()));
         }
     }

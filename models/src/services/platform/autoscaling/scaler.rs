@@ -108,9 +108,9 @@ impl Scaler {
         }
     }
 
-    pub(in crate::services) fn glance(fleet: &Fleet, glance: &mut StateSnapshot) {
-        glance.put("instances", fleet.wanted());
-        glance.put("ready", fleet.ready());
+    pub(in crate::services) fn glance(fleet: &Fleet, snapshot: &mut StateSnapshot) {
+        snapshot.put("instances", fleet.wanted());
+        snapshot.put("ready", fleet.ready());
     }
 }
 

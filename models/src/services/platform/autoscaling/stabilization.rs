@@ -111,7 +111,7 @@ mod tests {
     /// Checks the replica counts that result from a sequence of (second, desired count).
     fn check(settings: &str, first: u32, wanted: &[(u64, u32)], expected: &[u32]) {
         let text = format!("(max: 1000, start: Fixed(\"1s\"), rule: Target([Cpu(\"50%\")]), {settings})");
-        let config: Autoscale = ron::from_str(&text).unwrap_or_else(|why| panic!("{text}: {why}"));
+        let config: Autoscale = ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
         let (mut history, mut current, second) = (History::begun(Time::ZERO, first), first, 1_000_000_000);
         let numbers = wanted.iter().map(|(at, wanted)| {
             current = history.next(&config, current, *wanted, Time(at * second));

@@ -203,7 +203,7 @@ mod tests {
     use crate::services::platform::rollout::int_or_percent::Amount;
 
     fn read(text: &str) -> Rollout {
-        ron::from_str(text).unwrap_or_else(|why| panic!("{text}: {why}"))
+        ron::from_str(text).unwrap_or_else(|reason| panic!("{text}: {reason}"))
     }
 
     #[test]
@@ -212,7 +212,7 @@ mod tests {
         let rollout = read("(from: \"1s\", rollback: Some((share: \"99%\")))");
         assert_eq!(rollout.strategy, Strategy::Rolling { max_surge: quarter, max_unavailable: quarter });
         assert_eq!(rollout.min_ready, SimDuration::ZERO);
-        assert_eq!(rollout.rollback.map(|own| own.progress_deadline), Some(SimDuration::secs(600)));
+        assert_eq!(rollout.rollback.map(|rollback| rollback.progress_deadline), Some(SimDuration::secs(600)));
         let blue = read("(from: \"1s\", strategy: BlueGreen())").strategy;
         assert_eq!(blue, Strategy::BlueGreen { scale_down_delay: SimDuration::secs(30) });
     }

@@ -219,12 +219,12 @@ impl Controller {
         self.reconcile(service, timers, ctx);
     }
 
-    pub(in crate::services) fn glance(service: ManagedService<'_>, glance: &mut StateSnapshot) {
+    pub(in crate::services) fn glance(service: ManagedService<'_>, snapshot: &mut StateSnapshot) {
         let progress = service.endpoints.progress();
         let counts = service.counts(&service.endpoints.machines(), &progress, Time::NEVER);
-        glance.put("version", progress.current.number);
-        glance.put("instances of it", counts.new);
-        glance.put("other instances", counts.old);
+        snapshot.put("version", progress.current.number);
+        snapshot.put("instances of it", counts.new);
+        snapshot.put("other instances", counts.old);
     }
 }
 

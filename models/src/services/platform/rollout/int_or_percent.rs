@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn shares_are_rounded_as_the_field_says() {
         let check = |text: &str, total: u32, up: u32, down: u32| {
-            let amount: Amount = text.parse().unwrap_or_else(|why| panic!("{text}: {why}"));
+            let amount: Amount = text.parse().unwrap_or_else(|reason| panic!("{text}: {reason}"));
             assert_eq!((amount.round_up(total), amount.round_down(total)), (up, down), "{text} of {total}");
             assert_eq!(amount.to_string(), text);
         };
@@ -127,9 +127,9 @@ mod tests {
 
     #[test]
     fn files_write_it_as_a_number_or_a_text() {
-        let read = |text: &str| ron::from_str::<Amount>(text).map_err(|why| why.to_string());
+        let read = |text: &str| ron::from_str::<Amount>(text).map_err(|reason| reason.to_string());
         assert_eq!(read("2"), Ok(Amount::Instances(2)));
         assert_eq!(read("\"25%\""), Ok(Amount::quarter()));
-        assert!(read("0.25").is_err_and(|why| why.contains("25%")));
+        assert!(read("0.25").is_err_and(|reason| reason.contains("25%")));
     }
 }

@@ -251,7 +251,7 @@ mod tests {
     impl Trial {
         fn begin(settings: &str, is_good: bool) -> Trial {
             let text = format!("(from: \"0s\", {settings})");
-            let rollout: Rollout = ron::from_str(&text).unwrap_or_else(|why| panic!("{text}: {why}"));
+            let rollout: Rollout = ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
             let mut progress = Progress::default();
             progress.begin(true, &rollout.strategy, Time::ZERO);
             Trial { rollout, progress, new: Vec::new(), old: 4, is_good, starts_in: 1 }
@@ -259,7 +259,7 @@ mod tests {
 
         /// Steps the rollout once per second up to `until` and returns a log of its actions.
         fn seconds(mut self, until: u64) -> String {
-            let (mut told, current) = (Vec::new(), self.progress.current);
+            let (mut log, current) = (Vec::new(), self.progress.current);
             for second in 0..=until {
                 let now = Time(second * 1_000_000_000);
                 (0..20).for_each(|_| self.progress.count(current, self.is_good));
@@ -270,9 +270,9 @@ mod tests {
                     if ahead { (new, (self.old, self.old)) } else { ((self.old, self.old), new) };
                 let counts = Counts { new, new_available, old, old_available };
                 let rollback = self.rollout.rollback.clone();
-                if rollback.is_some_and(|own| self.progress.has_failed(&own, counts, now)) {
+                if rollback.is_some_and(|config| self.progress.has_failed(&config, counts, now)) {
                     self.progress.roll_back();
-                    told.push(format!("{second}: back"));
+                    log.push(format!("{second}: back"));
                     continue;
                 }
                 let Orders { start, stop } =
@@ -285,14 +285,14 @@ mod tests {
                     self.new.truncate(self.new.len() - stop as usize);
                 }
                 if (start, stop) != (0, 0) {
-                    told.push(format!("{second}: +{start} -{stop}"));
+                    log.push(format!("{second}: +{start} -{stop}"));
                 }
                 if self.progress.try_finish(Some(&self.rollout), 4, counts, now) {
-                    told.push(format!("{second}: over"));
+                    log.push(format!("{second}: over"));
                     break;
                 }
             }
-            told.join(", ")
+            log.join(", ")
         }
     }
 

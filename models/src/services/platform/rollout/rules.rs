@@ -66,7 +66,7 @@ mod tests {
     use crate::services::platform::rollout::int_or_percent::Amount;
 
     fn limits(instances: u32, surge: &str, unavailable: &str) -> Limits {
-        let amount = |text: &str| text.parse::<Amount>().unwrap_or_else(|why| panic!("{text}: {why}"));
+        let amount = |text: &str| text.parse::<Amount>().unwrap_or_else(|reason| panic!("{text}: {reason}"));
         Limits::new(instances, amount(surge), amount(unavailable))
     }
 

@@ -232,10 +232,10 @@ impl Placement<'_> {
         }
         let mut settled = 0;
         let mut comes = at;
-        for (place, &(value, bound)) in values.iter().enumerate() {
+        for (position, &(value, bound)) in values.iter().enumerate() {
             let zone = &self.zones[value as usize];
             settled = settled.max(zone.written);
-            if place > 0 {
+            if position > 0 {
                 let gone = self.steps.last().map_or(PENDING, |last| self.replace_by(*last));
                 comes = comes.max(bound.min(gone));
                 if gone < comes || comes < settled {

@@ -48,8 +48,8 @@ fn trivially_explained(zones: &[Zone], refusals: &[FailedCas]) -> bool {
     }
     refusals.iter().all(|refusal| {
         let zone = &zones[refusal.value as usize];
-        let came = latest.partition_point(|(come_by, _)| *come_by <= refusal.invoked);
-        let overwritten = came > 0 && latest[came - 1].1 >= zone.visible_by();
+        let arrived = latest.partition_point(|(come_by, _)| *come_by <= refusal.invoked);
+        let overwritten = arrived > 0 && latest[arrived - 1].1 >= zone.visible_by();
         !zone.certain || zone.written >= refusal.invoked || overwritten
     })
 }
@@ -76,7 +76,7 @@ fn verify(zones: &[Zone], refusals: &[FailedCas], steps: &[Step]) -> bool {
     let all = zones.iter().zip(&stays).all(|(zone, stay)| stay.is_some() || !zone.certain);
     all && refusals.iter().all(|refusal| {
         stays[refusal.value as usize]
-            .is_none_or(|(came, gone)| refusal.invoked <= came || gone < refusal.returned)
+            .is_none_or(|(arrived, gone)| refusal.invoked <= arrived || gone < refusal.returned)
     })
 }
 

@@ -98,8 +98,8 @@ impl Lifetimes {
         begun.sort_unstable();
         begun.reverse();
         let mut ends = EarliestEnds { tree: vec![u64::MAX; begun.len() + 1] };
-        let place = |invoked: u64| begun.partition_point(|&other| other > invoked);
-        self.empties.iter().for_each(|empty| ends.add(place(empty.invoked), empty.returned));
+        let slot_of = |invoked: u64| begun.partition_point(|&other| other > invoked);
+        self.empties.iter().for_each(|empty| ends.add(slot_of(empty.invoked), empty.returned));
         let (mut asking, mut lower): (Vec<usize>, Vec<usize>) = ((0..count).collect(), (0..count).collect());
         if in_stack {
             asking.sort_by_key(|&index| self.values[index].added.invoked);
@@ -118,10 +118,10 @@ impl Lifetimes {
             while let Some(other) = lower.next_if(is_lower) {
                 let taken = self.values[other].taken;
                 if taken.invoked < self.end {
-                    ends.add(place(taken.invoked), taken.returned);
+                    ends.add(slot_of(taken.invoked), taken.returned);
                 }
             }
-            due[index] = ends.prefix_min(place(added.returned));
+            due[index] = ends.prefix_min(slot_of(added.returned));
         }
         due
     }
@@ -174,8 +174,8 @@ struct EarliestEnds {
 }
 
 impl EarliestEnds {
-    fn add(&mut self, place: usize, end: u64) {
-        let mut at = place + 1;
+    fn add(&mut self, position: usize, end: u64) {
+        let mut at = position + 1;
         while at < self.tree.len() {
             self.tree[at] = self.tree[at].min(end);
             at += at & at.wrapping_neg();
@@ -183,12 +183,12 @@ impl EarliestEnds {
     }
 
     fn prefix_min(&self, count: usize) -> u64 {
-        let (mut at, mut least) = (count, u64::MAX);
+        let (mut at, mut min) = (count, u64::MAX);
         while at > 0 {
-            least = least.min(self.tree[at]);
+            min = min.min(self.tree[at]);
             at -= at & at.wrapping_neg();
         }
-        least
+        min
     }
 }
 

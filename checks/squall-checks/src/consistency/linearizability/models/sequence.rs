@@ -267,7 +267,7 @@ impl Spec for Sequence {
                 let order = self
                     .paths
                     .last(before)
-                    .map_or(Ordering::Greater, |(least, _)| compare(added, self.elements.get(least)));
+                    .map_or(Ordering::Greater, |(min, _)| compare(added, self.elements.get(min)));
                 // A pending add is paired with the removal of its element, which must then be the smallest.
                 if next_pends { order.is_le() } else { order.is_ge() }
             }

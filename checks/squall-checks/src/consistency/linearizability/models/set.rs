@@ -67,7 +67,7 @@ impl Set {
 
 fn bool_result(op: &Op<'_>) -> Option<bool> {
     match op.value() {
-        Some(Value::Bool(told)) => Some(*told),
+        Some(Value::Bool(result)) => Some(*result),
         _ => None,
     }
 }
@@ -125,7 +125,7 @@ impl Spec for Set {
     fn is_observation(action: Action) -> bool {
         match action {
             Action::Read(_) | Action::Contains(..) => true,
-            Action::Insert(_, told) | Action::Remove(_, told) => told == Some(false),
+            Action::Insert(_, result) | Action::Remove(_, result) => result == Some(false),
         }
     }
 

@@ -78,15 +78,15 @@ pub(super) fn act(model: Model, state: &mut State, call: &Call) -> Option<Answer
             value(Value::Nil)
         }
         (_, Call::Txn(steps)) => {
-            let mut told = steps.clone();
-            for step in &mut told {
+            let mut results = steps.clone();
+            for step in &mut results {
                 match step {
                     MicroOp::Write(key, v) => state[key.0 as usize] = v.clone(),
                     MicroOp::Read(key, v) => *v = Some(state[key.0 as usize].clone()),
                     MicroOp::Append(..) => return None,
                 }
             }
-            Some(Answer::Txn(told))
+            Some(Answer::Txn(results))
         }
         _ => None,
     }
@@ -103,19 +103,22 @@ fn put_or_take(model: Model, state: &mut State, call: &Call) -> Value {
         _ if model == Model::PriorityQueue => state.sort(),
         _ => {}
     }
-    let place = if model == Model::Stack { state.len() - 1 } else { 0 };
-    state.remove(place)
+    let index = if model == Model::Stack { state.len() - 1 } else { 0 };
+    state.remove(index)
 }
 
-/// Returns whether the recorded result `told` matches the true result. Nil matches anything unless the call is a read,
+/// Returns whether the recorded result `reported` matches the true result. Nil matches anything unless the call is a read,
 /// dequeue or pop. A transaction's read without a value also matches anything.
-pub(super) fn agree(call: &Call, true_answer: &Answer, told: &Answer) -> bool {
-    let silent =
-        matches!(told, Answer::Value(Value::Nil)) && !matches!(call, Call::Read | Call::Dequeue | Call::Pop);
-    let unstated = |(of, told): (&MicroOp, &MicroOp)| matches!(told, MicroOp::Read(_, None)) || of == told;
-    match (true_answer, told) {
-        (Answer::Txn(of), Answer::Txn(told)) => of.len() == told.len() && of.iter().zip(told).all(unstated),
-        _ => silent || true_answer == told,
+pub(super) fn agree(call: &Call, true_answer: &Answer, reported: &Answer) -> bool {
+    let silent = matches!(reported, Answer::Value(Value::Nil))
+        && !matches!(call, Call::Read | Call::Dequeue | Call::Pop);
+    let unstated =
+        |(of, reported): (&MicroOp, &MicroOp)| matches!(reported, MicroOp::Read(_, None)) || of == reported;
+    match (true_answer, reported) {
+        (Answer::Txn(of), Answer::Txn(reported)) => {
+            of.len() == reported.len() && of.iter().zip(reported).all(unstated)
+        }
+        _ => silent || true_answer == reported,
     }
 }
 
@@ -126,21 +129,21 @@ fn linearizable(model: Model, entries: &[&Entry], left: &mut Vec<usize>, state: 
     let ends =
         left.iter().filter(|&&index| entries[index].is_ok()).map(|&index| entries[index].completed_index);
     let bound = ends.min().unwrap_or(u64::MAX);
-    for place in 0..left.len() {
-        let entry = entries[left[place]];
+    for slot in 0..left.len() {
+        let entry = entries[left[slot]];
         if entry.invoked_index > bound {
             continue;
         }
         let mut after = state.clone();
         let Some(answer) = act(model, &mut after, &entry.operation.call) else { continue };
-        if let Outcome::Ok(told) = &entry.outcome
-            && !agree(&entry.operation.call, &answer, told)
+        if let Outcome::Ok(reported) = &entry.outcome
+            && !agree(&entry.operation.call, &answer, reported)
         {
             continue;
         }
-        let index = left.remove(place);
+        let index = left.remove(slot);
         let found = linearizable(model, entries, left, &after);
-        left.insert(place, index);
+        left.insert(slot, index);
         if found {
             return true;
         }
@@ -250,10 +253,11 @@ pub(super) fn realize(model: Model, sketches: &[Sketch], keyed: bool, options: &
         events.push((sketch.start + sketch.length, true, index));
     }
     events.sort_unstable();
-    let place = |index: usize, end: bool| events.iter().position(|event| (event.1, event.2) == (end, index));
+    let index_of =
+        |index: usize, end: bool| events.iter().position(|event| (event.1, event.2) == (end, index));
     let mut entries: Vec<Entry> = Vec::new();
     for (index, sketch) in sketches.iter().enumerate() {
-        let told = match (&answers[index], &sketch.lie) {
+        let reported = match (&answers[index], &sketch.lie) {
             (Some(Answer::Value(Value::Bool(b))), Some(_)) => Some(Answer::Value(Value::Bool(!b))),
             (Some(Answer::Value(Value::Nil)), _)
                 if !matches!(sketch.call, Call::Read | Call::Dequeue | Call::Pop) =>
@@ -279,10 +283,10 @@ pub(super) fn realize(model: Model, sketches: &[Sketch], keyed: bool, options: &
             }
             (answer, _) => answer.clone(),
         };
-        let outcome = match (sketch.end, told) {
+        let outcome = match (sketch.end, reported) {
             (0, _) | (_, None) if sketch.end != 1 => Outcome::Unknown(Reason::Timeout),
             (1, _) => Outcome::Failed(Reason::Rejected),
-            (_, Some(told)) => Outcome::Ok(told),
+            (_, Some(reported)) => Outcome::Ok(reported),
             (_, None) => Outcome::Unknown(Reason::Timeout),
         };
         let ended = !matches!(outcome, Outcome::Unknown(_));
@@ -290,9 +294,9 @@ pub(super) fn realize(model: Model, sketches: &[Sketch], keyed: bool, options: &
             process: index as u32,
             operation: Operation { key: keyed.then_some(Key(sketch.key)), call: sketch.call.clone() },
             invoked: Time(sketch.start),
-            invoked_index: place(index, false).unwrap_or_default() as u64,
+            invoked_index: index_of(index, false).unwrap_or_default() as u64,
             completed: if ended { Time(sketch.start + sketch.length) } else { Time::NEVER },
-            completed_index: if ended { place(index, true).unwrap_or_default() as u64 } else { u64::MAX },
+            completed_index: if ended { index_of(index, true).unwrap_or_default() as u64 } else { u64::MAX },
             outcome,
             attempts: 1,
             answered_by: None,

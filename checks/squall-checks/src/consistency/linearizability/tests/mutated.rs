@@ -57,8 +57,8 @@ fn swap_answers(history: &mut History, one: usize, other: usize) {
 fn swap_arguments(history: &mut History, one: usize, other: usize) {
     let call = history.entries[other].operation.call.clone();
     let Entry { operation, outcome, .. } = &mut history.entries[one];
-    if let (Call::Txn(asked), Outcome::Ok(Answer::Txn(told))) = (&mut operation.call, outcome) {
-        for step in asked.iter_mut().chain(told) {
+    if let (Call::Txn(asked), Outcome::Ok(Answer::Txn(answered))) = (&mut operation.call, outcome) {
+        for step in asked.iter_mut().chain(answered) {
             if let MicroOp::Write(_, Value::Int(n)) | MicroOp::Read(_, Some(Value::Int(n))) = step {
                 *n = (*n + 1) % 5;
             }
@@ -118,11 +118,11 @@ fn spread(history: &mut History, factor: u64) {
         history.entries.iter().flat_map(|entry| [entry.invoked_index, entry.completed_index]).collect();
     positions.sort_unstable();
     positions.dedup();
-    let place = |at: u64| positions.partition_point(|&other| other < at) as u64 * factor;
+    let spread_at = |at: u64| positions.partition_point(|&other| other < at) as u64 * factor;
     for entry in &mut history.entries {
-        entry.invoked_index = place(entry.invoked_index);
+        entry.invoked_index = spread_at(entry.invoked_index);
         if entry.completed_index < u64::MAX {
-            entry.completed_index = place(entry.completed_index);
+            entry.completed_index = spread_at(entry.completed_index);
         }
     }
 }

@@ -85,8 +85,8 @@ impl Search<'_> {
             }
             let mut after = state.clone();
             let Some(answer) = act(self.model, &mut after, &entry.operation.call) else { continue };
-            if let Outcome::Ok(told) = &entry.outcome
-                && !agree(&entry.operation.call, &answer, told)
+            if let Outcome::Ok(reported) = &entry.outcome
+                && !agree(&entry.operation.call, &answer, reported)
             {
                 continue;
             }

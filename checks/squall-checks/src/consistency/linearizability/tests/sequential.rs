@@ -15,8 +15,8 @@ fn ordered(model: Model, entries: &[Entry], left: &mut Vec<usize>, states: &[Sta
     if left.iter().all(|&at| !entries[at].is_ok()) {
         return true;
     }
-    for place in 0..left.len() {
-        let entry = &entries[left[place]];
+    for slot in 0..left.len() {
+        let entry = &entries[left[slot]];
         let waits = left.iter().any(|&other| {
             entries[other].is_ok()
                 && entries[other].process == entry.process
@@ -28,14 +28,14 @@ fn ordered(model: Model, entries: &[Entry], left: &mut Vec<usize>, states: &[Sta
         let mut after = states.clone();
         let key = entry.operation.key.map_or(0, |key| key.0 as usize);
         let Some(answer) = act(model, &mut after[key], &entry.operation.call) else { continue };
-        if let Outcome::Ok(told) = &entry.outcome
-            && !agree(&entry.operation.call, &answer, told)
+        if let Outcome::Ok(reported) = &entry.outcome
+            && !agree(&entry.operation.call, &answer, reported)
         {
             continue;
         }
-        let index = left.remove(place);
+        let index = left.remove(slot);
         let found = ordered(model, entries, left, &after);
-        left.insert(place, index);
+        left.insert(slot, index);
         if found {
             return true;
         }

@@ -47,15 +47,15 @@ fn realize(model: Model, sketches: &[Sketch]) -> History {
     events.sort_unstable();
     let mut entries: Vec<Entry> = Vec::new();
     for (&(start, ..), index) in events.iter().filter(|event| !event.1).map(|event| (event, event.2)) {
-        let place = |end: bool| events.iter().position(|event| (event.1, event.2) == (end, index));
+        let index_of = |end: bool| events.iter().position(|event| (event.1, event.2) == (end, index));
         let pends = matches!(outcomes[index], Outcome::Unknown(_));
         entries.push(Entry {
             process: index as u32,
             operation: Operation { key: None, call: sketches[index].call.clone() },
             invoked: Time(start),
-            invoked_index: place(false).unwrap_or_default() as u64,
+            invoked_index: index_of(false).unwrap_or_default() as u64,
             completed: if pends { Time::NEVER } else { Time(start + sketches[index].length) },
-            completed_index: if pends { u64::MAX } else { place(true).unwrap_or_default() as u64 },
+            completed_index: if pends { u64::MAX } else { index_of(true).unwrap_or_default() as u64 },
             outcome: outcomes[index].clone(),
             attempts: 1,
             answered_by: None,
@@ -68,8 +68,8 @@ fn realize(model: Model, sketches: &[Sketch]) -> History {
 fn ordered(model: Model, first: i64, left: &mut Vec<&Entry>, state: &State) -> bool {
     let bound = left.iter().filter(|entry| entry.is_ok()).map(|entry| entry.completed_index).min();
     let Some(bound) = bound else { return true };
-    for place in 0..left.len() {
-        let entry = left[place];
+    for slot in 0..left.len() {
+        let entry = left[slot];
         let call = &entry.operation.call;
         let mut after = state.clone();
         let answer = match answered(model, &mut after, call) {
@@ -77,18 +77,18 @@ fn ordered(model: Model, first: i64, left: &mut Vec<&Entry>, state: &State) -> b
             answer => answer,
         };
         let fits = match &entry.outcome {
-            Outcome::Ok(told) => match model {
-                Model::Mutex => *told == answer,
-                _ => agree(call, &answer, told),
+            Outcome::Ok(reported) => match model {
+                Model::Mutex => *reported == answer,
+                _ => agree(call, &answer, reported),
             },
             _ => true,
         };
         if entry.invoked_index > bound || !fits {
             continue;
         }
-        left.remove(place);
+        left.remove(slot);
         let found = ordered(model, first, left, &after);
-        left.insert(place, entry);
+        left.insert(slot, entry);
         if found {
             return true;
         }
@@ -99,11 +99,11 @@ fn ordered(model: Model, first: i64, left: &mut Vec<&Entry>, state: &State) -> b
 /// Decides linearizability by trying every order. Log positions start at 1 if the smallest returned position is
 /// positive, otherwise at 0.
 fn brute(history: &History, model: Model) -> bool {
-    let told = history.entries.iter().filter_map(|entry| match (&entry.operation.call, entry.value()) {
+    let reported = history.entries.iter().filter_map(|entry| match (&entry.operation.call, entry.value()) {
         (Call::Append(_), Some(Value::Int(position))) => Some(*position),
         _ => None,
     });
-    let first = i64::from(told.min().is_some_and(|least| least > 0));
+    let first = i64::from(reported.min().is_some_and(|min| min > 0));
     let mut left: Vec<&Entry> = history.entries.iter().filter(|entry| !entry.is_failed()).collect();
     ordered(model, first, &mut left, &initial(model, &options(Value::Nil)))
 }
