@@ -151,7 +151,7 @@ pub trait Model:
 
     // Clients
 
-    /// Whether clients may choose a consistency level for each request ([`sim_core::clients::consistency_level`]).
+    /// Whether clients may choose a consistency level for each request ([`sim_core::ConsistencyLevel`]).
     const LEVELS: bool = false;
 
     /// Whether replies contain values that checks can verify. A service graph, for example, reports only the outcome of

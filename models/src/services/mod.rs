@@ -3,7 +3,7 @@
 //!
 //! Every instance is an engine node, so the engine provides links, partitions, crashes, pauses, slow nodes and clocks.
 //! Nodes are ordered as users, then each service's instances, then topics. [`config`] defines the settings,
-//! [`graph::compile`] compiles them for a run, and [`node`] executes them.
+//! `graph::compile` compiles them for a run, and [`node`] executes them.
 
 pub mod caller;
 pub mod config;

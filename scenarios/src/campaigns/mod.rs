@@ -2,8 +2,8 @@
 //! for sharding.
 //!
 //! `explore`, `compare`, `sweep` and `metastable` are built on it. [`disk`] abstracts the file system, and [`folder`]
-//! locks and writes the output folder. [`log_format`] and [`log`] store finished runs, and [`manifest`] their
-//! scenarios. [`seeds`] shards the seeds, and [`run_summary`] is the per-run summary that comparisons store.
+//! locks and writes the output folder. `log_format` and [`log`] store finished runs, and [`manifest`] their
+//! scenarios. [`seeds`] shards the seeds, and `run_summary` is the per-run summary that comparisons store.
 
 #[cfg(test)]
 mod crash_disk;

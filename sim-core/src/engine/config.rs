@@ -26,7 +26,7 @@ pub struct WorldConfig<C> {
     pub network: NetworkConfig,
     /// Client groups that generate the load; can be empty.
     pub clients: Vec<ClientConfig>,
-    /// Faults to inject. [`World::with_faults`](crate::engine::RunSummary::with_faults) adds faults with more settings.
+    /// Faults to inject. [`World::with_faults`](crate::World::with_faults) adds faults with more settings.
     pub faults: Vec<FaultLine>,
     /// Times at which faults heal, clients stop and the run ends.
     pub schedule: Schedule,

@@ -1,7 +1,7 @@
 //! The simulation engine: nodes, network, clients and faults on one event queue, and the event loop.
 //!
 //! The loop pops the earliest event, ordered by (time, source, the source's sequence number), processes it, and records
-//! its effects. The engine knows no protocol. Submodules cover the event queue, observers, configuration ([`config`]),
+//! its effects. The engine knows no protocol. Submodules cover the event queue, observers, configuration (`config`),
 //! startup, event encoding, prefetching, node events, handler effects, clients (with replies, timeouts and policies),
 //! fault injection, manual interventions, resource [`limits`], and the final record.
 

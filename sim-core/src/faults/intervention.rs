@@ -1,7 +1,7 @@
 //! Interventions: targeted edits to a run, such as dropping one message, firing a timer early or reseeding one node.
 //!
 //! An intervention identifies its target by a local count, such as the n-th `append` from n0 to n2, so it survives
-//! unrelated edits to the scenario. [`World::change`](crate::engine::RunSummary::change) applies interventions.
+//! unrelated edits to the scenario. [`World::change`](crate::World::change) applies interventions.
 
 use std::fmt;
 

@@ -1,8 +1,8 @@
 //! Fault plans. Each entry of a plan gives a fault's trigger, targets, kind and duration. Each entry has its own random
 //! stream, so adding or removing one does not change the others.
 //!
-//! [`trigger`] defines when faults are injected, [`target`] where, and [`kind`] their effects. `engine::injection`
-//! applies them during a run. To add a fault, add a variant in [`kind`], a match arm in `engine::injection` and a
+//! `trigger` defines when faults are injected, [`target`] where, and `kind` their effects. `engine::injection`
+//! applies them during a run. To add a fault, add a variant in `kind`, a match arm in `engine::injection` and a
 //! scripted test.
 
 pub mod intervention;

@@ -1,7 +1,7 @@
 //! Simulated instants and durations, both in whole nanoseconds.
 //!
 //! An instant counts from the start of the run, and nothing here reads a real clock. For a node's local clock, see
-//! [`crate::env::clock`].
+//! `env::clock`.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};

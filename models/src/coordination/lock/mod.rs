@@ -1,6 +1,6 @@
 //! A model of a lock service with leases, workers that share the lock, and a storage node that checks fencing tokens.
 //!
-//! [`config`] contains the settings, `worker` uses the lock, `storage` checks the tokens, and [`crate::kit::lease`]
+//! `config` contains the settings, `worker` uses the lock, `storage` checks the tokens, and `kit::lease`
 //! implements the lock.
 //!
 //! Sources: Gray and Cheriton, "Leases", SOSP'89; Burrows, "The Chubby lock service", OSDI'06; Kleppmann, "How to do

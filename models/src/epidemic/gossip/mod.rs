@@ -1,7 +1,7 @@
 //! Gossip (epidemic) protocols, which spread updates through calls between random nodes.
 //!
-//! [`rumor`] spreads one rumor, in all variants of Demers et al. [`anti_entropy`] reconciles replicated databases.
-//! [`plumtree`] broadcasts over a tree built on partial views. [`push_sum`] computes an average.
+//! [`rumor`] spreads one rumor, in all variants of Demers et al. `anti_entropy` reconciles replicated databases.
+//! [`plumtree`] broadcasts over a tree built on partial views. `push_sum` computes an average.
 
 pub(crate) mod anti_entropy;
 pub(crate) mod merkle;

@@ -1,8 +1,8 @@
 //! SWIM: membership by random probing and piggybacked gossip (Das et al., DSN'02), with Lifeguard (Dadgar et al.,
 //! DSN'18) as memberlist implements it.
 //!
-//! [`node`] has the protocol, [`members`] the member states and update queue, and `membership` the convergence check.
-//! [`config`] has the settings, [`formulas`] the papers' formulas, and [`memberlist`] a preset.
+//! `node` has the protocol, `members` the member states and update queue, and `membership` the convergence check.
+//! `config` has the settings, [`formulas`] the papers' formulas, and `memberlist` a preset.
 //!
 //! Every node knows all members from the start. Not modelled: joins of unknown members, graceful leaves, and
 //! encryption.

@@ -1,7 +1,7 @@
 //! Settings of a graph of services in scenario files.
 //!
 //! Users call from outside. Services do work and call each other in any pattern, including cycles. Topics deliver
-//! messages later. [`super::graph::compile`] prepares the graph for a run, and `validate` checks it.
+//! messages later. `super::graph::compile` prepares the graph for a run, and `validate` checks it.
 
 pub(crate) mod balancer;
 mod constructors;

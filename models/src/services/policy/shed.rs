@@ -1,4 +1,4 @@
-//! Load shedding: a server rejects work on arrival, before it costs anything. [`super::queue`] drops work later.
+//! Load shedding: a server rejects work on arrival, before it costs anything. `super::queue` drops work later.
 
 use serde::{Deserialize, Serialize};
 use sim_core::policy::concurrency::{Limit, LimitConfig};

@@ -6,7 +6,7 @@
 //! | §3: updates at the head, queries at the tail | `server` |
 //! | §3.1: the Update Propagation Invariant, server failures, extending a chain | `forwarding` |
 //! | §3.1: the master | `master` |
-//! | §5: processing times in the paper's simulation | [`config`] |
+//! | §5: processing times in the paper's simulation | `config` |
 //!
 //! The paper assumes reliable FIFO links. Here, servers retransmit and reorder updates themselves. Each server stores
 //! its log on disk and copies the whole log to a joining server. The log is never compacted.

@@ -8,7 +8,7 @@
 //! | `database` | the state of a database; client requests |
 //! | `primary` | log streaming, confirmations, replies |
 //! | `replica` | copying, replay, rewinding |
-//! | `failover` | electing a new primary; the lock itself is in [`crate::kit::lease`] |
+//! | `failover` | electing a new primary; the lock itself is in `kit::lease` |
 //! | `sentinel` | failover by voting, as in Redis Sentinel |
 //! | `view` | node state as text and JSON |
 //!

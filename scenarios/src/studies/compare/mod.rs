@@ -3,8 +3,8 @@
 //! Keyed random streams give every candidate the same arrivals, service times, latencies and faults, so shared noise
 //! cancels (common random numbers).
 //!
-//! [`mod@file`] reads comparison files, [`grid`] builds the candidates and [`validate_metrics`] validates metric names.
-//! A campaign executes the runs. [`analyze`] analyzes them, [`summary`] summarizes the results and [`gate`] checks
+//! [`mod@file`] reads comparison files, `grid` builds the candidates and `validate_metrics` validates metric names.
+//! A campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks
 //! regression limits.
 
 mod analyze;

@@ -7,7 +7,7 @@
 //! load that fails without any trigger is plain overload and is not searched.
 //!
 //! [`setup`] resolves the search parameters. This module bisects the trigger's duration for each load and size.
-//! [`size`] then bisects the size of the longest trigger for each load. A longer trigger can be easier to recover from,
+//! `size` then bisects the size of the longest trigger for each load. A longer trigger can be easier to recover from,
 //! because it opens a circuit breaker. If the system recovers from the longest trigger, the search therefore tries
 //! shorter ones too.
 

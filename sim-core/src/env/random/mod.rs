@@ -6,7 +6,7 @@
 //! counter. Unused draws cost nothing and do not shift later ones.
 //!
 //! We avoid the samplers of `rand` and `rand_distr`, whose values may change between versions and build features. See
-//! [`distribution`] for ours.
+//! `distribution` for ours.
 
 pub(crate) mod distribution;
 pub(crate) mod fast;

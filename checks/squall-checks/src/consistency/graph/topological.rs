@@ -1,4 +1,4 @@
-//! Topological sorting of an edge list, without building a [`super::CallGraph`]. Tries the numeric node order first,
+//! Topological sorting of an edge list, without building a [`super::Graph`]. Tries the numeric node order first,
 //! then Kahn's algorithm (CACM 5:11, 1962).
 
 use super::Edge;

@@ -3,7 +3,7 @@
 //!
 //! For registers with unique values, this is session-respecting serializability of single operations, so
 //! [`crate::consistency::transactions::version_search`] decides it. Other objects and repeated values use
-//! [`crate::consistency::linearizability::sequential`]. The problem is NP-complete, so long histories with many writers
+//! `consistency::linearizability::sequential`. The problem is NP-complete, so long histories with many writers
 //! per key may end as unknown.
 
 use sim_core::{Call, Entry, History, MicroOp, Value};

@@ -9,8 +9,8 @@
 //! heard the rumor, so the order of events does not matter. This requires that a whole contact (call, reply and
 //! feedback) fits in one cycle.
 //!
-//! [`config`] contains the settings and [`node`] the protocol. Not modelled: multiple rumors (see
-//! [`crate::epidemic::gossip::anti_entropy`]) and membership. Every node can call every other node.
+//! `config` contains the settings and `node` the protocol. Not modelled: multiple rumors (see
+//! `epidemic::gossip::anti_entropy`) and membership. Every node can call every other node.
 
 pub(crate) mod config;
 pub(crate) mod node;
