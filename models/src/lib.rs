@@ -14,6 +14,16 @@
 //! | `coordination` | a lock service, atomic commit, optimistic concurrency |
 //! | `services` | a graph of services under load |
 
+#![cfg_attr(
+    not(all(feature = "epidemic", feature = "messaging", feature = "coordination", feature = "services")),
+    allow(
+        dead_code,
+        unused_imports,
+        unused_macros,
+        reason = "each family uses only a part of the shared code"
+    )
+)]
+
 #[doc(hidden)]
 mod compat;
 #[cfg(feature = "consensus")]

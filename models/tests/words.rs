@@ -46,16 +46,16 @@ fn holds<M: Model>(folders: &[&str], min: usize) {
 
 #[test]
 fn every_mark_of_the_sources_is_a_word() {
-    holds::<Quorum>(&["quorum"], 15);
-    holds::<Crdt>(&["crdt", "gossip/plumtree"], 10);
-    holds::<Contention>(&["contention"], 2);
-    holds::<Replication>(&["replication", "lease", "wal/journal.rs"], 9);
-    holds::<LockService>(&["lock", "lease", "wal/journal.rs"], 6);
-    holds::<Chain>(&["chain", "wal/journal.rs"], 5);
-    holds::<Paxos>(&["paxos", "wal/journal.rs"], 6);
-    holds::<PartitionedLog>(&["log", "wal/journal.rs"], 11);
-    holds::<Pbft>(&["pbft", "wal/journal.rs"], 5);
-    holds::<Zab>(&["zab", "wal/journal.rs"], 7);
-    holds::<TaskQueue>(&["queue", "wal/journal.rs"], 13);
-    holds::<Transactions>(&["transaction", "wal/journal.rs"], 10);
+    holds::<Quorum>(&["stores/quorum"], 15);
+    holds::<Crdt>(&["epidemic/crdt", "epidemic/gossip/plumtree"], 10);
+    holds::<Contention>(&["coordination/contention.rs"], 2);
+    holds::<Replication>(&["stores/primary_backup", "kit/lease", "kit/wal/journal.rs"], 9);
+    holds::<LockService>(&["coordination/lock", "kit/lease", "kit/wal/journal.rs"], 6);
+    holds::<Chain>(&["stores/chain", "kit/wal/journal.rs"], 5);
+    holds::<Paxos>(&["consensus/paxos", "kit/wal/journal.rs"], 6);
+    holds::<PartitionedLog>(&["messaging/log", "kit/wal/journal.rs"], 11);
+    holds::<Pbft>(&["consensus/pbft", "kit/wal/journal.rs"], 5);
+    holds::<Zab>(&["consensus/zab", "kit/wal/journal.rs"], 7);
+    holds::<TaskQueue>(&["messaging/queue", "kit/wal/journal.rs"], 13);
+    holds::<Transactions>(&["coordination/transaction", "kit/wal/journal.rs"], 10);
 }

@@ -173,7 +173,7 @@ fn every_fault_has_a_test_that_the_book_names() {
         "tests/healing.rs",
         "tests/machines.rs",
         "tests/damage.rs",
-        "src/disk/tests.rs",
+        "src/env/disk/tests.rs",
     ];
     let tests: String =
         files.iter().map(|file| fs::read_to_string(engine.join(file)).expect("a file of tests")).collect();

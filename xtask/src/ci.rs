@@ -25,6 +25,8 @@ enum Step {
     Fmt,
     /// Lints
     Clippy,
+    /// Builds with few features
+    Features,
     /// The README's test command, which includes the golden fingerprints
     Test,
     /// Reproduction of published results, over many seeds
@@ -90,6 +92,7 @@ impl Step {
             Step::Clippy => {
                 cmd!(sh, "cargo clippy --workspace --all-targets --locked -- -D warnings").run()?
             }
+            Step::Features => check_features(sh)?,
             Step::Test => project::bash(sh, &project::readme_command("cargo test")?).run()?,
             Step::Figures => {
                 cmd!(sh, "cargo test --workspace --locked --test all -- --ignored _figures::").run()?
@@ -117,6 +120,16 @@ impl Step {
         }
         Ok(())
     }
+}
+
+/// Lints the library without features, and with each one alone.
+fn check_features(sh: &Shell) -> Result<()> {
+    let features = "cli reports consensus stores epidemic messaging coordination services".split(' ');
+    for feature in std::iter::once("").chain(features) {
+        cmd!(sh, "cargo clippy --lib --locked --no-default-features --features={feature} -- -D warnings")
+            .run()?;
+    }
+    Ok(())
 }
 
 fn check_benchmarks(sh: &Shell) -> Result<()> {

@@ -109,7 +109,7 @@ fn clients_are_not_merged() {
     let reading = read(events.as_bytes(), &ReadOptions::default()).expect("a history");
     let processes: Vec<u32> = reading.foreign.history.entries.iter().map(|entry| entry.process).collect();
     assert_eq!(processes, [0, 1]);
-    assert!(reading.notes.iter().any(|note| note.contains("`client` taken")), "{:?}", reading.notes);
+    assert!(reading.notes.iter().any(|note| note.contains("using `client`")), "{:?}", reading.notes);
     for (client, key) in [("thread", "k"), ("worker", "object"), ("clientId", "key"), ("Client_ID", "K")] {
         let other = events.replace("client", client).replace("\"key\"", &format!("\"{key}\""));
         let same = read(other.as_bytes(), &ReadOptions::default()).expect("a history");

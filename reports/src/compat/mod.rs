@@ -7,6 +7,7 @@ pub(crate) mod roles;
 
 #[cfg(feature = "pictures")]
 pub use crate::charts::run_charts::run_pictures;
+#[cfg(feature = "pictures")]
 pub use crate::compat::player::{write_live, write_played};
 #[cfg(feature = "pictures")]
 pub use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};

@@ -50,6 +50,7 @@ pub fn format_entry(entry: &Entry, case: &ViolationContext<'_>) -> String {
 }
 
 /// Like [`format_entry`], but shows a transaction as its steps alone.
+#[cfg(feature = "pictures")]
 pub(crate) fn format_transaction(entry: &Entry, case: &ViolationContext<'_>) -> String {
     match (&entry.outcome, &entry.operation.call) {
         (Outcome::Ok(Answer::Txn(steps)), _) => format_steps(steps, case),

@@ -332,7 +332,12 @@ fn contradictions_are_refused() {
             "network.link.latency",
         ),
         ("gossip/demers-table-3", &["network.link.latency=Fixed(\"400ms\")"], "Rumor.schedule", "3 messages"),
-        ("gossip/rumor-variants", &["model.Rumor.hunts=5"], "Rumor.hunt_limit", "requires `connections`"),
+        (
+            "gossip/rumor-variants",
+            &["model.Rumor.hunts=5"],
+            "Rumor.hunt_limit",
+            "requires `connection_limit`",
+        ),
         ("gossip/rumor-variants", &["model.Rumor.fanout=5000"], "Rumor.fanout", "1 to 999"),
         (
             "gossip/demers-table-1",

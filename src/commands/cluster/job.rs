@@ -83,6 +83,7 @@ impl State {
     }
 
     /// Formats the commit for display: its short hash, and whether there were uncommitted changes.
+    #[cfg(feature = "reports")]
     pub fn commit_name(&self) -> String {
         let short = self.commit.get(..12).unwrap_or(&self.commit);
         match (short, self.is_changed) {

@@ -17,8 +17,8 @@ type System = fn(bool, u64) -> History;
 /// Checker names, their reference test and its file, a description of the bug, and the history generator.
 type Row = (&'static [&'static str], (&'static str, &'static str), &'static str, System);
 
-const BRUTE: &str = "src/linearizability/tests/brute.rs";
-const TOLD: &str = "src/linearizability/tests/told.rs";
+const BRUTE: &str = "src/consistency/linearizability/tests/brute.rs";
+const TOLD: &str = "src/consistency/linearizability/tests/told.rs";
 const READS: &str = "tests/transactional/reads_twins.rs";
 const WEAK: &str = "tests/transactional/weak_twins.rs";
 const SESSIONS: &str = "tests/transactional/session_twins.rs";
@@ -40,7 +40,7 @@ const TABLE: &[Row] = &[
     (&["log"], (BRUTE, "logs"), "the end is lost once", objects::log),
     (
         &["sequential"],
-        ("src/linearizability/tests/sequential.rs", "registers"),
+        ("src/consistency/linearizability/tests/sequential.rs", "registers"),
         "reads what was overwritten",
         objects::register,
     ),
@@ -137,7 +137,7 @@ const TABLE: &[Row] = &[
     ),
     (
         &["updates", "lost-updates"],
-        ("src/weak/updates.rs", "as_the_twin_says"),
+        ("src/consistency/weak/lost_update.rs", "as_the_twin_says"),
         "a write is taken that does not know what it replaces",
         stores::unknowing,
     ),

@@ -153,6 +153,10 @@ impl<T> GlobalRegistry<T> {
 }
 
 /// Returns the entry of a built-in model. The bound asserts that its running `World` can move between threads.
+#[cfg_attr(
+    not(any(feature = "consensus", feature = "stores", feature = "epidemic")),
+    expect(dead_code, reason = "this build has no built-in model")
+)]
 fn built_in<M: Model>() -> (Entry, Reader<ModelSpec>)
 where
     World<M::Node>: Send,
