@@ -24,6 +24,7 @@
     )
 )]
 
+// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
 #[doc(hidden)]
 mod compat;
 #[cfg(feature = "consensus")]
@@ -100,6 +101,7 @@ pub use crate::stores::quorum::Quorum;
 #[cfg(feature = "stores")]
 pub use crate::stores::solo::Solo;
 
+// The paths of released versions.
 #[doc(hidden)]
 #[deprecated]
 pub use crate::compat::*;

@@ -6,6 +6,7 @@
 //!
 //! The feature `pictures` (on by default) compiles the charts. The player's WebAssembly engine is built without it.
 
+// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
 pub mod charts;
@@ -24,6 +25,7 @@ pub use crate::pages::atomic_write::ReportError;
 #[cfg(feature = "pictures")]
 pub use crate::pages::write_reports::{write_exploration, write_run};
 
+// The paths of released versions.
 #[doc(hidden)]
 #[deprecated]
 pub use crate::compat::*;

@@ -12,6 +12,7 @@
 //!
 //! Each family of built-in models is a feature, as in the crate `models`.
 
+// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
 #[doc(hidden)]
 pub mod campaigns;
 #[doc(hidden)]
@@ -60,6 +61,7 @@ pub mod commands {
     pub use crate::studies::hunt::hunt;
 }
 
+// The paths of released versions.
 #[doc(hidden)]
 #[deprecated]
 pub use crate::compat::*;

@@ -3,6 +3,7 @@
 //! `histories` reads and writes history files, `query` checks them by model name, and `stats` summarizes many runs. All
 //! depend only on histories and run records, never on a protocol's internals.
 
+// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
 #[doc(hidden)]
 mod compat;
 #[doc(hidden)]
@@ -34,6 +35,7 @@ pub use crate::histories::{
 // Statistics over runs.
 pub use crate::stats::summary::Summary;
 
+// The paths of released versions.
 #[doc(hidden)]
 #[deprecated]
 pub use crate::compat::*;

@@ -9,7 +9,9 @@ pub mod agreement {
 
 #[cfg(feature = "stores")]
 pub mod chain {
-    pub use crate::stores::chain::{Chain, Master, Message, NodeConfig as Shared, Server, Timer};
+    pub use crate::stores::chain::{
+        Chain, Master, Member, MemberConfig, Message, NodeConfig as Shared, Server, Timer,
+    };
     pub mod config {
         pub use crate::stores::chain::Chain;
     }
@@ -63,7 +65,7 @@ pub mod crdt {
         pub use crate::epidemic::crdt::delta_buffer::{DeltaBuffer as Spread, PendingSync as Due};
     }
     pub mod state {
-        pub use crate::epidemic::crdt::state::Objects;
+        pub use crate::epidemic::crdt::state::{Objects, State};
     }
     pub mod two_phase_set {
         pub use crate::epidemic::crdt::types::two_phase_set::TwoPhaseSet;
@@ -148,7 +150,7 @@ pub mod lease {
 #[cfg(feature = "coordination")]
 pub mod lock {
     pub use crate::coordination::lock::{
-        LockService, Message, Purpose, Storage, Timer, Worker, WorkerConfig,
+        LockService, Member, MemberConfig, Message, Purpose, Storage, Timer, Worker, WorkerConfig,
     };
     pub mod config {
         pub use crate::coordination::lock::{LockService, Purpose};
@@ -165,8 +167,8 @@ pub mod lock {
 #[cfg(feature = "messaging")]
 pub mod log {
     pub use crate::messaging::log::{
-        Acks, Application, Broker, Consumer, Controller, Message, NodeConfig as Shared, PartitionedLog,
-        Partitioner, ProjectionNode as View, Timer, Truncation,
+        Acks, Application, Broker, Consumer, Controller, Member, MemberConfig, Message, NodeConfig as Shared,
+        PartitionedLog, Partitioner, ProjectionNode as View, Timer, Truncation,
     };
     pub mod batch {
         pub use crate::messaging::log::batch::{Batch, Entry, Kind, ProducerSequence as Stamp, Record};
@@ -247,8 +249,8 @@ pub mod paxos {
 #[cfg(feature = "consensus")]
 pub mod pbft {
     pub use crate::consensus::pbft::{
-        ByzantineBehavior as Lie, ClientLibrary as Library, Invariants, Liar, Message, NodeConfig as Shared,
-        Pbft, Replica, Timer,
+        ByzantineBehavior as Lie, ClientLibrary as Library, Invariants, Liar, Member, MemberConfig, Message,
+        NodeConfig as Shared, Pbft, Replica, Timer,
     };
     pub mod config {
         pub use crate::consensus::pbft::{ByzantineBehavior as Lie, Liar, Pbft};
@@ -305,7 +307,8 @@ pub mod policy {
 #[cfg(feature = "messaging")]
 pub mod queue {
     pub use crate::messaging::queue::{
-        Acknowledge, Broker, Message, NodeConfig as Shared, Promote, Queue, Store, TaskQueue, Timer, Worker,
+        Acknowledge, Broker, Member, MemberConfig, Message, NodeConfig as Shared, Promote, Queue, Store,
+        TaskQueue, Timer, Worker,
     };
     pub mod config {
         pub use crate::messaging::queue::{Acknowledge, Promote, Queue, TaskQueue};
@@ -386,8 +389,8 @@ pub mod raft {
 #[cfg(feature = "stores")]
 pub mod replication {
     pub use crate::stores::primary_backup::{
-        Commit, Confirm, Database, Fencing, Message, NodeConfig as Shared, Reads, Replication, Sentinel,
-        Timer, WaitPoint,
+        Commit, Confirm, Database, Fencing, Member, MemberConfig, Message, NodeConfig as Shared, Reads,
+        Replication, Sentinel, Timer, WaitPoint,
     };
     pub mod config {
         pub use crate::stores::primary_backup::{Commit, Confirm, Fencing, Reads, Replication, WaitPoint};
@@ -492,7 +495,9 @@ pub mod service {
         pub use crate::services::config::{Edge, Step};
     }
     pub mod store {
-        pub use crate::services::database::embedded::EmbeddedDb as Lodgings;
+        pub use crate::services::database::embedded::{
+            DbMessage as Mail, DbTimer as Reminder, EmbeddedDb as Lodgings, Store,
+        };
     }
 }
 
@@ -536,8 +541,8 @@ pub mod swim {
 #[cfg(feature = "coordination")]
 pub mod transaction {
     pub use crate::coordination::transaction::{
-        Coordinator, IdempotencyKeys, Invariants, KeyWritePoint as Stored, Message, NodeConfig as Shared,
-        Protocol, Publish, ReplyPoint as Answers, Service, Timer, Transactions,
+        Coordinator, IdempotencyKeys, Invariants, KeyWritePoint as Stored, Member, MemberConfig, Message,
+        NodeConfig as Shared, Protocol, Publish, ReplyPoint as Answers, Service, Timer, Transactions,
     };
     pub mod config {
         pub use crate::coordination::transaction::{

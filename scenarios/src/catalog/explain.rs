@@ -16,6 +16,7 @@ use super::{GLOSSARY, Item, Kind, item, list, models, types};
 use crate::catalog::field_paths;
 use crate::format::header_comment::Header;
 use crate::format::schema::{CheckSpec, Scenario};
+use crate::format::syntax::kind_of;
 use crate::format::syntax::nearest;
 use crate::format::{library, presets};
 
@@ -139,7 +140,7 @@ fn variants_named(types: &[Description], name: &str) -> Vec<String> {
     let mut sections = Vec::new();
     for item in types.iter().filter(|item| item.is_enum && !types::is_model_enum(item)) {
         for variant in item.members.iter().filter(|variant| variant.is_named(name)) {
-            let kind = item.name.trim_end_matches("Spec").to_lowercase();
+            let kind = kind_of(item.name);
             sections.push(format!("{kind}{} {}", types::model_suffix(item), describe_member(variant, true)));
             sections.extend(variant.shape.description().filter(|held| !held.is_enum).as_ref().map(describe));
         }

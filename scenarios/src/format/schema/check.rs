@@ -10,6 +10,8 @@ use checks::{Check, Finished};
 use super::CheckSpec;
 use crate::format::syntax::variants;
 
+use crate::format::syntax::lowercase_words;
+
 /// A custom check defined in another crate, with its settings.
 #[derive(Clone)]
 pub struct CustomCheck {
@@ -52,14 +54,7 @@ impl CustomCheck {
 
     /// Returns the check's name as shown in results: `EveryVote` becomes "every vote".
     pub(super) fn display_name(&self) -> String {
-        let mut words = String::new();
-        for letter in self.name.chars() {
-            if letter.is_uppercase() && !words.is_empty() {
-                words.push(' ');
-            }
-            words.extend(letter.to_lowercase());
-        }
-        words
+        lowercase_words(self.name)
     }
 
     /// See [`Check::validate`].

@@ -5,8 +5,8 @@ use std::fmt;
 use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 
 use crate::format::syntax::error::ParseError;
+use crate::format::syntax::foreign_syntax;
 use crate::format::syntax::tree::Source;
-use crate::format::syntax::typo;
 
 /// An error in a scenario's text or in an override, with its source location.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Diagnostic {
         let Source { label, text } = &sources[source];
         let (start, end) = problem.span.map_or((0, 0), |span| (span.start, span.end));
         let (start, end) = (floor(text, start), floor(text, end.max(start)));
-        let (start, end, help) = match problem.span.and_then(|_| typo::explain(text, start, end)) {
+        let (start, end, help) = match problem.span.and_then(|_| foreign_syntax::explain(text, start, end)) {
             Some((at, help)) => (at, at, Some(help)),
             None => (start, end, problem.help),
         };

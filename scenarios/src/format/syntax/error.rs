@@ -56,8 +56,20 @@ impl Found {
 }
 
 /// Returns the noun for an enum in error messages: `CheckSpec` becomes "check".
-pub(super) fn kind_of(enum_name: &str) -> String {
-    enum_name.trim_end_matches("Spec").to_lowercase()
+pub(crate) fn kind_of(enum_name: &str) -> String {
+    lowercase_words(enum_name.trim_end_matches("Spec"))
+}
+
+/// Splits a type's name into words: `PartitionShape` becomes "partition shape".
+pub(crate) fn lowercase_words(name: &str) -> String {
+    let mut words = String::new();
+    for letter in name.chars() {
+        if letter.is_uppercase() && !words.is_empty() {
+            words.push(' ');
+        }
+        words.extend(letter.to_lowercase());
+    }
+    words
 }
 
 thread_local! {

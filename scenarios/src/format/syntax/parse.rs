@@ -2,8 +2,8 @@
 //! named fields mixed with positional values.
 
 use crate::format::syntax::error::ParseError;
+use crate::format::syntax::foreign_syntax;
 use crate::format::syntax::tree::{Kind, Name, Node, SourceSpan};
-use crate::format::syntax::typo;
 
 /// Maximum nesting depth. Deeper input is rejected to avoid a stack overflow.
 const DEPTH_MAX: usize = 64;
@@ -73,7 +73,7 @@ impl<'a> Parser<'a> {
             }
         };
         let problem = ParseError::new(format!("expected {expected}, found {found}")).at(self.here());
-        if let Some(help) = typo::foreign_syntax_hint(self.rest()) {
+        if let Some(help) = foreign_syntax::hint(self.rest()) {
             return problem.help(help);
         }
         let Some(span) = self.last_text.filter(|span| span.end <= self.at) else { return problem };
@@ -92,7 +92,7 @@ impl<'a> Parser<'a> {
 
     /// Returns an error if `string`, at offset `start`, was probably meant to end at a typographic quote.
     fn mistyped_end(&self, start: usize, string: &str) -> Option<ParseError> {
-        let at = start + typo::smart_quote(string)?;
+        let at = start + foreign_syntax::smart_quote(string)?;
         Some(ParseError::new("this does not close the text").at(SourceSpan {
             source: self.source,
             start: at,
@@ -401,7 +401,7 @@ impl<'a> Parser<'a> {
             return Ok(text);
         }
         let span = SourceSpan { source: self.source, start, end: start + 1 };
-        Err(ParseError::new("expected a value, found `'`").at(span).help(typo::SINGLE_QUOTES))
+        Err(ParseError::new("expected a value, found `'`").at(span).help(foreign_syntax::SINGLE_QUOTES))
     }
 
     fn raw_string(&mut self) -> Parsed<String> {

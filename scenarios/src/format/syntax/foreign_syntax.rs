@@ -29,7 +29,7 @@ pub(super) fn explain(text: &str, start: usize, end: usize) -> Option<(usize, St
 }
 
 /// Returns a hint if `rest` starts with syntax from another format, such as `=` or a single quote.
-pub(super) fn foreign_syntax_hint(rest: &str) -> Option<&'static str> {
+pub(super) fn hint(rest: &str) -> Option<&'static str> {
     match rest.chars().next()? {
         '=' => Some("a field takes `:`, not `=`, as in `nodes: 5`"),
         '\'' => Some(SINGLE_QUOTES),
